@@ -2,6 +2,7 @@
 
 mod diff;
 mod keys;
+mod outputs;
 mod record;
 mod rehearse;
 mod shot;
@@ -16,6 +17,7 @@ use crate::sim::time::SimSpan;
 
 pub use diff::{DiffArgs, DiffFormatName};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
+pub use outputs::OutputArgs;
 pub use record::{AsciicastName, RecordArgs};
 pub use rehearse::{DebriefFormatName, RehearseArgs};
 pub use shot::{BackgroundName, PaneName, ShotArgs, StillFormatName};
@@ -161,7 +163,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
     /// Sample this figure, too, for --format csv and openmetrics, such as
-    /// producer.trips.record-error-rate.
+    /// producer.trips.record-error-rate; * stands for any text.
     #[arg(long = "metric", value_name = "PATH")]
     pub metrics: Vec<String>,
     /// What the report is written as; implies --headless.
@@ -170,6 +172,9 @@ pub struct RunArgs {
     /// Write the report to a file, whole or not at all; implies --headless.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+    /// What other programs get beside the report.
+    #[command(flatten)]
+    pub outputs: OutputArgs,
     /// What the screen looks like, and how fast it goes.
     #[command(flatten)]
     pub screen: ScreenArgs,

@@ -7,6 +7,9 @@
 pub mod attempts;
 pub mod catalog;
 mod exit;
+mod figures;
+mod outputs;
+mod pace;
 mod progress;
 pub mod rehearse;
 pub mod select;
@@ -17,9 +20,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::command::text::escaped;
-use crate::insight::path;
+use crate::cli::OutputArgs;
 use crate::report::output::Destination;
+use crate::report::trace::entity;
 use crate::report::{Format, Outcome, Report, render};
 use crate::scenario::{Overrides, Paint, Scenario, Source, load};
 use crate::session::{Memory, Session};
@@ -28,6 +31,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 pub use exit::Exit;
 
+use outputs::Outputs;
+use pace::Pace;
 use progress::ProgressLine;
 use select::select;
 
@@ -53,23 +58,15 @@ pub struct Request {
     pub format: Format,
     /// Where the report goes; `None` is standard output.
     pub output: Option<PathBuf>,
-}
-
-/// How a run came to its end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ending {
-    /// It went as far as it should.
-    Done,
-    /// Somebody pressed Ctrl+C.
-    Interrupted,
+    /// What other programs get beside the report.
+    pub outputs: OutputArgs,
+    /// Simulated seconds in a real one while metrics are served (`--speed`); `None` is 1.
+    pub speed: Option<f64>,
 }
 
 /// Runs everything that is asked for and writes the report.
 pub fn run(request: &Request) -> Exit {
-    let interrupted = Arc::new(AtomicBool::new(false));
-    // Without a handler Ctrl+C still ends the process, only less gracefully.
-    let _registered =
-        signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
+    let interrupted = listen_for_signals(&request.outputs);
     let destination = match &request.output {
         None => Destination::stdout(),
         Some(path) => match Destination::file(path) {
@@ -80,11 +77,15 @@ pub fn run(request: &Request) -> Exit {
             }
         },
     };
+    let mut outputs = match Outputs::open(request) {
+        Ok(outputs) => outputs,
+        Err(exit) => return exit,
+    };
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();
     for wanted in select(&request.scenarios) {
         let (outcome, code) = match wanted {
-            Ok(source) => one(&source, request, &interrupted),
+            Ok(source) => one(&source, request, &mut outputs, &interrupted),
             Err(problem) => {
                 complain(&problem.to_string());
                 let (scenario, problem) = (problem.wanted.clone(), problem.to_string());
@@ -93,7 +94,7 @@ pub fn run(request: &Request) -> Exit {
         };
         outcomes.extend(outcome);
         exit = exit.merge(code);
-        if exit == Exit::Interrupted {
+        if matches!(exit, Exit::Interrupted | Exit::Unwritten) {
             return exit;
         }
     }
@@ -104,6 +105,12 @@ pub fn run(request: &Request) -> Exit {
         // What is wrong was said already.
         return exit.merge(Exit::Usage);
     }
+    if !nothing_ran && let Err(unwritten) = outputs.commit() {
+        exit = exit.merge(unwritten);
+    }
+    if request.output.is_none() && outputs::prints_trace(&request.outputs) {
+        return exit;
+    }
     match destination.write(&render(&outcomes, request.format)) {
         Ok(()) => exit,
         Err(error) => {
@@ -113,8 +120,25 @@ pub fn run(request: &Request) -> Exit {
     }
 }
 
-/// Runs one scenario: what it amounts to (nothing when interrupted), and its exit code.
-fn one(source: &Source, request: &Request, interrupted: &AtomicBool) -> (Option<Outcome>, Exit) {
+/// A flag that Ctrl+C sets, and SIGTERM where there is a server to stop or half a trace to remove.
+fn listen_for_signals(outputs: &OutputArgs) -> Arc<AtomicBool> {
+    use signal_hook::consts::{SIGINT, SIGTERM};
+    let flag = Arc::new(AtomicBool::new(false));
+    // Without a handler a signal still ends the process, only less gracefully.
+    let _registered = signal_hook::flag::register(SIGINT, Arc::clone(&flag));
+    if outputs.serve_metrics.is_some() || outputs.trace.is_some() {
+        let _registered = signal_hook::flag::register(SIGTERM, Arc::clone(&flag));
+    }
+    flag
+}
+
+/// Runs one scenario: what it amounts to (nothing when broken off), and its exit code.
+fn one(
+    source: &Source,
+    request: &Request,
+    outputs: &mut Outputs<'_>,
+    interrupted: &AtomicBool,
+) -> (Option<Outcome>, Exit) {
     let name = select::shown(source);
     let scenario = match load_until(source, request) {
         Ok(scenario) => scenario,
@@ -130,47 +154,31 @@ fn one(source: &Source, request: &Request, interrupted: &AtomicBool) -> (Option<
     for note in &scenario.notes {
         complain(&note.rendered);
     }
-    let until = request
-        .until
-        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
     let mut session = Session::with_memory(Arc::new(scenario), Memory::ForwardsOnly);
-    if let Err(problem) = ask(&mut session, &request.metrics) {
+    if let Err(problem) = prepare(&mut session, request) {
         complain(&problem);
         let scenario = name;
         return (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage);
     }
-    match finish(&mut session, until, interrupted) {
-        Ending::Interrupted => (None, Exit::Interrupted),
-        Ending::Done => {
-            let report = if request.format.shows_series() {
-                Report::with_series(&session)
-            } else {
-                Report::of(&session)
-            };
-            let exit = Exit::of(&report);
-            (Some(Outcome::Ran(Box::new(report))), exit)
-        }
+    if let Err(exit) = finish(&mut session, request, outputs, interrupted) {
+        return (None, exit);
     }
+    let report = if request.format.shows_series() {
+        Report::with_series(&session)
+    } else {
+        Report::of(&session)
+    };
+    let exit = Exit::of(&report);
+    (Some(Outcome::Ran(Box::new(report))), exit)
 }
 
-/// Has figures sampled from the start; in words which one cannot be.
-fn ask(session: &mut Session, paths: &[String]) -> Result<(), String> {
-    for path in paths {
-        let config = Arc::clone(&session.scenario().config);
-        let metric = path::parse(path, &config).map_err(|problem| {
-            let hint = problem.nearest.as_ref();
-            let hint = hint.map_or(String::new(), |near| format!("\n\ndid you mean `{near}`?"));
-            format!(
-                "error: --metric {}: {}{hint}",
-                escaped(path),
-                problem.message
-            )
-        })?;
-        session
-            .ask(metric)
-            .map_err(|_too_many| "error: --metric: too many figures are asked for".to_owned())?;
+/// Finds what the command line names in this run; in words what is not there.
+fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
+    for wanted in &request.outputs.trace_entity {
+        entity::check(wanted, &session.scenario().config)
+            .map_err(|problem| format!("error: --trace-entity: {problem}"))?;
     }
-    Ok(())
+    figures::ask(session, &request.metrics)
 }
 
 /// Loads a scenario. Where `--until` lies behind its end, its end moves; where it lies before, the
@@ -194,22 +202,37 @@ fn load_until(source: &Source, request: &Request) -> Result<Scenario, String> {
     }
 }
 
-/// Lets `session` run to its end, or to `until`, and decides what is still open.
-fn finish(session: &mut Session, until: SimTime, interrupted: &AtomicBool) -> Ending {
+/// Lets `session` run to its end, or to `--until`, and decides what is still open.
+fn finish(
+    session: &mut Session,
+    request: &Request,
+    outputs: &mut Outputs<'_>,
+    interrupted: &AtomicBool,
+) -> Result<(), Exit> {
+    let until = request
+        .until
+        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let mut pace = Pace::new(match request.outputs.serve_metrics {
+        Some(_) => request.speed.unwrap_or(1.0),
+        None => f64::INFINITY,
+    });
     let target = until.min(session.end());
     let mut progress = ProgressLine::new(&session.scenario().name, target);
     loop {
         if interrupted.load(Ordering::Relaxed) {
-            return Ending::Interrupted;
+            return Err(Exit::Interrupted);
         }
-        let stop = target.min(session.now() + SLICE);
-        let advance = session.advance_to(stop, EVENTS_PER_SLICE);
+        let stop = target.min(session.now() + SLICE).min(pace.due());
+        let advance = outputs.advance(session, stop, EVENTS_PER_SLICE)?;
         let is_there = advance.progress != Progress::BudgetSpent && target <= advance.reached;
         if is_there || advance.progress == Progress::Ended {
             session.finish();
-            return Ending::Done;
+            return Ok(());
         }
-        progress.show(advance.reached);
+        if !outputs::prints_trace(&request.outputs) {
+            progress.show(advance.reached);
+        }
+        pace.wait(advance.reached);
     }
 }
 

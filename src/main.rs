@@ -50,6 +50,7 @@ fn main() -> ExitCode {
 fn run(args: RunArgs) -> ExitCode {
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let wants_report = args.headless || args.format.is_some() || args.output.is_some();
+    let wants_report = wants_report || args.outputs.trace.is_some();
     if has_terminal && !wants_report && !select::is_several(&args.scenarios) {
         return screen::run(&args);
     }
@@ -78,6 +79,8 @@ fn request(args: RunArgs) -> Request {
             Some(FormatName::Openmetrics) => Format::Openmetrics,
         },
         output: args.output,
+        outputs: args.outputs,
+        speed: args.screen.speed,
     }
 }
 

@@ -200,11 +200,22 @@ impl Session {
     /// Lets time pass until `target` (at most to the end), or until about `events_max` things have
     /// happened.
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Advance {
+        self.advance_telling(target, events_max, &mut |_, _| {})
+    }
+
+    /// As [`Session::advance_to`], and `listener` hears every fact on the way, once and in order.
+    pub fn advance_telling(
+        &mut self,
+        target: SimTime,
+        events_max: u64,
+        listener: &mut dyn FnMut(&Self, &[Stamped]),
+    ) -> Advance {
         let target = target.min(self.end());
         let mut budget = events_max;
         loop {
             let advance = self.simulation.advance_to(self.next_stop(target), budget);
             let said = self.observe();
+            listener(self, &self.output.facts);
             self.known.reach(self.now());
             // A moment is never left half done, so it can be sampled even if the budget is spent.
             self.sample_if_due();

@@ -14,6 +14,7 @@ pub mod event_log;
 pub mod expectation;
 mod group_words;
 pub mod interval;
+pub mod inventory;
 pub mod judge;
 pub mod kind;
 pub mod latency;
@@ -185,6 +186,19 @@ impl Insight {
     /// The series of a figure, if it is sampled.
     pub fn series(&self, metric: Metric) -> Option<&Series> {
         self.sampler.find(metric)
+    }
+
+    /// The last sample of a figure; of one that is not sampled, what can be read of it now.
+    pub fn latest(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
+        let reading = Reading {
+            simulation,
+            producers: &self.producers,
+            partitions: &self.partitions,
+            groups: &self.groups,
+            consumers: &self.consumers,
+            ledger: &self.ledger,
+        };
+        self.sampler.latest(metric, reading)
     }
 
     /// The series of a metric of a producer's client, if it is sampled.

@@ -163,6 +163,17 @@ impl Sampler {
         self.entries[id.0 as usize].value
     }
 
+    /// The last sample of `metric`, or else its reading, unless it takes several to make it.
+    pub(super) fn latest(&self, metric: Metric, reading: Reading<'_>) -> Option<f64> {
+        if let Some(&id) = self.by_metric.get(&metric) {
+            return self.value(id);
+        }
+        match Made::of(metric, reading.simulation.config()) {
+            Made::AsRead => reading.raw(metric),
+            Made::PerSecond(_) | Made::WaitShare { .. } => None,
+        }
+    }
+
     /// All sampled figures, in the order of their paths' parts.
     pub fn all(&self) -> impl Iterator<Item = (Metric, &Series)> {
         self.by_metric

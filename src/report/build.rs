@@ -326,12 +326,14 @@ fn series(session: &Session) -> Vec<SeriesRow> {
         let path = path::show(metric, config);
         let exposed = exposition::exposed(metric, config);
         for (start, bucket) in series.timed().filter(|(_, bucket)| !bucket.is_empty()) {
+            // The last bucket may not be full.
+            let last = (start + series.bucket_span() - config.sample).min(session.now());
             rows.push(SeriesRow {
                 path: path.clone(),
                 exposed: exposed.clone(),
                 from_seconds: rounded(start.as_seconds()),
                 to_seconds: rounded((start + series.bucket_span()).as_seconds()),
-                last_seconds: rounded((start + series.bucket_span() - config.sample).as_seconds()),
+                last_seconds: rounded(last.as_seconds()),
                 values: summary(Some(bucket), Some(bucket.last)),
             });
         }

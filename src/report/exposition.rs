@@ -10,10 +10,10 @@ use crate::insight::metric::{
     BrokerFigure, GroupFigure, Metric, PartitionFigure, ProducerFigure, TopicFigure,
 };
 use crate::insight::names;
-use crate::insight::path;
 use crate::kafka::metric_name::ConsumerMetric;
 use crate::sim::config::Config;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::view::RdkafkaFigure;
 
 /// A figure as it is exposed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,48 +88,36 @@ pub(super) fn exposed(metric: Metric, config: &Config) -> Exposed {
         Metric::Ledger(field) => (own("ledger", field.name()), Vec::new()),
         Metric::LedgerOf(producer, field) => {
             let labels = vec![("producer", names::producer(config, producer).to_owned())];
-            (own("ledger", field.name()), labels)
+            (own("producer_ledger", field.name()), labels)
         }
-        Metric::Rdkafka(producer, _) => of_statistics(metric, producer, config),
+        Metric::Rdkafka(producer, figure) => of_statistics(figure, producer, config),
     };
     let name = sanitized(&name);
     Exposed { name, labels }
 }
 
-/// `producer.NAME.node.1.rtt.avg` as `librdkafka_node_rtt_avg{broker="1"}`: what stands between
-/// dots and is a name of this run becomes a label.
+/// `producer.NAME.node.1.rtt.avg` as `librdkafka_broker_rtt_avg{broker="1"}`.
 fn of_statistics(
-    metric: Metric,
+    figure: RdkafkaFigure,
     producer: ProducerIndex,
     config: &Config,
 ) -> (String, Vec<(&'static str, String)>) {
     let mut labels = of_client(producer, config);
-    let whole = path::show(metric, config);
-    let prefix = format!("producer.{}.", names::producer(config, producer));
-    let rest = whole.strip_prefix(&prefix).unwrap_or(&whole);
-    let name = if let Some(rest) = rest.strip_prefix("node.") {
-        let (broker, figure) = rest.split_once('.').unwrap_or((rest, ""));
-        labels.push(("broker", broker.to_owned()));
-        format!("librdkafka_broker_{figure}")
-    } else if let Some(rest) = rest.strip_prefix("topic.") {
-        let mut topics = config.topics.iter().map(|topic| topic.name.as_str());
-        let topic = topics
-            .find(|topic| {
-                rest.strip_prefix(*topic)
-                    .is_some_and(|r| r.starts_with('.'))
-            })
-            .unwrap_or("");
-        labels.push(("topic", topic.to_owned()));
-        let figure = rest.get(topic.len() + 1..).unwrap_or(rest);
-        match figure.split_once('.') {
-            Some((number, figure)) if number.bytes().all(|b| b.is_ascii_digit()) => {
-                labels.push(("partition", number.to_owned()));
-                format!("librdkafka_partition_{figure}")
-            }
-            _ => format!("librdkafka_topic_{figure}"),
+    let name = match figure {
+        RdkafkaFigure::Client(metric) => format!("librdkafka_{}", metric.name()),
+        RdkafkaFigure::Broker(broker, metric) => {
+            labels.push(("broker", names::broker(config, broker)));
+            format!("librdkafka_broker_{}", metric.name())
         }
-    } else {
-        format!("librdkafka_{rest}")
+        RdkafkaFigure::Topic(topic, metric) => {
+            labels.push(("topic", names::topic(config, topic).to_owned()));
+            format!("librdkafka_topic_{}", metric.name())
+        }
+        RdkafkaFigure::Partition(partition, metric) => {
+            labels.push(("topic", names::topic(config, partition.topic).to_owned()));
+            labels.push(("partition", partition.number.to_string()));
+            format!("librdkafka_partition_{}", metric.name())
+        }
     };
     (name, labels)
 }

@@ -12,7 +12,9 @@ mod junit;
 mod model;
 mod openmetrics;
 pub mod output;
+pub mod serve;
 mod text;
+pub mod trace;
 
 pub use model::{
     ConsumerSummary, Expected, Fates, Happening, Latencies, LedgerSummary, Measured, MetricSummary,

@@ -8,41 +8,65 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::exposition::Exposed;
-use super::{Outcome, Report, SeriesRow};
+use super::{Measured, Outcome, Report, SeriesRow};
 
-/// Samples by labels: moments in seconds since 1970, and values.
-type Family = BTreeMap<String, Vec<(f64, f64)>>;
+/// Samples by labels: values, and their moments in seconds since 1970.
+type Family = BTreeMap<String, Vec<(f64, Option<f64>)>>;
+
+/// Samples by the name of their metric.
+#[derive(Default)]
+pub(super) struct Families(BTreeMap<String, Family>);
+
+impl Families {
+    /// Takes the next sample of a figure, if it has a value.
+    pub(super) fn push(&mut self, run: &str, exposed: &Exposed, value: Measured, at: Option<f64>) {
+        if let Some(value) = value.get() {
+            let family = self.0.entry(exposed.name.clone()).or_default();
+            let samples = family.entry(labels(run, exposed)).or_default();
+            // A negative zero is none.
+            samples.push((value + 0.0, at));
+        }
+    }
+
+    /// Family by family, series by series.
+    pub(super) fn text(self) -> String {
+        let mut text = String::new();
+        for (name, series) in self.0 {
+            let _written = writeln!(text, "# TYPE {name} gauge");
+            for (labels, samples) in series {
+                for (value, at) in samples {
+                    let _written = match at {
+                        Some(at) => writeln!(text, "{name}{labels} {value} {at:.3}"),
+                        None => writeln!(text, "{name}{labels} {value}"),
+                    };
+                }
+            }
+        }
+        text
+    }
+}
 
 /// All series of all runs.
 pub(super) fn render(outcomes: &[Outcome]) -> String {
-    let mut families: BTreeMap<&str, Family> = BTreeMap::new();
+    let mut families = Families::default();
+    let mut namesakes: BTreeMap<&str, u32> = BTreeMap::new();
     for outcome in outcomes {
         let Outcome::Ran(report) = outcome else {
             continue;
         };
+        // Two runs in one series would make its time go back.
+        let number = namesakes.entry(&report.scenario).or_default();
+        *number += 1;
+        let run = match number {
+            1 => report.scenario.clone(),
+            _ => format!("{}#{number}", report.scenario),
+        };
         for row in &report.series {
-            let Some(value) = row.values.last.get() else {
-                continue;
-            };
-            let labels = labels(report, &row.exposed);
-            let family = families.entry(&row.exposed.name).or_default();
-            let samples = family.entry(labels).or_default();
-            samples.push((moment(report, row), value));
+            let at = Some(moment(report, row));
+            families.push(&run, &row.exposed, row.values.last, at);
         }
     }
-    let mut text = String::new();
-    for (name, series) in families {
-        let _written = writeln!(text, "# TYPE {name} gauge");
-        for (labels, samples) in series {
-            for (at, value) in samples {
-                // A negative zero is none.
-                let value = value + 0.0;
-                let _written = writeln!(text, "{name}{labels} {value} {at:.3}");
-            }
-        }
-    }
-    text.push_str("# EOF\n");
-    text
+    families.text() + "# EOF\n"
 }
 
 /// Seconds since 1970 of a bucket's last sample.
@@ -51,8 +75,8 @@ fn moment(report: &Report, row: &SeriesRow) -> f64 {
 }
 
 /// `{scenario="…",client_id="…"}`
-fn labels(report: &Report, exposed: &Exposed) -> String {
-    let scenario = ("scenario", report.scenario.clone());
+fn labels(run: &str, exposed: &Exposed) -> String {
+    let scenario = ("scenario", run.to_owned());
     let all = std::iter::once(&scenario).chain(&exposed.labels);
     let shown: Vec<String> = all
         .map(|(name, value)| format!("{name}=\"{}\"", escaped(value)))

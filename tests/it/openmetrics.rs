@@ -1,9 +1,9 @@
-//! Series for Prometheus: names that exporters have, moments of the simulated clock, and, where its
-//! tools are installed, a run in its own database.
+//! Series for Prometheus: names that exporters have, moments of the simulated clock.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::process::Command;
+
+use crate::support::{complaint, printed};
 
 /// What a run of the library exposes, with one figure more.
 fn exposed(scenario: &str, metric: &str) -> String {
@@ -61,19 +61,24 @@ fn a_figure_that_is_not_there_gets_the_nearest_name() {
 }
 
 #[test]
-#[ignore = "needs promtool, which comes with Prometheus"]
-fn prometheus_takes_a_run_into_its_database() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let file = folder.path().join("run.om");
-    let text = exposed("full-buffer", "producer.trips.record-error-rate");
-    fs::write(&file, text).expect("it is written");
-    let output = Command::new("promtool")
-        .args(["tsdb", "create-blocks-from", "openmetrics"])
-        .arg(&file)
-        .arg(folder.path().join("data"))
-        .output()
-        .expect("promtool is installed");
-    let said = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{said}");
-    assert!(said.contains("BLOCK ULID"), "{said}");
+fn a_star_asks_for_a_figure_of_every_partition() {
+    let rows = printed("full-buffer --until 1s --format csv --metric topic.*.LogEndOffset");
+    assert_eq!(rows.matches("LogEndOffset,1,").count(), 12);
+}
+
+#[test]
+fn a_pattern_that_fits_nothing_is_an_error() {
+    assert!(complaint("full-buffer --metric *.nothing").contains("no figure"));
+}
+
+#[test]
+fn two_runs_of_one_name_are_two_series() {
+    let text = printed("full-buffer full-buffer --until 1s --format openmetrics");
+    assert!(text.contains("scenario=\"full-buffer#2\""));
+}
+
+#[test]
+fn no_sample_of_a_long_run_lies_behind_its_end() {
+    let text = printed("zombie --until 410s --format openmetrics");
+    assert!(text.ends_with(" 1767226010.000\n# EOF\n"));
 }

@@ -1,5 +1,6 @@
 //! What integration tests share: a scenario run to its end, and its report as text.
 
+use std::process::Command;
 use std::sync::Arc;
 
 use kdrill::insight::judge::Outcome;
@@ -42,6 +43,25 @@ pub fn run_to(scenario: Arc<Scenario>, moment: SimTime) -> Session {
     let mut session = Session::new(scenario);
     let _ = session.advance_to(moment, u64::MAX);
     session
+}
+
+/// `kdrill run` with these words.
+pub fn kdrill_run(words: &str) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
+    command.arg("run").args(words.split(' '));
+    command
+}
+
+/// What `kdrill run` prints.
+pub fn printed(words: &str) -> String {
+    String::from_utf8(kdrill_run(words).output().expect("it runs").stdout).expect("text")
+}
+
+/// Why `kdrill run` refuses these words.
+pub fn complaint(words: &str) -> String {
+    let output = kdrill_run(words).output().expect("it runs");
+    assert_eq!(output.status.code(), Some(2));
+    String::from_utf8(output.stderr).expect("text")
 }
 
 /// A moment.

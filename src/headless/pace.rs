@@ -1,0 +1,49 @@
+//! Holds a headless run to real time, for those who scrape it.
+
+#![expect(clippy::disallowed_methods, reason = "Prometheus scrapes in real time")]
+
+use std::time::{Duration, Instant};
+
+use crate::sim::time::SimTime;
+
+/// Real time between two steps of a run that keeps up.
+const STEP: Duration = Duration::from_millis(50);
+
+/// A clock that began at simulated time zero.
+pub(super) struct Pace {
+    began: Instant,
+    /// Simulated seconds in a real one.
+    speed: f64,
+    /// How far the run was allowed to go.
+    due: SimTime,
+}
+
+impl Pace {
+    /// Begins now. An infinite `speed` never waits.
+    pub(super) fn new(speed: f64) -> Self {
+        let due = if speed.is_finite() {
+            SimTime::ZERO
+        } else {
+            SimTime::NEVER
+        };
+        Self {
+            began: Instant::now(),
+            speed,
+            due,
+        }
+    }
+
+    /// How far the run may go.
+    pub(super) fn due(&self) -> SimTime {
+        self.due
+    }
+
+    /// Lets real time pass, unless the run is behind.
+    pub(super) fn wait(&mut self, reached: SimTime) {
+        if self.due <= reached {
+            std::thread::sleep(STEP);
+            let nanos = self.began.elapsed().as_nanos() as f64 * self.speed;
+            self.due = SimTime::from_nanos(nanos as u64);
+        }
+    }
+}

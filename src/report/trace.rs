@@ -1,0 +1,109 @@
+//! Facts as JSON lines, in their order.
+//!
+//! Invariants: the run does not notice; memory is that of one line; a trace that its limit cut
+//! short says so in its last line.
+
+pub mod entity;
+mod fields;
+mod line;
+
+use std::io::{self, Write};
+use std::ops::RangeInclusive;
+
+use serde_json::json;
+
+use crate::command::{Names, render};
+use crate::insight::kind::{FactKind, kind_name, severity};
+use crate::insight::sentence::sentence;
+use crate::scenario::Scenario;
+use crate::sim::fact::{Fact, Stamped};
+use crate::sim::time::SimTime;
+
+/// Facts in a trace at most, unless another limit is asked for.
+pub const FACTS_MAX: u64 = 100_000;
+
+/// Which facts are wanted: those that pass all three.
+#[derive(Clone, Debug)]
+pub struct Filter {
+    /// Of one of these kinds; of any where there are none.
+    pub kinds: Vec<FactKind>,
+    /// About one of these (see [`entity`]); about anything where there are none.
+    pub entities: Vec<String>,
+    /// At one of these moments.
+    pub time: RangeInclusive<SimTime>,
+}
+
+/// A trace that is being written.
+#[derive(Debug)]
+pub struct Trace<W> {
+    out: W,
+    filter: Filter,
+    facts_max: u64,
+    /// Facts that passed the filter, written or not.
+    wanted: u64,
+}
+
+impl<W: Write> Trace<W> {
+    /// Writes the first `facts_max` facts that pass `filter` to `out`.
+    pub fn new(out: W, filter: Filter, facts_max: u64) -> Self {
+        Self {
+            out,
+            filter,
+            facts_max,
+            wanted: 0,
+        }
+    }
+
+    /// Takes the next fact of a run.
+    pub fn push(
+        &mut self,
+        stamped: &Stamped,
+        scenario: &Scenario,
+        names: &Names,
+    ) -> io::Result<()> {
+        let (fact, config) = (&stamped.fact, &scenario.config);
+        let Filter {
+            kinds,
+            entities,
+            time,
+        } = &self.filter;
+        let is_wanted = time.contains(&stamped.at)
+            && (kinds.is_empty() || kinds.contains(&FactKind::of(fact)))
+            && (entities.is_empty() || fields::of(fact, config).is_about(entities));
+        self.wanted += u64::from(is_wanted);
+        if !is_wanted || self.facts_max < self.wanted {
+            return Ok(());
+        }
+        let mut line = fields::of(fact, config)
+            .with("scenario", scenario.name.as_str())
+            .with("at_seconds", stamped.at.as_seconds())
+            .with("kind", kind_name(fact))
+            .with("severity", severity(fact).word())
+            .with("text", sentence(fact, config));
+        if let Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } = fact {
+            line = line.with("command", render(command, names));
+        }
+        writeln!(self.out, "{}", line.json())
+    }
+
+    /// Hands on what is written so far.
+    pub fn flush(&mut self) -> io::Result<()> {
+        self.out.flush()
+    }
+
+    /// Wanted facts that the limit left out.
+    pub fn omitted(&self) -> u64 {
+        self.wanted.saturating_sub(self.facts_max)
+    }
+
+    /// No more facts come.
+    pub fn finish(mut self) -> io::Result<W> {
+        let (limit, omitted) = (self.facts_max, self.omitted());
+        if 0 < omitted {
+            let last = json!({ "kind": "trace-limit-reached", "limit": limit, "omitted": omitted });
+            writeln!(self.out, "{last}")?;
+        }
+        self.flush()?;
+        Ok(self.out)
+    }
+}

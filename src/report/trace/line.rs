@@ -1,0 +1,189 @@
+//! One line of a trace while it is put together: indices become names, and are noted as what the
+//! line is about.
+
+use std::collections::BTreeSet;
+use std::fmt::{Debug, Write as _};
+
+use serde_json::{Map, Value};
+
+use crate::command::text::{escaped, is_harmless};
+use crate::insight::names;
+use crate::sim::config::{Config, Peer};
+use crate::sim::fact::{Exception, Node};
+use crate::sim::ids::{
+    BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
+};
+
+/// Fields, and the entities that they name.
+pub(super) struct Line<'a> {
+    config: &'a Config,
+    fields: Map<String, Value>,
+    about: BTreeSet<String>,
+}
+
+impl<'a> Line<'a> {
+    pub(super) fn new(config: &'a Config) -> Self {
+        Self {
+            config,
+            fields: Map::new(),
+            about: BTreeSet::new(),
+        }
+    }
+
+    /// Whether it names one of `entities`.
+    pub(super) fn is_about(&self, entities: &[String]) -> bool {
+        entities.iter().any(|entity| self.about.contains(entity))
+    }
+
+    /// With sorted keys, and with an escape for whatever a terminal would obey.
+    pub(super) fn json(mut self) -> String {
+        self.fields
+            .insert("about".to_owned(), self.about.into_iter().collect());
+        let mut text = String::new();
+        for c in Value::Object(self.fields).to_string().chars() {
+            if is_harmless(c) {
+                text.push(c);
+                continue;
+            }
+            for unit in c.encode_utf16(&mut [0; 2]) {
+                let _written = write!(text, "\\u{unit:04x}");
+            }
+        }
+        text
+    }
+
+    pub(super) fn with(mut self, key: &str, value: impl Into<Value>) -> Self {
+        self.fields.insert(key.to_owned(), value.into());
+        self
+    }
+
+    /// Adds what not every fact of a kind has.
+    pub(super) fn maybe<T>(self, value: Option<T>, add: fn(Self, T) -> Self) -> Self {
+        match value {
+            Some(value) => add(self, value),
+            None => self,
+        }
+    }
+
+    /// The name of a variant: `SetupTimeout` is `setup-timeout`.
+    pub(super) fn word(self, key: &str, variant: impl Debug) -> Self {
+        let name = format!("{variant:?}");
+        let mut word = String::new();
+        for c in name.chars().take_while(char::is_ascii_alphanumeric) {
+            if c.is_ascii_uppercase() && !word.is_empty() {
+                word.push('-');
+            }
+            word.push(c.to_ascii_lowercase());
+        }
+        self.with(key, word)
+    }
+
+    pub(super) fn exception(self, exception: &Exception) -> Self {
+        self.with("error", exception.class.name())
+            .with("message", exception.text.as_str())
+    }
+
+    pub(super) fn key(self, key: &[u8]) -> Self {
+        self.with("key", String::from_utf8_lossy(key))
+    }
+
+    pub(super) fn producer(mut self, producer: ProducerIndex) -> Self {
+        self.note(Peer::Producer(producer));
+        let name = names::producer(self.config, producer);
+        self.with("producer", name)
+    }
+
+    pub(super) fn group(mut self, group: GroupIndex) -> Self {
+        self.note(Peer::Group(group));
+        let name = names::group(self.config, group);
+        self.with("group", name)
+    }
+
+    pub(super) fn consumer(self, consumer: ConsumerIndex) -> Self {
+        match self.config.consumers.get(consumer.index()) {
+            Some(known) => self.group(known.group).with("member", known.number),
+            None => self,
+        }
+    }
+
+    pub(super) fn topic(mut self, topic: TopicIndex) -> Self {
+        let name = names::topic(self.config, topic);
+        self.about.insert(format!("topic.{name}"));
+        self.with("topic", name)
+    }
+
+    pub(super) fn partition(mut self, partition: PartitionIndex) -> Self {
+        self.note_partition(partition);
+        let name = partition.name();
+        self.topic(name.topic).with("partition", name.number)
+    }
+
+    pub(super) fn transaction(mut self, id: &str, partitions: &[PartitionIndex]) -> Self {
+        self.about.insert(format!("txn.{}", escaped(id)));
+        let mut shown = Vec::new();
+        for &partition in partitions {
+            self.note_partition(partition);
+            shown.push(names::partition(self.config, partition));
+        }
+        self.with("transactional_id", id).with("partitions", shown)
+    }
+
+    pub(super) fn broker(mut self, key: &str, broker: Option<BrokerIndex>) -> Self {
+        let id = broker.and_then(|broker| self.note_broker(broker));
+        self.with(key, id)
+    }
+
+    pub(super) fn brokers(mut self, key: &str, brokers: &[BrokerIndex]) -> Self {
+        let ids: Value = brokers.iter().map(|&one| self.note_broker(one)).collect();
+        self.with(key, ids)
+    }
+
+    pub(super) fn node(self, node: Node) -> Self {
+        let (Node::Bootstrap(broker) | Node::Broker(broker)) = node;
+        self.broker("broker", Some(broker))
+            .with("bootstrap", matches!(node, Node::Bootstrap(_)))
+    }
+
+    pub(super) fn peer(mut self, key: &str, peer: Peer) -> Self {
+        self.note(peer);
+        let name = names::peer(self.config, peer);
+        self.with(key, name)
+    }
+
+    fn note(&mut self, peer: Peer) {
+        let config = self.config;
+        self.about.insert(match peer {
+            Peer::Producer(index) => format!("producer.{}", names::producer(config, index)),
+            Peer::Broker(index) => format!("broker.{}", names::broker(config, index)),
+            Peer::Group(index) | Peer::Member(index, _) => {
+                format!("consumer.{}", names::group(config, index))
+            }
+            Peer::Controller | Peer::Any => return,
+        });
+    }
+
+    /// Its id.
+    fn note_broker(&mut self, broker: BrokerIndex) -> Option<u32> {
+        self.note(Peer::Broker(broker));
+        Some(self.config.brokers.get(broker.index())?.id)
+    }
+
+    fn note_partition(&mut self, partition: PartitionIndex) {
+        let name = partition.name();
+        let topic = format!("topic.{}", names::topic(self.config, name.topic));
+        self.about
+            .extend([format!("{topic}.{}", name.number), topic]);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sim::testing::world;
+
+    #[test]
+    fn a_key_is_kept_and_not_obeyed() {
+        let json = Line::new(&world()).key("a\n\u{9b}2J".as_bytes()).json();
+        assert_eq!(json, r#"{"about":[],"key":"a\n\u009b2J"}"#);
+    }
+}
