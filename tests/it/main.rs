@@ -8,6 +8,7 @@ mod determinism;
 mod diff;
 mod fork;
 mod generated_transactions;
+mod guides;
 mod keys;
 mod ledger;
 mod limits;
