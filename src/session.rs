@@ -30,7 +30,7 @@ use crate::rehearsal::Rehearsal;
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::Scenario;
 use crate::sim::command::Command;
-use crate::sim::fact::{Fact, Stamped};
+use crate::sim::fact::Stamped;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 use crate::sim::{Advance, Output, Progress, Simulation};
@@ -66,6 +66,8 @@ pub enum Memory {
 pub struct Session {
     scenario: Arc<Scenario>,
     names: Names,
+    /// The version of the metadata that the names follow.
+    names_version: u64,
     simulation: Simulation,
     insight: Insight,
     /// Where the scenario is one.
@@ -101,6 +103,7 @@ impl Session {
         let rehearsal = plan.map(|plan| Rehearsal::new(plan, &mut insight, &config));
         let mut session = Self {
             names: Names::of(&config),
+            names_version: 0,
             simulation: Simulation::new(config),
             insight,
             rehearsal,
@@ -270,9 +273,9 @@ impl Session {
 
     /// Gives a command now; what it does, in a sentence.
     pub fn command(&mut self, line: &str) -> Result<String, CommandProblem> {
-        let command = command::parse(line, &self.names)?;
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
+        let command = command::parse(line, &self.names)?;
         let at = self.now();
         let reply = match self.reply(&command, line) {
             Ok(reply) => reply,
@@ -341,8 +344,20 @@ impl Session {
         }
     }
 
+    /// Everybody knows the producers and topics that the engine knows, and no others.
+    fn follow_config(&mut self) {
+        self.names = Names::of(self.simulation.config());
+        self.follow_topics();
+        self.insight
+            .follow_config(&self.simulation, self.next_sample);
+        if let Some(rehearsal) = &mut self.rehearsal {
+            rehearsal.follow_config(self.simulation.shared_config());
+        }
+    }
+
     /// The names follow what the cluster has.
     fn follow_topics(&mut self) {
+        self.names_version = self.simulation.metadata_version();
         let topics = 0..self.simulation.config().topics.len();
         for topic in topics.map(|place| TopicIndex(place as u16)) {
             let partitions = self.simulation.partitions_of(topic);
@@ -360,8 +375,12 @@ impl Session {
         else {
             return false;
         };
+        let brings_more = self.simulation.config().lacks_place_for(&entry.command);
         self.simulation.enqueue(entry.at, entry.command.clone());
         self.given += 1;
+        if brings_more {
+            self.follow_config();
+        }
         true
     }
 
@@ -381,8 +400,7 @@ impl Session {
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe(&self.output);
         }
-        let is_growth = |stamped: &Stamped| matches!(stamped.fact, Fact::PartitionsAdded { .. });
-        if self.output.facts.iter().any(is_growth) {
+        if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();
         }
         (self.output.facts.len() + self.output.flows.len()) as u64

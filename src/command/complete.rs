@@ -4,15 +4,19 @@ use std::ops::Range;
 
 use clap::{Arg, CommandFactory};
 
+use crate::kafka::config::{ConfigKey, broker, topic};
 use crate::kafka::error::ErrorCode;
 
 use super::grammar::Line;
+use super::inspect::LOG_DIR;
 use super::names::Names;
 use super::setting::{self, ClientVersion};
 use super::words;
 
 /// Completions offered at once at most.
 pub const COMPLETIONS_MAX: usize = 200;
+/// What `kafka-configs.sh` can be about.
+const ENTITY_TYPES: [&str; 4] = ["topics", "brokers", "clients", "users"];
 
 /// One way to go on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +68,11 @@ fn offers(done: &[&str], begun: &str, names: &Names) -> Vec<(String, String)> {
             let shown = commands.filter(|command| !command.is_hide_set());
             return shown.map(named).collect();
         };
+        // `--bootstrap-server HOST:PORT` may stand before a tool's verb.
+        if let (true, [_value, after @ ..]) = (first.starts_with("--"), after) {
+            rest = after;
+            continue;
+        }
         let Some(inner) = definition.find_subcommand(first).cloned() else {
             return Vec::new();
         };
@@ -163,19 +172,15 @@ fn values(
             .map(|id| (id.clone(), "transactional id".to_owned()))
             .collect(),
         "topic" => names.topics().map(str::to_owned).map(plain).collect(),
-        "partition" => {
-            let fits = |name: &String| name.starts_with(begun);
-            names
-                .partitions()
-                .filter(fits)
-                .take(COMPLETIONS_MAX)
-                .map(plain)
-                .collect()
-        }
+        "partition" => partitions("", begun, names),
+        "files" => folders(begun, names),
         "error" => ErrorCode::ALL
             .iter()
             .map(|error| (error.name().to_owned(), error.default_message().to_owned()))
             .collect(),
+        "broker_setting" => broker::dynamic::keys().map(to_be_set).collect(),
+        "topic_setting" => topic::table().map(to_be_set).collect(),
+        "entity_type" => ENTITY_TYPES.map(str::to_owned).map(plain).into(),
         "setting" => setting::keys(before.and_then(|name| client(name, names)))
             .into_iter()
             .map(|(key, help)| (format!("{key}="), help))
@@ -188,4 +193,29 @@ fn values(
 fn client(name: &str, names: &Names) -> Option<ClientVersion> {
     let (client, _) = names.client(names.producer(name)?)?;
     Some(client)
+}
+
+fn to_be_set(key: &ConfigKey) -> (String, String) {
+    (format!("{}=", key.name), key.help.to_owned())
+}
+
+/// The partitions that fit, each behind `before`.
+fn partitions(before: &str, begun: &str, names: &Names) -> Vec<(String, String)> {
+    let all = names.partitions().map(|name| format!("{before}{name}"));
+    all.filter(|text| text.starts_with(begun))
+        .take(COMPLETIONS_MAX)
+        .map(|text| (text, String::new()))
+        .collect()
+}
+
+/// The folders of partitions: of their leaders, or on each broker once a path is begun.
+fn folders(begun: &str, names: &Names) -> Vec<(String, String)> {
+    if !begun.starts_with('/') {
+        return partitions("", begun, names);
+    }
+    let disks = names.brokers().map(|id| format!("{LOG_DIR}{id}/"));
+    disks
+        .filter(|disk| disk.starts_with(begun) || begun.starts_with(disk))
+        .flat_map(|disk| partitions(&disk, begun, names))
+        .collect()
 }

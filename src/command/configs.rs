@@ -12,7 +12,10 @@ use super::parse::Resolver;
 use super::problem::CommandProblem;
 
 /// What `kafka-configs.sh` puts before the words of an exception (`ConfigCommand`).
-const ERROR: &str = "Error while executing config command: ";
+pub(super) const ERROR: &str = "Error while executing config command: ";
+/// What it says to entities of several types.
+pub(super) const NOT_TOGETHER: &str =
+    "Only 'users' and 'clients' entity types may be specified together";
 /// The quota that is simulated.
 const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
 /// Quotas that Kafka has, too.
@@ -22,7 +25,7 @@ const OTHER_QUOTAS: [&str; 3] = [
     "controller_mutation_rate",
 ];
 const USAGE: &str = "usage: kafka-configs.sh --alter|--describe --entity-type \
-                     topics|clients|users --entity-name NAME [--add-config K=V,…] \
+                     topics|brokers|clients|users --entity-name NAME [--add-config K=V,…] \
                      [--delete-config K,…]";
 
 /// Whose configuration it is about.
@@ -36,6 +39,10 @@ impl Resolver<'_> {
         if tool.alter == tool.describe {
             let message = "Command must include exactly one action: --describe, --alter".to_owned();
             return Err(self.misused(message));
+        }
+        let has_type = tool.entity_type.iter().any(|kind| kind == "brokers");
+        if has_type || tool.broker.is_some() || tool.broker_defaults {
+            return self.configs_of_brokers(tool);
         }
         let entity = self.entity(tool)?;
         if tool.describe {
@@ -51,7 +58,25 @@ impl Resolver<'_> {
         }
     }
 
-    fn misused(&self, message: String) -> CommandProblem {
+    /// `topic config`.
+    pub(super) fn topic_config(
+        &self,
+        name: &str,
+        setting: &str,
+    ) -> Result<Command, CommandProblem> {
+        let topic = self.topic_of_configs(name)?;
+        let (key, value) = self.key_and_value(setting)?;
+        self.topic_changes(topic, vec![(key, Some(value))])
+    }
+
+    /// `KEY=VALUE`.
+    pub(super) fn key_and_value(&self, setting: &str) -> Result<(String, String), CommandProblem> {
+        let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(setting));
+        let (key, value) = setting.split_once('=').ok_or_else(wrong)?;
+        Ok((key.trim().to_owned(), value.trim().to_owned()))
+    }
+
+    pub(super) fn misused(&self, message: String) -> CommandProblem {
         let end = self.place.end;
         CommandProblem::new(message, end..end).hint(USAGE)
     }
@@ -78,25 +103,20 @@ impl Resolver<'_> {
                 ("topics", QuotaName::Of(name)) => topic = Some(name),
                 ("clients", name) => quota.client_id = Some(name),
                 ("users", name) => quota.user = Some(name),
-                (
-                    "topics" | "brokers" | "broker-loggers" | "ips" | "client-metrics" | "groups",
-                    _,
-                ) => {
+                ("topics" | "broker-loggers" | "ips" | "client-metrics" | "groups", _) => {
                     let message = format!("`--entity-type {kind}` is not yet in this version");
                     return Err(CommandProblem::new(message, self.place.of(kind)));
                 }
                 _ => {
                     let message = format!("Invalid entity type {kind}");
                     let problem = CommandProblem::new(message, self.place.of(kind));
-                    return Err(problem.hint("it can be topics, clients or users"));
+                    return Err(problem.hint("it can be topics, brokers, clients or users"));
                 }
             }
         }
         let has_quota = quota.user.is_some() || quota.client_id.is_some();
         match topic {
-            Some(_) if has_quota => Err(self.misused(
-                "Only 'users' and 'clients' entity types may be specified together".to_owned(),
-            )),
+            Some(_) if has_quota => Err(self.misused(NOT_TOGETHER.to_owned())),
             Some(name) => Ok(Entity::Topic(self.topic_of_configs(&name)?)),
             None if has_quota => Ok(Entity::Quota(quota)),
             None => Err(self.misused("At least one entity type must be specified".to_owned())),
@@ -117,7 +137,7 @@ impl Resolver<'_> {
     }
 
     /// What is to be set, and what is to be deleted.
-    fn changes(
+    pub(super) fn changes(
         &self,
         tool: &KafkaConfigs,
     ) -> Result<Vec<(String, Option<String>)>, CommandProblem> {

@@ -1,16 +1,17 @@
 //! What `kafka-configs.sh` prints (`ConfigCommand`).
 //!
-//! Simplifications: what differs from the brokers' defaults counts as set on the topic;
-//! `min.insync.replicas` also has a cluster-wide dynamic default, as every cluster with eligible
-//! leader replicas has.
+//! Simplification: the synonyms of a topic's keys are those of the first broker, where the real
+//! tool asks any.
 
+use crate::kafka::config::DefaultValue;
+use crate::kafka::config::broker::{self, dynamic};
 use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
-use crate::kafka::settings::TopicSettings;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
 
+use super::configs::ERROR;
 use super::text::append;
 
 /// What the tool prints when it has changed something; nothing for other commands.
@@ -19,6 +20,10 @@ pub fn completed(command: &Command, config: &Config) -> Option<String> {
         Command::SetTopic { topic, .. } => {
             format!("config for topic {}", config.topics[topic.index()].name)
         }
+        Command::SetBroker { broker, .. } => match broker {
+            Some(broker) => format!("config for broker {}", config.brokers[broker.index()].id),
+            None => "default config for brokers in the cluster".to_owned(),
+        },
         Command::SetQuota { entity, .. } => {
             let (kind, name) = match (&entity.user, &entity.client_id) {
                 (Some(name), _) => ("user", name),
@@ -59,76 +64,92 @@ fn who(entity: &QuotaEntity) -> String {
     user.chain(client).collect::<Vec<_>>().join(", ")
 }
 
+/// `--alter` of a topic or of brokers: what is printed, or why it fails.
+pub(super) fn altered(command: &Command, simulation: &Simulation) -> Result<String, String> {
+    let checked = simulation.check_admin(command);
+    checked.map_err(|text| format!("{ERROR}{text}"))?;
+    Ok(completed(command, simulation.config()).unwrap_or_default())
+}
+
 /// `--describe` of a topic.
 pub(super) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> String {
-    let config = simulation.config();
-    let name = &config.topics[topic.index()].name;
-    let (Some(settings), Some(broker)) = (simulation.topic_settings(topic), config.brokers.first())
-    else {
+    let name = &simulation.config().topics[topic.index()].name;
+    if simulation.partitions_of(topic) == 0 {
         return format!("The topic '{name}' doesn't exist and doesn't have dynamic config.\n");
-    };
+    }
     let mut text = format!("Dynamic configs for topic {name} are:\n");
-    let defaults = shown(&broker.settings.topic_defaults);
-    let set = shown(settings).into_iter().zip(defaults).zip(BROKER_NAMES);
-    for (((key, value), (_, default)), broker_key) in set {
-        if value == default {
-            continue;
+    for (key, value) in simulation.topic_configs(topic) {
+        let mut all = vec![format!("DYNAMIC_TOPIC_CONFIG:{key}={value}")];
+        if let Some(of_broker) = dynamic::synonym(key) {
+            all.extend(synonyms(of_broker.name, BrokerIndex(0), simulation));
         }
-        let default = match broker_key {
-            Some(name @ "min.insync.replicas") => format!(
-                ", DYNAMIC_DEFAULT_BROKER_CONFIG:{name}={default}, DEFAULT_CONFIG:{name}={default}"
-            ),
-            Some(name) => format!(", DEFAULT_CONFIG:{name}={default}"),
-            None => String::new(),
-        };
-        append(
-            &mut text,
-            format_args!(
-                "  {key}={value} sensitive=false synonyms={{DYNAMIC_TOPIC_CONFIG:{key}={value}\
-                 {default}}}\n"
-            ),
-        );
+        entry(&mut text, (key, value), &all);
     }
     text
 }
 
-/// A topic's settings by name, in the order of the tool, which sorts them.
-fn shown(settings: &TopicSettings) -> [(&'static str, String); 9] {
-    let limit = |limit: Option<u64>| limit.map_or_else(|| "-1".to_owned(), |it| it.to_string());
-    [
-        (
-            "delete.retention.ms",
-            settings.delete_retention_ms.to_string(),
-        ),
-        ("max.message.bytes", settings.max_message_bytes.to_string()),
-        (
-            "min.compaction.lag.ms",
-            settings.min_compaction_lag_ms.to_string(),
-        ),
-        (
-            "min.insync.replicas",
-            settings.min_insync_replicas.to_string(),
-        ),
-        ("retention.bytes", limit(settings.retention_bytes)),
-        ("retention.ms", limit(settings.retention_ms)),
-        ("segment.bytes", settings.segment_bytes.to_string()),
-        ("segment.ms", settings.segment_ms.to_string()),
-        (
-            "unclean.leader.election.enable",
-            settings.unclean_leader_election.to_string(),
-        ),
-    ]
+/// `--describe` of brokers and of their default. One that does not answer fails the tool where it
+/// is named, and is left out of all.
+pub(super) fn describe_brokers(
+    brokers: &[Option<BrokerIndex>],
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let mut text = String::new();
+    for &broker in brokers {
+        match broker.map(|broker| (broker, simulation.check_answers(broker))) {
+            None => text.push_str("Default configs for brokers in the cluster are:\n"),
+            Some((_, Err(why))) if brokers.len() == 1 => return Err(format!("{ERROR}{why}")),
+            Some((_, Err(_))) => continue,
+            Some((broker, Ok(()))) => {
+                let id = simulation.config().brokers[broker.index()].id;
+                append(
+                    &mut text,
+                    format_args!("Dynamic configs for broker {id} are:\n"),
+                );
+            }
+        }
+        for (key, value) in simulation.broker_configs(broker) {
+            let all = match broker {
+                Some(broker) => synonyms(key, broker, simulation),
+                None => vec![format!("DYNAMIC_DEFAULT_BROKER_CONFIG:{key}={value}")],
+            };
+            entry(&mut text, (key, value), &all);
+        }
+    }
+    Ok(text)
 }
 
-/// The brokers' names for the same. Times that a broker says in hours have no default of their own.
-const BROKER_NAMES: [Option<&str>; 9] = [
-    Some("log.cleaner.delete.retention.ms"),
-    Some("message.max.bytes"),
-    Some("log.cleaner.min.compaction.lag.ms"),
-    Some("min.insync.replicas"),
-    Some("log.retention.bytes"),
-    None,
-    Some("log.segment.bytes"),
-    None,
-    Some("unclean.leader.election.enable"),
-];
+fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
+    let synonyms = synonyms.join(", ");
+    append(
+        text,
+        format_args!("  {key}={value} sensitive=false synonyms={{{synonyms}}}\n"),
+    );
+}
+
+/// Everything that gives a key of a broker a value; what counts comes first.
+fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> Vec<String> {
+    let config = simulation.config();
+    let set = |level| {
+        simulation
+            .broker_configs(level)
+            .get(key)
+            .map(String::as_str)
+    };
+    let mut file = config.brokers[at.index()].given.iter();
+    let in_file = file.find_map(|(name, value)| (name == key).then_some(value.as_str()));
+    let default = match broker::find(key).map(|key| key.default(config.kafka)) {
+        Some(DefaultValue::Text(text)) => Some(text),
+        _ => None,
+    };
+    let sources = [
+        ("DYNAMIC_BROKER_CONFIG", set(Some(at))),
+        ("DYNAMIC_DEFAULT_BROKER_CONFIG", set(None)),
+        ("STATIC_BROKER_CONFIG", in_file),
+        ("DEFAULT_CONFIG", default),
+    ];
+    sources
+        .into_iter()
+        .filter_map(|(source, value)| Some(format!("{source}:{key}={}", value?)))
+        .collect()
+}

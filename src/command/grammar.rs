@@ -3,7 +3,9 @@
 //! Names stay strings here; `parse` looks them up. An argument's id says what it names, which is
 //! how completion knows what to offer.
 
+mod configs;
 mod groups;
+mod inspect;
 mod topics;
 
 use clap::{Parser, Subcommand};
@@ -12,7 +14,9 @@ use crate::sim::time::SimSpan;
 
 use super::units;
 
+pub(super) use configs::{KafkaConfigs, TopicVerb};
 pub(super) use groups::{KafkaConsumerGroups, KafkaGetOffsets};
+pub(super) use inspect::{KafkaDumpLog, KafkaFeatures, KafkaMetadataQuorum, QuorumVerb};
 pub(super) use topics::KafkaTopics;
 
 /// One line.
@@ -66,6 +70,9 @@ pub(super) enum Verb {
     /// What befalls a consumer's process, or every member of a group
     #[command(subcommand)]
     Consumer(ConsumerVerb),
+    /// Knobs of one topic
+    #[command(subcommand)]
+    Topic(TopicVerb),
     /// Change a configuration
     #[command(subcommand)]
     Set(SetVerb),
@@ -87,7 +94,7 @@ pub(super) enum Verb {
         #[arg(long, value_name = "N", value_parser = count)]
         record: Option<u32>,
     },
-    /// Kafka's own tool: see topics, or give one more partitions
+    /// Kafka's own tool: see, create and delete topics, or give one more partitions
     #[command(name = "kafka-topics.sh")]
     KafkaTopics(KafkaTopics),
     /// Kafka's own tool: elect leaders, preferred ones or whoever is alive
@@ -96,7 +103,7 @@ pub(super) enum Verb {
     /// Kafka's own tool: move partitions to other brokers
     #[command(name = "kafka-reassign-partitions.sh")]
     KafkaReassignPartitions(KafkaReassignPartitions),
-    /// Kafka's own tool: quotas of clients and configurations of topics
+    /// Kafka's own tool: quotas of clients, configurations of topics and brokers
     #[command(name = "kafka-configs.sh")]
     KafkaConfigs(KafkaConfigs),
     /// Kafka's own tool: see transactions, find those that hang, and end them
@@ -108,6 +115,15 @@ pub(super) enum Verb {
     /// Kafka's own tool: the first and last offsets of partitions
     #[command(name = "kafka-get-offsets.sh")]
     KafkaGetOffsets(KafkaGetOffsets),
+    /// Kafka's own tool: the batches, records and markers in a replica's files
+    #[command(name = "kafka-dump-log.sh")]
+    KafkaDumpLog(KafkaDumpLog),
+    /// Kafka's own tool: who controls the cluster, and who lags behind
+    #[command(name = "kafka-metadata-quorum.sh")]
+    KafkaMetadataQuorum(KafkaMetadataQuorum),
+    /// Kafka's own tool: the feature levels of the cluster
+    #[command(name = "kafka-features.sh")]
+    KafkaFeatures(KafkaFeatures),
 }
 
 /// Flags of `TransactionsCommand`.
@@ -197,54 +213,6 @@ pub(super) struct AbortFlags {
     /// For brokers before 3.0: as `describe-producers` shows it
     #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
     pub(super) coordinator_epoch: Option<i32>,
-}
-
-/// Flags of `ConfigCommand`.
-#[derive(Debug, clap::Args)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "the actions of Kafka's tool are flags, and it counts them itself"
-)]
-pub(super) struct KafkaConfigs {
-    /// Where the real tool finds the cluster; here there is one
-    #[arg(long, value_name = "HOST:PORT")]
-    pub(super) bootstrap_server: Option<String>,
-    /// Change a configuration
-    #[arg(long)]
-    pub(super) alter: bool,
-    /// Show configurations
-    #[arg(long)]
-    pub(super) describe: bool,
-    /// `topics`, `clients` or `users`; the last two can stand together
-    #[arg(long, value_name = "TYPE")]
-    pub(super) entity_type: Vec<String>,
-    /// Which one
-    #[arg(long, value_name = "NAME")]
-    pub(super) entity_name: Vec<String>,
-    /// All that have no quota by name
-    #[arg(long)]
-    pub(super) entity_default: bool,
-    /// Short for `--entity-type topics --entity-name`
-    #[arg(long, value_name = "TOPIC")]
-    pub(super) topic: Option<String>,
-    /// Short for `--entity-type clients --entity-name`
-    #[arg(long, value_name = "CLIENT_ID")]
-    pub(super) client: Option<String>,
-    /// Short for `--entity-type clients --entity-default`
-    #[arg(long)]
-    pub(super) client_defaults: bool,
-    /// Short for `--entity-type users --entity-name`; who does not log in is `ANONYMOUS`
-    #[arg(long, value_name = "USER")]
-    pub(super) user: Option<String>,
-    /// Short for `--entity-type users --entity-default`
-    #[arg(long)]
-    pub(super) user_defaults: bool,
-    /// `producer_byte_rate=1048576`, or `retention.ms=3600000,max.message.bytes=2000000`
-    #[arg(long, value_name = "KEY=VALUE,…")]
-    pub(super) add_config: Option<String>,
-    /// What shall be as if it had never been set
-    #[arg(long, value_name = "KEY,…")]
-    pub(super) delete_config: Option<String>,
 }
 
 /// Flags of `LeaderElectionCommand`.
@@ -361,6 +329,15 @@ pub(super) enum BrokerVerb {
         /// Which broker, by id
         #[arg(value_name = "BROKER")]
         broker: String,
+    },
+    /// Change a dynamic configuration, as `kafka-configs.sh` does
+    Config {
+        /// Which broker, by id; `*` is the default of the cluster
+        #[arg(value_name = "BROKER")]
+        broker: String,
+        /// message.max.bytes=2000000
+        #[arg(value_name = "KEY=VALUE")]
+        broker_setting: String,
     },
 }
 
@@ -488,6 +465,12 @@ pub(super) enum ProducerVerb {
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
+    /// One more instance starts, with the same load and configuration, `transactional.id` too
+    Clone {
+        /// Which producer
+        #[arg(value_name = "PRODUCER")]
+        producer: String,
+    },
 }
 
 #[derive(Debug, Subcommand)]
@@ -581,11 +564,3 @@ fn limit(text: &str) -> Result<Limit, units::QuantityError> {
         units::byte_rate(text).map(Some).map(Limit)
     }
 }
-
-/// Words that the format knows and this version does not simulate yet, longest first.
-pub(super) const LATER: &[&[&str]] = &[
-    &["producer", "clone"],
-    &["broker", "config"],
-    &["topic"],
-    &["kafka-dump-log.sh"],
-];

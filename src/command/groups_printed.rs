@@ -56,14 +56,8 @@ pub(super) fn outcome(
     match command {
         Command::ResetOffsets(reset) => Some(planned(reset, simulation)),
         Command::DeleteOffsets { group, scope } => {
-            let allowed = simulation.check_delete_offsets(*group);
             let partitions = simulation.partitions_in_scope(*group, scope);
-            Some(deleted_offsets(
-                simulation,
-                *group,
-                &partitions,
-                allowed.err().as_deref(),
-            ))
+            Some(deleted_offsets(simulation, *group, &partitions))
         }
         Command::DeleteGroup(group) => {
             let name = name(simulation, *group);
@@ -122,19 +116,21 @@ fn deleted_offsets(
     simulation: &Simulation,
     group: GroupIndex,
     partitions: &[PartitionIndex],
-    refused: Option<&str>,
 ) -> Result<String, String> {
+    let check = |it: &PartitionIndex| simulation.check_delete_offsets(group, it.name().topic);
+    let refused = partitions.iter().filter(|it| check(it).is_err()).count();
     let group = name(simulation, group);
     let mut text = match refused {
-        None => format!("Request succeeded for deleting offsets from group {group}.\n"),
-        Some(_) => format!("Error: Encountered some partition-level error for group {group}:\n"),
+        0 => format!("Request succeeded for deleting offsets from group {group}.\n"),
+        _ => "Error: Encountered some partition-level error, see the follow-up details.\n".into(),
     };
     append(
         &mut text,
         format_args!("\n{:<15} {:<10} {:<15}", "TOPIC", "PARTITION", "STATUS"),
     );
-    let status = refused.map_or("Successful".to_owned(), |why| format!("Error: {why}"));
     for &partition in partitions {
+        let why = check(&partition).err();
+        let status = why.map_or("Successful".to_owned(), |why| format!("Error: {why}"));
         let topic = topic(simulation, partition);
         let number = partition.name().number;
         append(
@@ -143,7 +139,7 @@ fn deleted_offsets(
         );
     }
     text.push('\n');
-    if refused.is_some() {
+    if refused > 0 && refused == partitions.len() {
         Err(text)
     } else {
         Ok(text)

@@ -5,20 +5,26 @@
 //! definition. Invariants: [`render`] and [`parse`] are each other's inverse; a problem names the
 //! stretch of the line that it is about, so that a caret can point there.
 
+mod broker_configs;
 mod complete;
 mod configs;
 mod configs_tool;
+mod dump_log;
 mod election;
+mod features;
 mod grammar;
 mod groups;
 mod groups_printed;
 #[cfg(test)]
 mod groups_tests;
+mod inspect;
 mod names;
+mod new_topics;
 mod offsets;
 mod parse;
 mod problem;
 mod proposal;
+mod quorum;
 mod reassign;
 mod reference;
 mod render;

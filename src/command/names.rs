@@ -1,6 +1,6 @@
 //! The names that commands use, looked up both ways.
 
-use crate::sim::config::{ClientConfig, Config, ConsumerConfig, Peer};
+use crate::sim::config::{ClientConfig, Config, ConsumerConfig, PARTITIONS_MAX, Peer};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
@@ -118,7 +118,7 @@ impl Names {
     /// A topic has so many partitions by now.
     pub fn set_partitions(&mut self, topic: TopicIndex, partitions: u32) {
         if let Some(topic) = self.topics.get_mut(topic.index()) {
-            topic.partitions = partitions;
+            topic.partitions = partitions.min(PARTITIONS_MAX);
         }
     }
 

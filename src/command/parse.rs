@@ -8,14 +8,15 @@ use clap::{CommandFactory, Parser};
 use crate::kafka::config::{MASK, is_secret};
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, CoordinatorKill, LinkFault, ProducerFault,
+    BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, Inspection, LinkFault,
+    ProducerFault,
 };
-use crate::sim::config::Peer;
+use crate::sim::config::{PRODUCERS_MAX, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 
 use super::grammar::{
-    BrokerVerb, ConsumerVerb, CoordinatorVerb, DiskVerb, LATER, Line, LinkVerb, ProducerVerb,
-    ResponsesVerb, SetVerb, Verb,
+    BrokerVerb, ConsumerVerb, CoordinatorVerb, DiskVerb, Line, LinkVerb, ProducerVerb,
+    ResponsesVerb, SetVerb, TopicVerb, Verb,
 };
 use super::names::Names;
 use super::problem::CommandProblem;
@@ -81,12 +82,6 @@ impl Places<'_> {
 
 /// The words that choose a command are known.
 fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
-    let texts: Vec<&str> = place.words.iter().map(|word| word.text.as_str()).collect();
-    if let Some(later) = LATER.iter().find(|later| texts.starts_with(later)) {
-        let range = place.words[0].range.start..place.words[later.len() - 1].range.end;
-        let message = format!("`{}` is not yet in this version", later.join(" "));
-        return Err(CommandProblem::new(message, range));
-    }
     let mut definition = Line::command();
     let mut words = place.words.iter();
     while definition.has_subcommands() {
@@ -236,6 +231,10 @@ impl Resolver<'_> {
                     value,
                 }
             }
+            Verb::Topic(TopicVerb::Config {
+                topic,
+                topic_setting,
+            }) => self.topic_config(&topic, &topic_setting)?,
             Verb::Follow { key, record } => Command::Follow { key, record },
             Verb::KafkaTopics(tool) => self.kafka_topics(&tool)?,
             Verb::KafkaLeaderElection(tool) => self.kafka_leader_election(&tool)?,
@@ -244,6 +243,9 @@ impl Resolver<'_> {
             Verb::KafkaTransactions(tool) => self.kafka_transactions(&tool.verb)?,
             Verb::KafkaConsumerGroups(tool) => self.kafka_consumer_groups(&tool)?,
             Verb::KafkaGetOffsets(tool) => self.kafka_get_offsets(&tool)?,
+            Verb::KafkaDumpLog(tool) => self.kafka_dump_log(&tool)?,
+            Verb::KafkaMetadataQuorum(tool) => self.kafka_metadata_quorum(&tool.verb)?,
+            Verb::KafkaFeatures(_) => Command::Inquire(Inquiry::Inspect(Inspection::Features)),
             Verb::Rate { producer, rate } => Command::SetRate {
                 producer: self.producer(&producer)?,
                 micro_records_per_second: rate,
@@ -265,6 +267,10 @@ impl Resolver<'_> {
             BrokerVerb::Resume { broker } => (broker, BrokerFault::Resume),
             BrokerVerb::Slow { broker, by } => (broker, BrokerFault::Slow(by)),
             BrokerVerb::Fence { broker } => (broker, BrokerFault::Fence),
+            BrokerVerb::Config {
+                broker,
+                broker_setting,
+            } => return self.broker_config(&broker, &broker_setting),
         };
         Ok(Command::Broker(self.broker(&broker)?, fault))
     }
@@ -327,8 +333,20 @@ impl Resolver<'_> {
             ProducerVerb::Resume { producer } => (producer, ProducerFault::Resume),
             ProducerVerb::Crash { producer } => (producer, ProducerFault::Crash),
             ProducerVerb::Restart { producer } => (producer, ProducerFault::Restart),
+            ProducerVerb::Clone { producer } => return self.producer_clone(&producer),
         };
         Ok(Command::Producer(self.producer(&producer)?, fault))
+    }
+
+    fn producer_clone(&self, name: &str) -> Result<Command, CommandProblem> {
+        let original = self.producer(name)?;
+        let count = self.names.producers().count();
+        if count >= PRODUCERS_MAX {
+            let message = format!("a run has at most {PRODUCERS_MAX} producers");
+            return Err(CommandProblem::new(message, self.place.of(name)));
+        }
+        let clone = ProducerIndex(count as u16);
+        Ok(Command::CloneProducer { original, clone })
     }
 
     fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Command, CommandProblem> {
@@ -388,7 +406,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn partition(&self, name: &str) -> Result<TopicPartition, CommandProblem> {
+    pub(super) fn partition(&self, name: &str) -> Result<TopicPartition, CommandProblem> {
         self.names.partition(name).ok_or_else(|| {
             let topic = name.rsplit_once('-').map_or(name, |(topic, _)| topic);
             let own = format!("{topic}-");

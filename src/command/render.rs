@@ -11,7 +11,10 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use super::names::Names;
 use super::units::{show_byte_rate, show_duration, show_millionths};
-use super::{election, groups, offsets, proposal, reassign, transactions};
+use super::{
+    broker_configs, election, groups, inspect, new_topics, offsets, proposal, reassign,
+    transactions,
+};
 
 /// The line that [`super::parse`] reads as this command.
 pub fn render(command: &Command, names: &Names) -> String {
@@ -47,8 +50,14 @@ pub fn render(command: &Command, names: &Names) -> String {
         | Command::ResetOffsets(_)
         | Command::DeleteOffsets { .. }
         | Command::DeleteGroup(_)
+        | Command::SetBroker { .. }
+        | Command::CreateTopic(_)
+        | Command::DeleteTopic(..)
         | Command::SetQuota { .. }
         | Command::SetTopic { .. } => tool_line(command, names),
+        Command::CloneProducer { original, .. } => {
+            format!("producer clone {}", names.producer_name(*original))
+        }
         Command::Follow { key, record } => follow_line(key, *record),
         Command::Producer(producer, fault) => producer_line(*fault, names.producer_name(*producer)),
         Command::Consumer(consumer, fault) => {
@@ -67,14 +76,7 @@ pub fn render(command: &Command, names: &Names) -> String {
             producer,
             key,
             value,
-        } => {
-            let setting = format!("{key}={value}");
-            format!(
-                "set producer {} {}",
-                names.producer_name(*producer),
-                quoted(&setting)
-            )
-        }
+        } => client_line(names.producer_name(*producer), key, value),
         Command::SetRate {
             producer,
             micro_records_per_second,
@@ -90,16 +92,11 @@ pub fn render(command: &Command, names: &Names) -> String {
 fn tool_line(command: &Command, names: &Names) -> String {
     match command {
         Command::PlacePartitions { topic, replicas } => {
-            let ids = |replicas: &Vec<BrokerIndex>| {
-                let ids = replicas.iter().map(|broker| names.broker_name(*broker));
-                ids.collect::<Vec<_>>().join(":")
-            };
-            let assignment: Vec<String> = replicas.iter().map(ids).collect();
             format!(
                 "kafka-topics.sh --alter --topic {} --partitions {} --replica-assignment {}",
                 names.topic_name(*topic),
                 replicas.len(),
-                assignment.join(",")
+                assignment(replicas, names)
             )
         }
         Command::AddPartitions { topic, partitions } => format!(
@@ -114,6 +111,8 @@ fn tool_line(command: &Command, names: &Names) -> String {
         Command::Reassign(reassign) => reassign::line(reassign, names),
         Command::AbortTransaction(abort) => transactions::abort_line(abort, names),
         Command::ForceTerminate(id) => transactions::terminate_line(id),
+        Command::CreateTopic(new) => new_topics::create_line(new, names),
+        Command::DeleteTopic(name, if_needless) => new_topics::delete_line(name, *if_needless),
         _ => configs_line(command, names),
     }
 }
@@ -138,6 +137,11 @@ fn configs_line(command: &Command, names: &Names) -> String {
         Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
             groups::line(command, names)
         }
+        Command::SetBroker { broker, changes } => format!(
+            "kafka-configs.sh --alter {}{}",
+            broker_configs::flags(&[*broker], names),
+            change_flags(changes)
+        ),
         Command::SetTopic { topic, changes } => format!(
             "kafka-configs.sh --alter --topic {}{}",
             names.topic_name(*topic),
@@ -178,6 +182,11 @@ fn inquiry_line(inquiry: &Inquiry, names: &Names) -> String {
         Inquiry::Transactions(inquiry) => transactions::line(inquiry, names),
         Inquiry::FilterTopics(topic, filter) => filter_line(*topic, *filter, names),
         Inquiry::Groups(_) => groups::line(&Command::Inquire(inquiry.clone()), names),
+        Inquiry::DescribeBrokerConfigs(brokers) => format!(
+            "kafka-configs.sh --describe {}",
+            broker_configs::flags(brokers, names)
+        ),
+        Inquiry::Inspect(inspection) => inspect::line(inspection, names),
         Inquiry::Offsets(inquiry) => offsets::line(inquiry, names),
     }
 }
@@ -297,4 +306,18 @@ fn limit(rate: Option<u64>) -> String {
 
 fn quoted(word: &str) -> Cow<'_, str> {
     shell_words::quote(word)
+}
+
+fn client_line(producer: &str, key: &str, value: &str) -> String {
+    let setting = format!("{key}={value}");
+    format!("set producer {producer} {}", quoted(&setting))
+}
+
+/// `1:2,2:3`: the brokers of each partition.
+pub(super) fn assignment(placed: &[Vec<BrokerIndex>], names: &Names) -> String {
+    let ids = |replicas: &Vec<BrokerIndex>| {
+        let ids = replicas.iter().map(|broker| names.broker_name(*broker));
+        ids.collect::<Vec<_>>().join(":")
+    };
+    placed.iter().map(ids).collect::<Vec<_>>().join(",")
 }

@@ -11,10 +11,12 @@ use crate::sim::command::{Command, Inquiry, TopicFilter};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 
-use super::configs_tool::{describe_quotas, describe_topic};
+use super::configs_tool::{altered, describe_brokers, describe_quotas, describe_topic};
 use super::problem::CommandProblem;
 use super::text::append;
-use super::{election, groups_printed, offsets, proposal, reassign, transactions};
+use super::{
+    election, groups_printed, inspect, new_topics, offsets, proposal, reassign, transactions,
+};
 
 /// The tool refused what the `line` asks for.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
@@ -46,6 +48,14 @@ pub fn outcome(
         Command::Inquire(Inquiry::ProposeMoves { topics, brokers }) => {
             proposal::answer(topics, brokers, simulation)
         }
+        Command::CreateTopic(_) | Command::DeleteTopic(..) => {
+            new_topics::outcome(command, simulation)
+        }
+        Command::SetBroker { .. } | Command::SetTopic { .. } => altered(command, simulation),
+        Command::Inquire(Inquiry::DescribeBrokerConfigs(brokers)) => {
+            describe_brokers(brokers, simulation)
+        }
+        Command::Inquire(Inquiry::Inspect(inspection)) => inspect::answer(inspection, simulation),
         _ => groups_printed::outcome(command, simulation)?,
     };
     let whole = 0..line.trim_end().len();
@@ -82,6 +92,12 @@ pub fn answer(inquiry: &Inquiry, simulation: &Simulation) -> String {
             .collect(),
         Inquiry::Groups(inquiry) => {
             groups_printed::answer(inquiry, simulation).unwrap_or_else(|text| text)
+        }
+        Inquiry::DescribeBrokerConfigs(brokers) => {
+            describe_brokers(brokers, simulation).unwrap_or_else(|text| text)
+        }
+        Inquiry::Inspect(inspection) => {
+            inspect::answer(inspection, simulation).unwrap_or_else(|text| text)
         }
         Inquiry::Offsets(inquiry) => offsets::answer(inquiry, simulation),
         Inquiry::ProposeMoves { topics, brokers } => {
@@ -132,7 +148,10 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
     let name = name_of(simulation, topic);
     let mut text = format!(
         "Topic: {name}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
-        topic_id(name, simulation.config().seed),
+        uuid(
+            name,
+            simulation.config().seed ^ u64::from(simulation.deletions_of(topic))
+        ),
         views.len(),
         first.replicas.len(),
         configs(settings),
@@ -231,7 +250,7 @@ fn configs(settings: &TopicSettings) -> String {
 }
 
 /// 128 bits in Kafka's form of a `Uuid`: base64 for addresses, without padding.
-fn topic_id(name: &str, seed: u64) -> String {
+pub(super) fn uuid(name: &str, seed: u64) -> String {
     const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
     // FNV-1a over the seed and the name: an identity, no secret.
     let bytes = seed.to_le_bytes().into_iter().chain(name.bytes());

@@ -23,9 +23,7 @@ impl Resolver<'_> {
             return Err(self.at_end(message));
         }
         if tool.create || tool.delete {
-            let flag = if tool.create { "--create" } else { "--delete" };
-            let message = format!("`kafka-topics.sh {flag}` is not yet in this version");
-            return Err(CommandProblem::new(message, self.place.of(flag)));
+            return self.create_or_delete(tool);
         }
         let topic = match &tool.topic {
             Some(name) => Some(self.topic(name)?),
@@ -57,7 +55,7 @@ impl Resolver<'_> {
     }
 
     /// `1:2,2:3`: the brokers of all partitions, those that exist included.
-    fn replica_assignment(
+    pub(super) fn replica_assignment(
         &self,
         text: &str,
         partitions: u32,
@@ -117,7 +115,7 @@ impl Resolver<'_> {
     }
 
     /// A topic that the cluster has.
-    fn topic(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+    pub(super) fn topic(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
         found.filter(exists).ok_or_else(|| {

@@ -8,6 +8,7 @@ use crate::sim::command::{
     TransactionsInquiry,
 };
 use crate::sim::config::Config;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 
 /// What `command` does, in a sentence without a full stop.
@@ -74,8 +75,16 @@ pub fn words(command: &Command, config: &Config) -> String {
             names::producer(config, *producer),
             *micro_records_per_second as f64 / 1e6,
         ),
+        Command::CloneProducer { original, clone } => cloning(*original, *clone, config),
         _ => by_tool(command, config),
     }
+}
+
+fn cloning(original: ProducerIndex, clone: ProducerIndex, config: &Config) -> String {
+    let original = names::producer(config, original);
+    let clone = config.producers.get(clone.index());
+    let clone = clone.map_or_else(|| config.name_of_clone(original), |it| it.name.clone());
+    format!("producer {original} gets another instance, {clone}")
 }
 
 /// What somebody does with one of Kafka's tools.
@@ -114,6 +123,8 @@ fn by_tool(command: &Command, config: &Config) -> String {
         Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
             super::group_words::of_tool(command, config)
         }
+        Command::CreateTopic(new) => format!("somebody creates topic {}", new.name),
+        Command::DeleteTopic(name, _) => format!("somebody deletes topic {}", names::shown(name)),
         _ => configured(command, config),
     }
 }
@@ -131,16 +142,27 @@ fn configured(command: &Command, config: &Config) -> String {
                 None => format!("{who} may send as much as it likes"),
             }
         }
-        Command::SetTopic { topic, changes } => {
-            let name = names::topic(config, *topic);
-            let changes = changes.iter().map(|(key, value)| match value {
-                Some(value) => format!("{key}={value}"),
-                None => format!("the default {key}"),
-            });
-            format!("{name} gets {}", changes.collect::<Vec<_>>().join(", "))
-        }
+        Command::SetTopic { topic, changes } => gets(names::topic(config, *topic), changes),
+        Command::SetBroker { broker, changes } => match broker {
+            Some(broker) => gets(
+                &format!("broker {}", names::broker(config, *broker)),
+                changes,
+            ),
+            None => gets("every broker", changes),
+        },
         _ => String::new(),
     }
+}
+
+fn gets(who: &str, changes: &[(String, Option<String>)]) -> String {
+    let changes = changes.iter().map(|(key, value)| match value {
+        Some(value) => format!("{key}={value}"),
+        None => format!("the default {key}"),
+    });
+    names::shown(&format!(
+        "{who} gets {}",
+        changes.collect::<Vec<_>>().join(", ")
+    ))
 }
 
 /// Whom a quota holds for.
@@ -177,6 +199,10 @@ fn looking(inquiry: &Inquiry, config: &Config) -> String {
         Inquiry::Transactions(inquiry) => looking_at_transactions(inquiry, config),
         Inquiry::FilterTopics(..) => "somebody looks for partitions in danger".to_owned(),
         Inquiry::Groups(_) => "somebody looks at consumer groups".to_owned(),
+        Inquiry::DescribeBrokerConfigs(_) => {
+            "somebody looks at how brokers are configured".to_owned()
+        }
+        Inquiry::Inspect(_) => "somebody looks inside the cluster".to_owned(),
         Inquiry::Offsets(_) => "somebody looks at offsets".to_owned(),
     }
 }

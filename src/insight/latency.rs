@@ -90,6 +90,13 @@ impl Latency {
         }
     }
 
+    /// One more producer.
+    pub fn add_producer(&mut self) {
+        if self.sets.len() <= PRODUCERS_MAX {
+            self.sets.push(Arc::new(std::array::from_fn(|_| empty())));
+        }
+    }
+
     /// Takes the batches among `flows`. Those of one request stand together, and share all stages
     /// but their time in the accumulator.
     pub fn observe(&mut self, flows: &[Flow]) {

@@ -94,6 +94,14 @@ impl Ledger {
         }
     }
 
+    /// One more producer, with this client.
+    pub fn add_producer(&mut self, client: &ClientConfig) {
+        self.places.push(Vec::new());
+        self.confirmation.push(confirmation(client));
+        self.identities.push(Identity::new(is_idempotent(client)));
+        self.tallies.push(Tally::default());
+    }
+
     /// Takes what the engine said since the last time.
     pub fn observe(&mut self, output: &Output) {
         self.hear(output);

@@ -120,6 +120,24 @@ impl Insight {
 
     // === What the world did ===
 
+    /// Commands have named more producers or topics; their figures are sampled from `start` on.
+    pub fn follow_config(&mut self, simulation: &Simulation, start: SimTime) {
+        let known = self.config.producers.len();
+        self.config = Arc::clone(simulation.shared_config());
+        for (producer, config) in (0..)
+            .map(ProducerIndex)
+            .zip(&self.config.producers)
+            .skip(known)
+        {
+            self.sampler.add_producer(producer, start, &self.config);
+            self.latency.add_producer();
+            self.ledger.add_producer(&config.client);
+            self.evidence.add_producer();
+            self.errors.push(BTreeMap::new());
+            self.producers.push(simulation.producer(producer));
+        }
+    }
+
     /// Takes what the engine said since the last time.
     pub fn observe(&mut self, output: &Output) {
         self.ledger.hear(output);

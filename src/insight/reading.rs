@@ -36,6 +36,16 @@ impl Reading<'_> {
     pub(super) fn raw(&self, metric: Metric) -> Option<f64> {
         let simulation = self.simulation;
         match metric {
+            // Going back in time takes away the clones and topics that were typed since.
+            Metric::Producer(producer, _)
+            | Metric::ProducerTopic(producer, ..)
+            | Metric::ProducerNode(producer, ..)
+            | Metric::Rdkafka(producer, _)
+                if self.producers.len() <= producer.index() =>
+            {
+                None
+            }
+            Metric::Topic(topic, _) if simulation.config().topics.len() <= topic.index() => None,
             Metric::Producer(producer, ProducerFigure::Client(metric)) => {
                 simulation.producer_metric(producer, metric)
             }

@@ -148,6 +148,24 @@ impl Sampler {
         }
     }
 
+    /// Samples of one more producer what is sampled of all, from `start` on.
+    pub(super) fn add_producer(
+        &mut self,
+        producer: ProducerIndex,
+        start: SimTime,
+        config: &Config,
+    ) {
+        if producer.index() < PRODUCERS_SUMMED_MAX {
+            let metrics = client_metrics(config, producer).into_iter();
+            self.sums.extend(metrics.map(|it| (it, Bucket::EMPTY)));
+        }
+        for metric in shown_of_producer(config, producer) {
+            if producer.index() < PRODUCERS_SHOWN_MAX && !self.by_metric.contains_key(&metric) {
+                self.add(metric, start, config);
+            }
+        }
+    }
+
     /// The series of `metric`, if it is sampled.
     pub fn find(&self, metric: Metric) -> Option<&Series> {
         self.by_metric.get(&metric).map(|&id| self.series(id))
@@ -283,7 +301,8 @@ impl Lookback {
         let intervals = self.values.len() - 1;
         let seconds = intervals as f64 * sample.as_seconds();
         let oldest = self.values.front().copied()?;
-        (0 < intervals).then(|| (value - oldest) / seconds)
+        // The counters of a deleted topic begin again.
+        (0 < intervals).then(|| (value - oldest).max(0.0) / seconds)
     }
 }
 

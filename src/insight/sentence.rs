@@ -193,6 +193,10 @@ fn of_topic(fact: &Fact, config: &Config) -> String {
             names::topic(config, *topic),
             names::numbers(partitions),
         ),
+        Fact::PartitionsAdded { topic, from: 0, to } => {
+            let name = names::topic(config, *topic);
+            format!("{name} is made with {}", count(u64::from(*to), "partition"))
+        }
         Fact::PartitionsAdded { topic, from, to } => {
             let name = names::topic(config, *topic);
             format!("{name} grows from {from} to {to} partitions")

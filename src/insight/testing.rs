@@ -6,8 +6,8 @@ use crate::kafka::settings::{BrokerSettings, JavaProducerSettings, TopicSettings
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{
-    BrokerConfig, ClientConfig, Config, ExistingTopic, HistoryDetail, LinkConfig, MovedLeader,
-    ProducerConfig, TopicConfig, TransactionConfig,
+    Added, BrokerConfig, ClientConfig, Config, ExistingTopic, HistoryDetail, LinkConfig,
+    MovedLeader, ProducerConfig, TopicConfig, TransactionConfig,
 };
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -46,6 +46,7 @@ pub(crate) fn config() -> Arc<Config> {
         },
         controllers: Vec::new(),
         moved_leader: MovedLeader::Named,
+        added: Added::default(),
     })
 }
 
@@ -69,6 +70,7 @@ pub(crate) fn producer(name: &str) -> ProducerConfig {
 
 fn broker(id: u32) -> BrokerConfig {
     BrokerConfig {
+        given: Vec::new(),
         id,
         rack: None,
         append_rate: None,
@@ -81,6 +83,7 @@ fn topic(name: &str, partitions: Option<usize>) -> TopicConfig {
     TopicConfig {
         name: name.to_owned(),
         existing: partitions.map(|partitions| ExistingTopic {
+            given: Vec::new(),
             replicas: vec![vec![BrokerIndex(0)]; partitions],
             start_offsets: vec![0; partitions],
             settings: TopicSettings::defaults(),

@@ -225,7 +225,7 @@ fn or_minus_one(value: Option<u32>) -> String {
 }
 
 /// `ToolsUtils.prettyPrintTable`: every cell as wide as its column, and a tab behind it.
-fn pretty_print_table(headers: &[&str], rows: &[Vec<String>]) -> String {
+pub fn pretty_print_table(headers: &[&str], rows: &[Vec<String>]) -> String {
     let width = |place: usize| {
         let cells = rows.iter().filter_map(|row| row.get(place));
         let widest = cells.map(|cell| cell.chars().count()).max();

@@ -174,9 +174,10 @@ impl Debrief {
         let account = insight.account(simulation);
         let plan = rehearsal.plan();
         let late = rehearsal.late();
-        let budget = plan
-            .objective
-            .map(|objective| Budget::of(objective, &account, late));
+        let budget = plan.objective.map(|objective| {
+            let overdue = simulation.records_waiting_over(objective.within);
+            Budget::of(objective, &account, late + overdue)
+        });
         let times = times(rehearsal, &deeds, verdict);
         let (score, costs) = score(rehearsal, &deeds, verdict, budget);
         let config = simulation.config();

@@ -195,6 +195,11 @@ impl Rehearsal {
 
     // === What the world did ===
 
+    /// Commands have named more producers or topics.
+    pub fn follow_config(&mut self, config: &Arc<Config>) {
+        self.config = Arc::clone(config);
+    }
+
     /// Takes what the engine said since the last time.
     pub fn observe(&mut self, output: &Output) {
         if let Some(objective) = self.plan.objective {

@@ -34,7 +34,8 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// The budget of `account`, of which `late` records were acknowledged too late.
+    /// The budget of `account`, of which `late` records were acknowledged too late, or have waited
+    /// for too long already.
     pub fn of(objective: Objective, account: &Account, late: u64) -> Self {
         let tally = &account.tally;
         let records = account.sent + tally.refused;

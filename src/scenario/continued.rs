@@ -72,6 +72,8 @@ pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> boo
 /// The configuration without what is only remembered to save time.
 fn essence(config: &Config) -> Config {
     let mut config = config.clone();
+    // The commands that bring them say their places.
+    config.forget_added();
     for producer in &mut config.producers {
         producer.curves = [].into();
     }

@@ -2,6 +2,8 @@
 //! people type is [`crate::command`]'s business.
 
 mod groups;
+mod inspect;
+mod topics;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::quota::QuotaEntity;
@@ -16,6 +18,8 @@ pub use groups::{
     DryRun, GroupDetail, GroupScope, GroupsInquiry, OffsetTime, OffsetsInquiry, ResetOffsets,
     ResetTo, TopicFilter,
 };
+pub use inspect::{DumpDepth, Inspection, LogPath};
+pub use topics::{IfNeedless, Layout, NewTopic};
 
 /// One thing that the outside does at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -140,6 +144,24 @@ pub enum Command {
     },
     /// The broker that coordinates a transactional id dies.
     KillCoordinator(CoordinatorKill),
+    /// One more instance of an application starts, with all that the original has.
+    CloneProducer {
+        /// Of which.
+        original: ProducerIndex,
+        /// The place of the new one.
+        clone: ProducerIndex,
+    },
+    /// Dynamic configurations of brokers change (`kafka-configs.sh --alter` of brokers).
+    SetBroker {
+        /// Of which; the default of the cluster where there is none.
+        broker: Option<BrokerIndex>,
+        /// Configuration names with their values as text; what has none is deleted.
+        changes: Vec<(String, Option<String>)>,
+    },
+    /// A topic is made (`kafka-topics.sh --create`).
+    CreateTopic(NewTopic),
+    /// The topic of this name goes, with all its records (`kafka-topics.sh --delete`).
+    DeleteTopic(String, IfNeedless),
 }
 
 impl Command {
@@ -148,6 +170,7 @@ impl Command {
         match self {
             Self::AddPartitions { topic, partitions } => Some((*topic, *partitions)),
             Self::PlacePartitions { topic, replicas } => Some((*topic, replicas.len() as u32)),
+            Self::CreateTopic(new) => Some((new.topic, new.layout.partitions().unwrap_or(1))),
             _ => None,
         }
     }
@@ -274,6 +297,10 @@ pub enum Inquiry {
         /// Over which brokers, in ascending order.
         brokers: Vec<BrokerIndex>,
     },
+    /// `kafka-configs.sh --describe` of brokers, in this order; none is the default of the cluster.
+    DescribeBrokerConfigs(Vec<Option<BrokerIndex>>),
+    /// `kafka-dump-log.sh`, `kafka-metadata-quorum.sh` and `kafka-features.sh`.
+    Inspect(Inspection),
 }
 
 /// What `kafka-transactions.sh` shows.

@@ -57,6 +57,11 @@ pub struct Cleaned {
 }
 
 impl Compaction {
+    /// The segments that were not cleaned yet.
+    pub fn segments(&self) -> &Segments {
+        &self.segments
+    }
+
     /// The leader appended a batch: to the active segment, or to a new one.
     pub fn note_append(
         &mut self,
@@ -224,6 +229,8 @@ mod tests {
                     first_ordinal: self.next,
                     leader_epoch: 0,
                     stamp: crate::sim::history::Stamp::NONE,
+                    codec: crate::kafka::settings::CompressionType::None,
+                    appended: SimTime::ZERO,
                 });
                 self.next += 1;
             }

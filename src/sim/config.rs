@@ -3,6 +3,7 @@
 //! No serde, no file, no default: `scenario` lowers a file to these types and vouches for them
 //! (names unique, counts within the named limits, leaders among the replicas, times in order).
 
+mod added;
 mod cluster;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::payload::KnownCurve;
 use crate::sim::time::{SimSpan, SimTime};
 
+pub use added::Added;
 pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig};
 
 /// Brokers in one cluster at most.
@@ -81,6 +83,8 @@ pub struct Config {
     pub controllers: Vec<BrokerIndex>,
     /// Whether brokers that do not lead say who does.
     pub moved_leader: MovedLeader,
+    /// How many of the producers and topics are there because commands name them.
+    pub added: Added,
 }
 
 impl Config {
@@ -125,6 +129,8 @@ pub struct ExistingTopic {
     pub start_offsets: Vec<u64>,
     /// Topic configuration by its real names.
     pub settings: TopicSettings,
+    /// What of it was given, key by key; the rest is the brokers'.
+    pub given: Vec<(String, String)>,
     /// How much of a log is kept.
     pub history: HistoryDetail,
 }

@@ -70,7 +70,7 @@ impl Context<'_> {
     }
 }
 
-/// Ranks of entities: the controller, then brokers, producers and consumers.
+/// Ranks of entities: the controller, then brokers, producers, consumers and clones.
 impl Rank {
     /// The controller, and the world at large.
     pub const CONTROLLER: Self = Self(0);
@@ -82,12 +82,14 @@ impl Rank {
 
     /// A producer.
     pub fn producer(config: &Config, producer: ProducerIndex) -> Self {
-        Self((1 + config.brokers.len() + producer.index()) as u32)
+        let is_clone = config.first_producers().len() <= producer.index();
+        let consumers = if is_clone { config.consumers.len() } else { 0 };
+        Self((1 + config.brokers.len() + consumers + producer.index()) as u32)
     }
 
     /// A consumer.
     pub fn consumer(config: &Config, consumer: ConsumerIndex) -> Self {
-        let before = 1 + config.brokers.len() + config.producers.len();
+        let before = 1 + config.brokers.len() + config.first_producers().len();
         Self((before + consumer.index()) as u32)
     }
 

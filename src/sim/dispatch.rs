@@ -219,6 +219,13 @@ impl Simulation {
                 self.split(at).1.delete_offsets(group, scope)
             }
             Command::DeleteGroup(group) => self.split(at).1.delete_group(group),
+            Command::CloneProducer { original, clone } => {
+                self.start_clone(at, original, clone);
+                Ok(())
+            }
+            Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..) => {
+                Ok(self.administer(at, command)?)
+            }
             _ => Ok(self.carry_out_fault(at, command)?),
         }
     }

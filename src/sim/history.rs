@@ -6,10 +6,12 @@
 
 use std::collections::VecDeque;
 
+use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::HistoryDetail;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::log_sums::LogSums;
+use crate::sim::time::SimTime;
 use crate::sim::weight;
 
 /// Batches that a log with sums remembers beyond what replicas need: what `--lose-tail` can reach,
@@ -55,6 +57,10 @@ pub struct LogBatch {
     pub leader_epoch: u32,
     /// Its place in its producer's sequence.
     pub stamp: Stamp,
+    /// What it is stored with.
+    pub codec: CompressionType,
+    /// When its leader appended it.
+    pub appended: SimTime,
 }
 
 /// What a batch's header says of its producer.
@@ -111,6 +117,8 @@ impl LogBatch {
             first_ordinal: 0,
             leader_epoch: 0,
             stamp,
+            codec: CompressionType::None,
+            appended: SimTime::ZERO,
         }
     }
 
@@ -300,6 +308,17 @@ impl Log {
         }
     }
 
+    /// Bytes from an offset up to the oldest batch that is remembered: exact from the first offset
+    /// that the log ever had, else as near as the sums say.
+    pub fn folded_bytes_from(&self, offset: u64) -> u64 {
+        if offset >= self.oldest_remembered() {
+            return 0;
+        }
+        let remembered: u64 = self.batches().map(|batch| u64::from(batch.bytes)).sum();
+        let all = self.sums.bytes_before(self.end_offset);
+        all.saturating_sub(remembered + self.sums.bytes_before(offset))
+    }
+
     /// The lowest offset that a lost tail can reach back to.
     pub fn oldest_remembered(&self) -> u64 {
         self.batches
@@ -335,6 +354,8 @@ mod tests {
             first_ordinal: 0,
             leader_epoch: 0,
             stamp: Stamp::NONE,
+            codec: CompressionType::None,
+            appended: SimTime::ZERO,
         }
     }
 

@@ -41,6 +41,11 @@ dense_id! {
     TopicIndex(u16)
 }
 
+impl TopicIndex {
+    /// `__transaction_state`: behind all topics, however many are made.
+    pub const TRANSACTION_STATE: Self = Self(u16::MAX);
+}
+
 /// A partition by its name (Kafka's `TopicPartition`), whether it exists already or not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicPartition {

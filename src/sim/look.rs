@@ -24,7 +24,7 @@ use crate::sim::producer::Producer;
 use crate::sim::read_order::GroupReads;
 use crate::sim::records::{KeyId, Noted};
 use crate::sim::simulation::Simulation;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::transactions::lane::Run;
 use crate::sim::transactions::producer_states::Fate;
 use crate::sim::view::{
@@ -45,6 +45,15 @@ impl Simulation {
     /// A producer's counts, which are cheaper than all of it.
     pub fn producer_totals(&self, producer: ProducerIndex) -> ProducerTotals {
         self.producers[producer.index()].totals(self.now)
+    }
+
+    /// Records that clients took more than so long ago, and of which they know no outcome yet.
+    pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
+        let is_old = |taken| age < self.now.since(taken);
+        self.producers
+            .iter()
+            .map(|it| it.records_waiting(is_old))
+            .sum()
     }
 
     /// A consumer.
@@ -81,9 +90,13 @@ impl Simulation {
         self.cluster.plan_reset(&self.config, reset)
     }
 
-    /// Why the offsets of a group cannot be deleted now.
-    pub fn check_delete_offsets(&self, index: GroupIndex) -> Result<(), Cow<'static, str>> {
-        self.cluster.check_delete_offsets(index)
+    /// Why a group's offsets of a topic cannot be deleted now.
+    pub fn check_delete_offsets(
+        &self,
+        index: GroupIndex,
+        topic: TopicIndex,
+    ) -> Result<(), Cow<'static, str>> {
+        self.cluster.check_delete_offsets(index, topic)
     }
 
     /// Why a group cannot be deleted now.
@@ -518,11 +531,12 @@ impl Simulation {
         let Some(id) = self.records.find_key(key) else {
             return Vec::new();
         };
-        let mut by_place: Vec<PartitionIndex> = self.partitions().collect();
-        by_place.sort_unstable();
         let records = self.records.records_of(id);
         let named = records.filter_map(|(producer, place, ordinal, noted)| {
-            Some((producer, *by_place.get(place)?, ordinal, noted.at))
+            let known = self.cluster.partitions().get(place)?;
+            let (topic, number) = (known.topic, known.number);
+            let partition = self.cluster.find(TopicPartition { topic, number })?;
+            Some((producer, partition, ordinal, noted.at))
         });
         named.collect()
     }

@@ -17,10 +17,12 @@ pub struct Image {
 }
 
 /// One topic in an image.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicImage {
     /// Its partitions by number; none while the cluster does not have the topic.
     pub partitions: Arc<[PartitionIndex]>,
+    /// How often a topic of its name was deleted: it stands for Kafka's topic id.
+    pub deletions: u32,
 }
 
 /// One partition in an image.
@@ -38,6 +40,8 @@ pub struct PartitionImage {
     pub last_known_leader: Option<BrokerIndex>,
     /// Whether its leader was elected without being in sync.
     pub recovery: Recovery,
+    /// Whether it went with its topic.
+    pub is_deleted: bool,
 }
 
 /// A leader's recovery state.
@@ -59,6 +63,7 @@ impl PartitionImage {
             elr: Vec::new(),
             last_known_leader: None,
             recovery: Recovery::Recovered,
+            is_deleted: false,
         }
     }
 }

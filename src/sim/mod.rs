@@ -13,6 +13,7 @@
 )]
 #![deny(clippy::iter_over_hash_type)]
 
+pub mod admin;
 #[cfg(test)]
 mod anchors;
 #[cfg(test)]
@@ -29,6 +30,7 @@ mod dispatch;
 mod event;
 mod exception;
 pub mod fact;
+pub mod files;
 mod flow;
 #[cfg(test)]
 mod growth_stories;
@@ -40,6 +42,7 @@ mod log_sums;
 mod look;
 mod metadata;
 mod network;
+mod newcomers;
 mod output;
 mod partition;
 pub mod payload;

@@ -48,6 +48,10 @@ pub struct Network {
     /// The first link of a consumer: they come last, so that the streams of all others keep their
     /// numbers.
     first_consumer: usize,
+    /// The first link of a clone: behind those of consumers, for the same reason.
+    first_clone: usize,
+    /// Clones that have no machine yet.
+    absent: Vec<Peer>,
     /// By producer: when what is on its way to it arrives.
     inbound: Vec<Vec<SimTime>>,
 }
@@ -129,13 +133,15 @@ pub struct Transit {
 impl Network {
     /// The links of a configured world.
     pub fn new(config: &Config) -> Self {
-        let (brokers, producers) = (config.brokers.len(), config.producers.len());
+        let (brokers, producers) = (config.brokers.len(), config.first_producers().len());
         let mut network = Self {
             links: Vec::new(),
             directions: Vec::new(),
             brokers,
             producers,
             first_consumer: 0,
+            first_clone: 0,
+            absent: Vec::new(),
             inbound: vec![Vec::new(); producers],
         };
         for producer in 0..producers {
@@ -169,7 +175,33 @@ impl Network {
                 network.add(config, (member, Peer::Broker(BrokerIndex(broker as u16))));
             }
         }
+        network.first_clone = network.links.len();
+        for _ in 0..config.added.producers {
+            network.add_clone(config);
+        }
         network
+    }
+
+    /// Keeps places for the links of one more clone.
+    pub fn add_clone(&mut self, config: &Config) {
+        let clone = Peer::Producer(ProducerIndex(self.inbound.len() as u16));
+        self.inbound.push(Vec::new());
+        self.absent.push(clone);
+        for broker in (0..self.brokers as u16).map(BrokerIndex) {
+            self.add(config, (clone, Peer::Broker(broker)));
+        }
+    }
+
+    /// A clone's machine stands beside the original's: its links begin as those are now.
+    pub fn copy_links(&mut self, original: ProducerIndex, clone: ProducerIndex) {
+        self.absent.retain(|&peer| peer != Peer::Producer(clone));
+        for broker in (0..self.brokers as u16).map(BrokerIndex) {
+            let [from, to] = [original, clone].map(|it| self.client(it, broker).0 as usize);
+            let from = &self.links[from];
+            let state = (from.configured, from.now, from.passing, from.stopped);
+            let to = &mut self.links[to];
+            (to.configured, to.now, to.passing, to.stopped) = state;
+        }
     }
 
     fn add(&mut self, config: &Config, ends: (Peer, Peer)) {
@@ -203,7 +235,11 @@ impl Network {
 
     /// The link between a producer and a broker.
     pub fn client(&self, producer: ProducerIndex, broker: BrokerIndex) -> LinkIndex {
-        LinkIndex((producer.index() * self.brokers + broker.index()) as u32)
+        let first = match producer.index().checked_sub(self.producers) {
+            None => producer.index() * self.brokers,
+            Some(clone) => self.first_clone + clone * self.brokers,
+        };
+        LinkIndex((first + broker.index()) as u32)
     }
 
     /// The link between two brokers.
@@ -250,7 +286,7 @@ impl Network {
     /// The shortest time in which anything new can reach this producer: how far it may run alone,
     /// unless something is on its way already.
     pub fn lookahead(&self, producer: ProducerIndex) -> SimSpan {
-        let first = producer.index() * self.brokers;
+        let first = self.client(producer, BrokerIndex(0)).0 as usize;
         self.links[first..first + self.brokers]
             .iter()
             .map(|link| link.configured.latency)
@@ -357,6 +393,7 @@ impl Network {
     pub fn between(&self, a: Peer, b: Peer) -> Vec<LinkIndex> {
         (0..self.links.len() as u32)
             .filter(|&index| joins(a, b, self.links[index as usize].ends))
+            .filter(|&index| !self.absent.contains(&self.links[index as usize].ends.0))
             .map(LinkIndex)
             .collect()
     }

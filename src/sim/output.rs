@@ -39,6 +39,8 @@ pub enum Cuts {
 pub struct Outbox {
     pending: Output,
     entities: Vec<Entity>,
+    /// Entities from this rank on are in the digest only once they have said something.
+    first_added: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -53,7 +55,13 @@ impl Outbox {
         Self {
             pending: Output::default(),
             entities: vec![Entity::default(); ranks],
+            first_added: ranks,
         }
+    }
+
+    /// One more entity, behind all others.
+    pub fn add_rank(&mut self) {
+        self.entities.push(Entity::default());
     }
 
     /// Something notable happened to the entity `rank`.
@@ -121,7 +129,8 @@ impl Outbox {
     /// The digest over everything said so far.
     pub fn digest(&self) -> u64 {
         let mut all = Mix::default();
-        for entity in &self.entities {
+        let (first, added) = self.entities.split_at(self.first_added);
+        for entity in first.iter().chain(added.iter().filter(|it| it.facts > 0)) {
             all.write_u64(entity.digest.finish());
         }
         all.finish()

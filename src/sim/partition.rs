@@ -151,6 +151,11 @@ impl Partition {
         }
     }
 
+    /// Whether it went with its topic.
+    pub fn is_deleted(&self) -> bool {
+        self.replicas.is_empty()
+    }
+
     /// Whether this broker serves as leader.
     pub fn is_led_by(&self, broker: BrokerIndex) -> bool {
         self.serving.is_some_and(|(leader, _)| leader == broker)
@@ -261,6 +266,8 @@ impl Partition {
         let bytes = batch.bytes;
         let batch = LogBatch {
             leader_epoch,
+            codec: self.settings.compression.of_batch(batch.codec),
+            appended: now,
             ..batch
         };
         let base_offset = self.log.append(batch, replicated);

@@ -82,7 +82,7 @@ fn measure(
             curves.push(of_load(config, load, codec)?);
             continue;
         };
-        for other in &config.producers {
+        for other in config.first_producers() {
             add_script(&mut curves, other, source, codec)?;
             let first_hand = |load: &&LoadConfig| load.topic == source && load.replay.is_none();
             for load in other.loads.iter().filter(first_hand) {

@@ -51,6 +51,11 @@ impl<E> EventQueue<E> {
         }
     }
 
+    /// One more entity, behind all others.
+    pub fn add_rank(&mut self) {
+        self.numbers.push(0);
+    }
+
     /// Schedules `event` at `at`, in the name of the entity `rank`.
     pub fn push(&mut self, at: SimTime, rank: Rank, event: E) {
         let number = &mut self.numbers[rank.0 as usize];

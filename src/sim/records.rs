@@ -41,6 +41,8 @@ pub enum NotedValue {
     Tombstone,
     /// Key and value have so many bytes together.
     Payload(u32),
+    /// The same of a record of its producer's script, with the place of its call there.
+    Scripted(u32, u16),
 }
 
 /// Whether there was room for one more.
@@ -91,6 +93,11 @@ impl RecordBook {
             pages: vec![Vec::new(); config.producers.len()],
             ..Self::default()
         }
+    }
+
+    /// One more producer.
+    pub fn add_producer(&mut self) {
+        self.pages.push(Vec::new());
     }
 
     /// Whether records of a topic are remembered one by one.

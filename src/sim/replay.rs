@@ -42,15 +42,12 @@ pub struct ReplayPosition {
 }
 
 impl Simulation {
-    /// The first fetch of every load that copies a topic.
-    pub(super) fn begin_replays(&mut self) {
+    /// The first fetch of each of a producer's loads that copies a topic.
+    pub(super) fn begin_replays(&mut self, now: SimTime, producer: ProducerIndex) {
         let config = Arc::clone(&self.config);
-        for (producer, place) in config.producers.iter().zip(0..) {
-            for (load, number) in producer.loads.iter().zip(0..) {
-                if load.replay.is_some() {
-                    let at = SimTime::ZERO + FETCH_INTERVAL;
-                    self.schedule_replay(at, ProducerIndex(place), number);
-                }
+        for (load, number) in config.producers[producer.index()].loads.iter().zip(0..) {
+            if load.replay.is_some() {
+                self.schedule_replay(now + FETCH_INTERVAL, producer, number);
             }
         }
     }
@@ -113,7 +110,11 @@ fn fetch_partition(
         if let Some(noted) = book.find(producer, index, ordinal) {
             fetched.push(Replayed {
                 key: noted.key.map(|key| Arc::clone(book.key(key))),
-                value: noted.value,
+                value: match noted.value {
+                    // The script is not that of whoever copies.
+                    NotedValue::Scripted(bytes, _) => NotedValue::Payload(bytes),
+                    value => value,
+                },
             });
         }
     }

@@ -165,6 +165,11 @@ impl Requests {
         request.uses == id.uses && request.holders > 0
     }
 
+    /// Whether the world has let go of a request that its client still waits for.
+    pub fn is_lost(&self, id: RequestId) -> bool {
+        self.get(id).holders == 1
+    }
+
     /// One holder lets go.
     pub fn release(&mut self, id: RequestId) {
         let request = self.get_mut(id);

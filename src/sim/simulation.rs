@@ -100,6 +100,10 @@ impl Simulation {
             .map(|place| Consumer::new(&config, ConsumerIndex(place)))
             .collect();
         let records = RecordBook::new(&config);
+        let mut outbox = Outbox::new(ranks - config.added.producers);
+        for _ in 0..config.added.producers {
+            outbox.add_rank();
+        }
         let mut simulation = Self {
             now: SimTime::ZERO,
             producers,
@@ -109,7 +113,7 @@ impl Simulation {
             requests: Requests::default(),
             calls: Calls::default(),
             queue,
-            outbox: Outbox::new(ranks),
+            outbox,
             key_tallies,
             key_tables,
             key_places: KeyPlaces::new(&config),
@@ -125,7 +129,9 @@ impl Simulation {
         for (at, command) in &config.timeline {
             simulation.enqueue(*at, command.clone());
         }
-        simulation.begin_replays();
+        for place in 0..config.first_producers().len() as u16 {
+            simulation.begin_replays(SimTime::ZERO, ProducerIndex(place));
+        }
         let (mut ctx, _, producers) = simulation.split(SimTime::ZERO);
         for producer in producers {
             producer.schedule(&mut ctx);
@@ -137,8 +143,13 @@ impl Simulation {
         simulation
     }
 
-    /// What the run was built from.
+    /// What the run was built from, with the producers and topics that commands have named.
     pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The same, to be kept; it is another one once a command has named something new.
+    pub fn shared_config(&self) -> &Arc<Config> {
         &self.config
     }
 
@@ -167,6 +178,7 @@ impl Simulation {
     /// now.
     pub fn enqueue(&mut self, at: SimTime, command: Command) {
         let at = at.max(self.now);
+        self.admit(&command);
         let number = self.commands.len() as u32;
         self.commands.push(Arc::new(command));
         let event = Event::Command(number);

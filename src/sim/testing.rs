@@ -9,9 +9,9 @@ use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
 use crate::sim::config::{
-    Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig, ExistingTopic,
-    GroupConfig, HistoryDetail, KeyChoice, KeyConfig, LinkConfig, LoadConfig, MovedLeader,
-    OnFailed, OnRefused, Pacing, Polling, ProducerConfig, Rate, RateStep, TopicConfig,
+    Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
+    ExistingTopic, GroupConfig, HistoryDetail, KeyChoice, KeyConfig, LinkConfig, LoadConfig,
+    MovedLeader, OnFailed, OnRefused, Pacing, Polling, ProducerConfig, Rate, RateStep, TopicConfig,
     TransactionConfig, ValueConfig,
 };
 use crate::sim::fact::{Fact, Stamped};
@@ -27,6 +27,7 @@ pub const TRIPS: ProducerIndex = ProducerIndex(0);
 pub fn world() -> Config {
     let version = KafkaVersion::DEFAULT;
     let broker = |id| BrokerConfig {
+        given: Vec::new(),
         id,
         rack: None,
         append_rate: None,
@@ -59,6 +60,7 @@ pub fn world() -> Config {
         },
         controllers: Vec::new(),
         moved_leader: MovedLeader::Named,
+        added: Added::default(),
     }
 }
 
@@ -72,6 +74,7 @@ pub fn topic(name: &str, partitions: u16, factor: u16) -> TopicConfig {
     TopicConfig {
         name: name.to_string(),
         existing: Some(ExistingTopic {
+            given: Vec::new(),
             replicas: (0..partitions).map(replicas).collect(),
             start_offsets: vec![0; partitions as usize],
             settings: TopicSettings::defaults(),

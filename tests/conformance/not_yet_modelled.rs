@@ -11,25 +11,8 @@ pub const NOT_YET_MODELLED: &[&str] = &[
     "java-config/serializer-unknown",
     // A login may come from outside the configuration, and is taken to be there.
     "java-config/sasl-without-jaas",
-    // Topics are there from the start of a run.
-    "tools/001-topics-create",
-    "tools/002-topics-create-again",
-    "tools/003-topics-create-if-not-exists",
-    "tools/004-topics-create-dot",
-    "tools/005-topics-create-single",
-    "tools/006-topics-create-factor-too-large",
-    "tools/007-topics-create-no-partitions",
-    "tools/008-topics-create-bad-name",
-    "tools/009-topics-create-bad-config",
-    "tools/021-topics-delete",
-    "tools/022-topics-delete-missing",
-    // These tools, actions and filters come with the rehearsal.
-    "tools/034-configs-broker",
-    "tools/035-configs-broker-alter",
-    "tools/036-configs-broker-static-only",
-    "tools/045-dump-log-data",
-    "tools/046-dump-log-batches",
-    "tools/086-dump-log-transactional",
+    // No metadata log is kept: its offset, the elections before the first record and the id of the
+    // recorded cluster cannot come out. `tests/it/operator/inside.rs` compares all the rest.
     "tools/101-quorum-status",
     "tools/102-features",
 ];

@@ -17,6 +17,12 @@ const MECHANISM: &str = "tools: what they print";
 const TOPICS: &str = r#"'{"version":1,"topics":[{"topic":"events"}]}'"#;
 const PLAN: &str =
     r#"'{"version":1,"partitions":[{"topic":"events","partition":0,"replicas":[2,3,1]}]}'"#;
+/// A cluster without topics.
+const EMPTY: &str = r#"# What do the tools make?
+scenario = { format = 1, title = "tools", duration = "10s" }
+cluster.brokers = 3
+producer = [{ name = "idle", script = [{ at = "1s", do = "flush" }] }]
+"#;
 /// Columns that say when something was: every run has its own moments.
 const MOMENTS: [&str; 3] = [
     "LastTimestamp",
@@ -61,11 +67,16 @@ const STEPS: &[Step] = {
         Tool("031-configs-bad-value"),
         Tool("032-configs-below-minimum"),
         Tool("033-configs-missing-topic"),
+        Tool("034-configs-broker"),
+        Tool("035-configs-broker-alter"),
+        Tool("036-configs-broker-static-only"),
         Tool("037-configs-client-quota"),
         Until(10),
         Tool("038-configs-client-quota-describe"),
         Tool("039-configs-client-quota-delete"),
         Until(11),
+        Tool("045-dump-log-data"),
+        Tool("046-dump-log-batches"),
         Tool("062-reassign-generate"),
         Tool("063-reassign-verify-before"),
         Tool("064-reassign-execute"),
@@ -96,6 +107,7 @@ const STEPS: &[Step] = {
         Tool("084-transactions-force-terminate"),
         Until(23),
         Tool("085-transactions-describe-terminated"),
+        Tool("086-dump-log-transactional"),
         Do("broker kill 3"),
         Until(30),
         Tool("087-dead-describe"),
@@ -129,6 +141,24 @@ const GROWING: &[Step] = {
         Tool("019-topics-alter-more"),
         Until(7),
         Tool("020-topics-describe-altered"),
+        Tool("021-topics-delete"),
+        Tool("022-topics-delete-missing"),
+    ]
+};
+
+/// The topics are made, in a cluster that has none.
+const MAKING: &[Step] = {
+    use Step::Tool;
+    &[
+        Tool("001-topics-create"),
+        Tool("002-topics-create-again"),
+        Tool("003-topics-create-if-not-exists"),
+        Tool("004-topics-create-dot"),
+        Tool("005-topics-create-single"),
+        Tool("006-topics-create-factor-too-large"),
+        Tool("007-topics-create-no-partitions"),
+        Tool("008-topics-create-bad-name"),
+        Tool("009-topics-create-bad-config"),
     ]
 };
 
@@ -137,6 +167,7 @@ pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("tools");
     let mut comparisons = walk(&golden, &mut cluster(), STEPS);
     comparisons.extend(walk(&golden, &mut cluster(), GROWING));
+    comparisons.extend(walk(&golden, &mut session_of(EMPTY.to_owned()), MAKING));
     comparisons
 }
 
@@ -187,14 +218,17 @@ replication-factor = 2
 leaders = [1]
 [[producer]]
 name = "filler"
+client = "librdkafka"
+config = { enable.idempotence = true, batch.num.messages = 10, linger.ms = 500 }
 "#
     .to_owned();
-    for number in 0..30 {
+    for number in 0..90 {
         let _written = write!(
             text,
-            "[[producer.script]]\nat = \"{}ms\"\n\
-             do = 'produce events partition=0 value=record-{number} await=true'\n",
-            1_000 + 100 * number
+            "[[producer.script]]\nat = \"1s\"\n\
+             do = 'produce events partition={} key=key-{} value=record-{number}'\n",
+            number % 3,
+            number % 9
         );
     }
     text += "[[producer]]\nname = \"payments\"\nstart = \"15s\"\n\
@@ -214,6 +248,10 @@ name = "filler"
             "[[producer.script]]\nat = \"{at}ms\"\ndo = '{call}'\n"
         );
     }
+    session_of(text)
+}
+
+fn session_of(text: String) -> Session {
     let name = "tools".to_string();
     let scenario = scenario::load(Source::Text { name, text }, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
@@ -224,12 +262,39 @@ fn beside(golden: &Golden, case: &str, session: &mut Session) -> Comparison {
     let recorded = &golden.cases[case];
     let command = recorded["command"].as_str().unwrap_or_default();
     let line = command
+        // The recording has joined the words without their quotes.
+        .replace("--topic a b", "--topic 'a b'")
         .replace("/tmp/topics.json", TOPICS)
         .replace("/tmp/plan.json", PLAN)
         .replace("/tmp/wrong.json", &PLAN.replace("1]", "9]"));
     let comparison = Comparison::new(golden.path(case), MECHANISM);
-    let (real, said) = (printed(recorded), answer(session, &line));
+    let (real, mut said) = (printed(recorded), answer(session, &line));
+    if case.contains("dump-log") {
+        said = kept_of_dump(case, &said);
+    }
     comparison.list("what it prints", &real, &said)
+}
+
+/// What the harness keeps of a dump: eight lines, with fixed words for moments and checksums.
+fn kept_of_dump(case: &str, lines: &[String]) -> Vec<String> {
+    let is_tail = case.ends_with("transactional");
+    let first = if is_tail {
+        lines.len().saturating_sub(8)
+    } else {
+        0
+    };
+    let scrubbed = |line: &String| {
+        let mut before = "";
+        let words = line
+            .split(' ')
+            .map(|word| match std::mem::replace(&mut before, word) {
+                "CreateTime:" => "1700000000000",
+                "crc:" => "1234567890",
+                _ => word,
+            });
+        words.collect::<Vec<_>>().join(" ")
+    };
+    lines[first..].iter().take(8).map(scrubbed).collect()
 }
 
 /// The lines that a tool of the simulation prints.

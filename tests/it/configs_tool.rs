@@ -28,7 +28,7 @@ fn session() -> Session {
 }
 
 /// The command and the output of a recorded case.
-fn recorded(case: &str) -> (String, String) {
+pub fn recorded(case: &str) -> (String, String) {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/real/tools.json");
     let text = std::fs::read_to_string(path).expect("the recording is there");
     let golden: Value = serde_json::from_str(&text).expect("the recording is JSON");

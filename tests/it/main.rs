@@ -14,6 +14,7 @@ mod ledger;
 mod limits;
 mod lint;
 mod openmetrics;
+mod operator;
 mod prometheus;
 mod rehearse;
 mod replica_tools;

@@ -3,6 +3,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
+use crate::support::{run_to, seconds, written};
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -380,4 +382,24 @@ fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     run.apply(Msg::Frame(Duration::from_millis(50)), &load);
     run.apply(Msg::Close, &load);
     assert!(screen(&run).contains("2 cut"), "{}", screen(&run));
+}
+
+#[test]
+fn records_that_have_waited_for_too_long_use_the_error_budget() {
+    for client in ["java", "librdkafka"] {
+        let text = format!(
+            r#"# What if nothing is ever answered?
+            scenario = {{ format = 1, title = "silence", duration = "20s" }}
+            cluster.brokers = 1
+            topic = [{{ name = "t" }}]
+            producer = [{{ name = "p", client = "{client}", load = [{{ topic = "t", rate = 10, value = {{ bytes = 20000 }} }}] }}]
+            timeline = [{{ at = "1s", do = "link cut p *" }}]
+            rehearsal.briefing = "All is quiet."
+            rehearsal.cause = "A cut."
+            rehearsal.objective = {{ share = "99%", within = "2s" }}"#
+        );
+        let session = run_to(written(&text), seconds(8.05));
+        let bad = session.debrief().unwrap().budget.unwrap().bad;
+        assert_eq!(bad, 51, "{client}: those of seconds 1 to 6");
+    }
 }

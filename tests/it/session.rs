@@ -1,5 +1,7 @@
 //! The front door: slices, commands, going back, and what is concluded from a run.
 
+use crate::support::{run_to_end, written};
+
 use std::sync::Arc;
 
 use kdrill::insight::metric::{Metric, OwnFigure, PartitionFigure};
@@ -446,4 +448,16 @@ fn series_of_new_partitions_begin_when_they_appear() {
     assert_eq!(first[0].mean(), None);
     let last = series.columns(SimTime::from_seconds(10), SimTime::from_seconds(20), 1);
     assert!(last[0].mean().is_some_and(|rate| rate > 30.0), "{last:?}");
+}
+
+#[test]
+fn a_link_that_refuses_for_less_than_a_trip_hands_over_no_answer_out_of_turn() {
+    let text = r#"# What if a refusal takes one answer of several?
+        scenario = { format = 1, title = "blink", duration = "9s" }
+        cluster = { brokers = 1, link.rtt = "201ms" }
+        topic = [{ name = "t" }]
+        producer = [{ name = "p", load = [{ topic = "t", rate = 20 }] }]
+        timeline = [{ at = "3s", do = "link refuse p 1" }, { at = "3.03s", do = "link heal p 1" }]"#;
+    let total = run_to_end(written(text)).insight().ledger().total();
+    assert_eq!((total.failed(), total.duplicated), (0, 0));
 }

@@ -1,4 +1,4 @@
-//! Flags of the tool that shows topics and lets them grow.
+//! Flags of the tool that shows, makes and deletes topics, and lets them grow.
 
 use clap::Args;
 
@@ -39,9 +39,11 @@ pub(in crate::command) struct KafkaTopics {
     /// Without the cluster's own topics, which are never shown here
     #[arg(long)]
     pub(in crate::command) exclude_internal: bool,
-    #[arg(long, hide = true)]
+    /// Make a topic
+    #[arg(long)]
     pub(in crate::command) create: bool,
-    #[arg(long, hide = true)]
+    /// Delete a topic with all its records
+    #[arg(long)]
     pub(in crate::command) delete: bool,
     /// Which topic
     #[arg(long, value_name = "TOPIC")]
@@ -52,4 +54,16 @@ pub(in crate::command) struct KafkaTopics {
     /// The brokers of all its partitions, 1:2,2:3
     #[arg(long, value_name = "B:B,…")]
     pub(in crate::command) replica_assignment: Option<String>,
+    /// With `--create`: how many replicas each partition has
+    #[arg(long, value_name = "N")]
+    pub(in crate::command) replication_factor: Option<u32>,
+    /// With `--create`: a configuration of its own; any number
+    #[arg(long = "config", value_name = "KEY=VALUE")]
+    pub(in crate::command) topic_setting: Vec<String>,
+    /// With `--create`: do nothing where the topic exists
+    #[arg(long)]
+    pub(in crate::command) if_not_exists: bool,
+    /// With `--delete`: do nothing where the topic does not exist
+    #[arg(long)]
+    pub(in crate::command) if_exists: bool,
 }

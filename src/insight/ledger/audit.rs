@@ -74,6 +74,9 @@ impl Ledger {
 fn is_whole(simulation: &Simulation, partition: PartitionIndex) -> bool {
     let view = simulation.partition(partition);
     let name = partition.name();
+    if simulation.deletions_of(name.topic) > 0 {
+        return false;
+    }
     let config = simulation.config();
     let topic = config.topics[name.topic.index()].existing.as_ref();
     let start = topic.and_then(|topic| topic.start_offsets.get(name.number as usize));

@@ -61,6 +61,10 @@ impl Evidence {
         }
     }
 
+    pub(crate) fn add_producer(&mut self) {
+        self.producers.push(ProducerEvidence::default());
+    }
+
     pub(super) fn of(&self, producer: ProducerIndex) -> Option<&ProducerEvidence> {
         self.producers.get(producer.index())
     }

@@ -9,9 +9,10 @@ use crate::insight::warning::bytes;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
+use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BlockedOn, BrokerState, Fact, LinkState, Node};
-use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{
     ConnectionState, ConnectionView, PartitionView, ProcessState, ProducerView, RdkafkaFigure,
@@ -279,7 +280,14 @@ impl Case<'_> {
             )
         });
         let no_topic = || {
-            let unknown = self.config().topics.iter().find(|t| t.existing.is_none())?;
+            let mut topics = (0..).map(TopicIndex).zip(self.config().first_topics());
+            let (topic, unknown) =
+                topics.find(|(it, _)| self.simulation.partitions_of(*it) == 0)?;
+            if self.simulation.deletions_of(topic) > 0 {
+                return Some(self.deed(
+                    |it| matches!(it, Command::DeleteTopic(name, _) if *name == unknown.name),
+                ));
+            }
             let text = format!("topic {} does not exist", unknown.name);
             Some(Cause::Root(Link::now(text)))
         };

@@ -112,6 +112,7 @@ fn broker(
             .duration("request-time")
             .unwrap_or(SimSpan::ZERO),
         settings: effective,
+        given: settings.pairs(),
     }
 }
 

@@ -21,11 +21,10 @@ mod timeline;
 mod topic;
 mod values;
 
-use crate::command::Names;
 use crate::insight::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::plan::Plan;
-use crate::sim::config::{BrokerConfig, Config, DURATION_MAX, TopicConfig};
+use crate::sim::config::{Added, BrokerConfig, Config, DURATION_MAX, TopicConfig};
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -121,9 +120,9 @@ pub(crate) fn lower(
         transactions: cluster::transactions(root),
         controllers: cluster::controllers(&mut world, root),
         moved_leader: cluster::moved_leader(root),
+        added: Added::default(),
     };
-    let names = Names::of(&config);
-    config.timeline = timeline::timeline(&mut world, root, &names);
+    config.timeline = timeline::timeline(&mut world, root, &mut config);
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let plan = rehearsal::plan(&mut world, root, &config);

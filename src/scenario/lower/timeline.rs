@@ -6,6 +6,8 @@ use crate::scenario::read::Fields;
 use crate::scenario::sources::Sources;
 use crate::scenario::tree::Place;
 use crate::sim::command::{Command, Inquiry};
+use crate::sim::config::Config;
+use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
 use super::World;
@@ -14,11 +16,14 @@ use super::World;
 pub(super) fn timeline(
     world: &mut World<'_>,
     root: Fields<'_>,
-    names: &Names,
+    config: &mut Config,
 ) -> Vec<(SimTime, Command)> {
-    let names = &grown(root, names);
+    let newcomers = admit(root, config);
+    let clones = config.producers.iter().skip(world.producers.len());
+    world.producers.extend(clones.map(|it| it.name.clone()));
+    let names = &grown(root, &made(config, &newcomers));
     let mut timeline = Vec::new();
-    for fields in root.tables("timeline") {
+    for (fields, newcomer) in root.tables("timeline").into_iter().zip(newcomers) {
         let at = world.moment(&fields, "at");
         let Some(line) = fields.text("do") else {
             continue;
@@ -29,7 +34,11 @@ pub(super) fn timeline(
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
-        match command::parse(line, names) {
+        match newcomer.map_or_else(|| command::parse(line, names), Ok) {
+            Ok(command) if config.lacks_place_for(&command) => {
+                let problem = Problem::new("this clones a clone that a later line makes");
+                world.problem(problem.at(fields.place_of("do"), "write it behind that line"));
+            }
             // What this tool shows becomes an event.
             Ok(command @ Command::Inquire(Inquiry::Transactions(_))) => {
                 timeline.extend(at.map(|at| (at, command)));
@@ -48,6 +57,42 @@ pub(super) fn timeline(
     }
     timeline.sort_by_key(|(at, _)| *at);
     timeline
+}
+
+/// Gives places to clones and new topics, in the order in which they are written; by line, the
+/// command that makes one.
+fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Command>> {
+    let mut names = Names::of(config);
+    let of_line = |fields: &Fields<'_>| {
+        let command = command::parse(fields.text("do")?, &names).ok()?;
+        matches!(
+            command,
+            Command::CloneProducer { .. } | Command::CreateTopic(_)
+        )
+        .then(|| {
+            config.admit(&command);
+            names = Names::of(config);
+            command
+        })
+    };
+    root.tables("timeline").iter().map(of_line).collect()
+}
+
+/// The names with the topics that the timeline makes, or that brokers may make by themselves.
+fn made(config: &Config, newcomers: &[Option<Command>]) -> Names {
+    let mut names = Names::of(config);
+    let brokers = &config.brokers[0].settings;
+    let all = (0..config.topics.len() as u16).map(|place| (TopicIndex(place), None));
+    let asked_for = all.filter(|_| brokers.auto_create_topics);
+    let created = newcomers.iter().filter_map(|command| match command {
+        Some(Command::CreateTopic(new)) => Some((new.topic, new.layout.partitions())),
+        _ => None,
+    });
+    for (topic, partitions) in asked_for.chain(created) {
+        let partitions = partitions.unwrap_or(brokers.num_partitions);
+        names.set_partitions(topic, partitions.max(names.partitions_of(topic)));
+    }
+    names
 }
 
 /// The names with the partitions that the timeline adds: other lines may speak of them. One that

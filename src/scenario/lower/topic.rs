@@ -50,10 +50,13 @@ fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Exis
                 .collect()
         })
         .collect();
+    let mut given = Settings::default();
+    given.put_table(fields);
     ExistingTopic {
         replicas,
         start_offsets: start_offsets(world, fields, partitions),
-        settings: settings(world, fields),
+        settings: settings(world, fields, &given),
+        given: given.pairs(),
         history: match fields.text("history") {
             Some("records") => HistoryDetail::Records,
             Some("batches") => HistoryDetail::Batches,
@@ -136,9 +139,7 @@ fn start_offsets(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) ->
     offsets
 }
 
-fn settings(world: &mut World<'_>, fields: &Fields<'_>) -> TopicSettings {
-    let mut settings = Settings::default();
-    settings.put_table(fields);
+fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> TopicSettings {
     let defaults = world
         .brokers
         .first()

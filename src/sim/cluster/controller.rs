@@ -206,6 +206,9 @@ impl Cluster {
         if !self.is_controlled(ctx) {
             return;
         }
+        for &topic in topics {
+            self.create_again(ctx, topic);
+        }
         let mut image: Option<Image> = None;
         for &topic in topics {
             let current = image.as_ref().unwrap_or(&self.controller.image);
@@ -234,7 +237,7 @@ impl Cluster {
                 number: self.partitions[place].number,
             };
             let partition = PartitionIndex::new(place as u32, name);
-            if self.transactions.is_unused(partition) {
+            if old.is_deleted || new.is_deleted || self.transactions.is_unused(partition) {
                 continue;
             }
             if old.leader != new.leader {

@@ -464,7 +464,10 @@ impl Cluster {
         if let Some(member) = group.member_mut(identity.member) {
             member.last_seen = ctx.now;
         }
-        group.committed.extend(offsets.iter().copied());
+        let exists = |(index, _): &(PartitionIndex, u64)| !self.deleted.contains_key(&index.name());
+        group
+            .committed
+            .extend(offsets.iter().copied().filter(exists));
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * offsets.len() as u32;
         self.answer_call(ctx, id, Answer::Nothing, bytes);
     }

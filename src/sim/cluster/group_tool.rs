@@ -8,11 +8,15 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::group::Group;
 use crate::sim::command::{GroupScope, ResetOffsets, ResetTo};
 use crate::sim::config::Config;
-use crate::sim::ids::{GroupIndex, PartitionIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::view::GroupState;
 
 /// Why the tool does not do what it is asked for.
 type Refusal = Cow<'static, str>;
+
+/// What `GROUP_SUBSCRIBED_TO_TOPIC` says.
+const SUBSCRIBED: &str = "Deleting offsets of a topic is forbidden while the consumer group is \
+                          actively subscribed to it.";
 
 impl Cluster {
     /// Whether a group's coordinator knows it: it has, or had, members, or offsets.
@@ -56,26 +60,31 @@ impl Cluster {
         Ok(())
     }
 
-    /// Why offsets cannot be deleted now.
-    pub fn check_delete_offsets(&self, index: GroupIndex) -> Result<(), Refusal> {
-        match self.groups[index.index()].state {
-            GroupState::Empty => Ok(()),
-            _ => Err(
-                "Deletion of offsets is forbidden while the consumer group is actively \
-                      subscribed to the topic."
-                    .into(),
-            ),
+    /// Why a group's offsets of a topic cannot be deleted now: a member reads that topic.
+    pub fn check_delete_offsets(
+        &self,
+        index: GroupIndex,
+        topic: TopicIndex,
+    ) -> Result<(), Refusal> {
+        let mut members = self.groups[index.index()].members.iter();
+        if members.any(|member| member.join.topics.contains(&topic)) {
+            return Err(SUBSCRIBED.into());
         }
+        Ok(())
     }
 
-    /// `--delete-offsets`.
+    /// `--delete-offsets`, partition by partition; refused only where all of them are.
     pub(in crate::sim) fn delete_offsets(
         &mut self,
         index: GroupIndex,
         scope: &GroupScope,
     ) -> Result<(), Refusal> {
-        self.check_delete_offsets(index)?;
-        let partitions = self.in_scope(&self.groups[index.index()], scope);
+        let mut partitions = self.in_scope(&self.groups[index.index()], scope);
+        let asked = partitions.len();
+        partitions.retain(|it| self.check_delete_offsets(index, it.name().topic).is_ok());
+        if asked > 0 && partitions.is_empty() {
+            return Err(SUBSCRIBED.into());
+        }
         let committed = &mut self.groups[index.index()].committed;
         committed.retain(|partition, _| !partitions.contains(partition));
         Ok(())

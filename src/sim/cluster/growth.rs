@@ -7,8 +7,10 @@
 //! Simplification: the tool reaches the controller at once and through no link.
 
 use std::borrow::Cow;
+use std::ops::Range;
 use std::sync::Arc;
 
+use crate::kafka::settings::TopicSettings;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::placement::RackList;
 use crate::sim::cluster::quorum::NO_CONTROLLER;
@@ -57,7 +59,7 @@ impl Cluster {
                  increase."
             ));
         }
-        if self.partitions.len() as u32 + (partitions - has) > PARTITIONS_MAX {
+        if (self.partitions.len() as u32).saturating_add(partitions - has) > PARTITIONS_MAX {
             return Err(format!(
                 "a run has at most {PARTITIONS_MAX} partitions over all topics."
             ));
@@ -99,14 +101,7 @@ impl Cluster {
         let ids = &image.topic(topic).partitions;
         let from = ids.len() as u32;
         let factor = self.partitions[ids[0].index()].replicas.len();
-        let mut draws = Stream::new(
-            ctx.config.seed,
-            Purpose::Placement,
-            u32::from(topic.0),
-            from as u16,
-        );
-        let mut racks = RackList::new(&ctx.config.brokers, &image.unfenced, &mut draws);
-        let placed = (from..partitions).map(|_| racks.place(factor)).collect();
+        let placed = self.place(ctx.config, topic, from..partitions, factor);
         self.grow(ctx, topic, placed);
         Ok(())
     }
@@ -128,16 +123,42 @@ impl Cluster {
         Ok(())
     }
 
-    /// New partitions with these replicas.
+    /// Where the controller puts the partitions with these numbers.
+    pub(super) fn place(
+        &self,
+        config: &Config,
+        topic: TopicIndex,
+        numbers: Range<u32>,
+        factor: usize,
+    ) -> Vec<Vec<BrokerIndex>> {
+        let from = numbers.start as u16;
+        let mut draws = Stream::new(config.seed, Purpose::Placement, u32::from(topic.0), from);
+        let mut racks = RackList::new(&config.brokers, &self.controller.image.unfenced, &mut draws);
+        numbers.map(|_| racks.place(factor)).collect()
+    }
+
+    /// New partitions with these replicas, configured as the first one is.
     fn grow(&mut self, ctx: &mut Context<'_>, topic: TopicIndex, placed: Vec<Vec<BrokerIndex>>) {
+        let first = self.topics[topic.index()][0];
+        let settings = self.partitions[first.index()].settings.clone();
+        self.grow_with(ctx, topic, placed, &settings);
+    }
+
+    /// New partitions with these replicas and settings.
+    pub(super) fn grow_with(
+        &mut self,
+        ctx: &mut Context<'_>,
+        topic: TopicIndex,
+        placed: Vec<Vec<BrokerIndex>>,
+        settings: &TopicSettings,
+    ) {
         let mut image = (*self.controller.image).clone();
         let mut ids = image.topic(topic).partitions.to_vec();
         let from = ids.len() as u32;
-        let settings = self.partitions[ids[0].index()].settings.clone();
         let detail = detail_of(ctx.config, topic);
         for (number, replicas) in (from..).zip(placed) {
             let name = TopicPartition { topic, number };
-            let mut partition = Partition::new((topic, number), &settings, &replicas, 0, detail);
+            let mut partition = Partition::new((topic, number), settings, &replicas, 0, detail);
             // Nobody serves it before its leader has heard of it.
             partition.serving = None;
             for replica in &mut partition.replicas {
@@ -159,15 +180,25 @@ impl Cluster {
         name: TopicPartition,
         mut partition: Partition,
     ) -> PartitionIndex {
-        let index = PartitionIndex::new(self.partitions.len() as u32, name);
+        let next = PartitionIndex::new(self.partitions.len() as u32, name);
+        let index = self.deleted.remove(&name).unwrap_or(next);
         let replicas = partition.replicas.iter().map(|replica| replica.broker);
         let isr: Vec<BrokerIndex> = replicas.filter(|b| image.unfenced[b.index()]).collect();
         partition.isr.clone_from(&isr);
-        image.partitions.push(PartitionImage::new(isr));
         for replica in &partition.replicas {
             self.brokers[replica.broker.index()].replica_of.push(index);
         }
-        self.partitions.push(partition);
+        if index == next {
+            image.partitions.push(PartitionImage::new(isr));
+            self.partitions.push(partition);
+        } else {
+            let state = &mut image.partitions[index.index()];
+            *state = PartitionImage {
+                epoch: state.epoch + 1,
+                ..PartitionImage::new(isr)
+            };
+            self.partitions[index.index()] = partition;
+        }
         index
     }
 }

@@ -30,6 +30,7 @@ impl Cluster {
             return;
         }
         broker.image = self.controller.image.clone();
+        self.apply_configs(ctx.config, at);
         self.apply_leaders(ctx, at);
         self.apply_followers(ctx, at);
         self.serve_fetchers_of(ctx, at);

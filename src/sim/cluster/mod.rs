@@ -6,7 +6,8 @@
 //! `leadership`, processes that die and return in `life`, sessions in `controller`, who controls
 //! in `quorum`, elections in `election`, replicas that move in `reassign`, consumer groups in
 //! `coordinator`, transactions in `transaction`, quotas in `quotas`, old segments in `retention`,
-//! topics that get more partitions in `growth` and other settings in `configs`.
+//! topics that get more partitions in `growth` and other settings in `configs`, topics that come
+//! and go in `creation` and `deletion`, settings of brokers in `dynamic`.
 
 mod broker;
 mod cleaner;
@@ -14,6 +15,9 @@ mod configs;
 mod consumers;
 mod controller;
 mod coordinator;
+mod creation;
+mod deletion;
+mod dynamic;
 mod election;
 mod group;
 mod group_tool;
@@ -34,19 +38,23 @@ mod retention;
 mod setup;
 mod transaction;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use broker::Broker;
 pub use controller::Controller;
+pub(super) use quorum::NO_CONTROLLER;
 pub use transaction::PeerCallId;
 
+use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::group::Group;
 use crate::sim::cluster::transaction::Transactions;
 use crate::sim::consumer::Ask;
 use crate::sim::context::Context;
 use crate::sim::event::{Event, Message};
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::partition::Partition;
+use dynamic::Dynamic;
 use quorum::Quorum;
 use quotas::Quotas;
 use recompression::Recompression;
@@ -67,6 +75,11 @@ pub struct Cluster {
     recompression: Recompression,
     transactions: Transactions,
     quorum: Quorum,
+    /// The places of partitions that went with their topics; a namesake takes its place again.
+    deleted: BTreeMap<TopicPartition, PartitionIndex>,
+    /// By topic: what was set on it.
+    topic_configs: Arc<Vec<Level>>,
+    dynamic: Dynamic,
 }
 
 impl Cluster {

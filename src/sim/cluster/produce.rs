@@ -113,7 +113,7 @@ impl Cluster {
         let after_append = injected.filter(|error| is_said_after_append(*error));
         let refused = if is_full {
             Some(ErrorCode::KafkaStorageError)
-        } else if !is_known {
+        } else if !is_known || partition.is_deleted() {
             Some(ErrorCode::UnknownTopicOrPartition)
         } else if !partition.leads(at) {
             Some(ErrorCode::NotLeaderOrFollower)

@@ -11,12 +11,14 @@
 //! much there is to say; no vote is split, and of those that may be elected it is the lowest id;
 //! what the last controller began and no majority has is decided nevertheless.
 
+use crate::sim::admin::{QuorumNode, QuorumView};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{FIRST_INCARNATION, Process};
 use crate::sim::context::Context;
 use crate::sim::event::Event;
 use crate::sim::fact::Fact;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::network::Network;
 use crate::sim::queue::{EventQueue, Rank};
 use crate::sim::rng::{Purpose, Stream};
 use crate::sim::time::{SimSpan, SimTime};
@@ -30,7 +32,10 @@ pub(super) const TASKS_BEGIN: SimSpan = SimSpan::from_millis(1);
 /// A vote and the one that tries it first (KIP-996): trips from one controller to another.
 const VOTE_TRIPS: u64 = 4;
 /// Why a command does nothing.
-pub(super) const NO_CONTROLLER: &str = "no controller is active";
+pub const NO_CONTROLLER: &str = "no controller is active";
+
+/// The moment, and the links as they are then.
+type Here<'a> = (SimTime, &'a Network);
 
 /// Who controls.
 #[derive(Clone, Debug)]
@@ -104,10 +109,43 @@ impl Cluster {
         self.quorum.active()
     }
 
+    /// The quorum as its leader describes it. No metadata log is kept: its end counts changes of
+    /// metadata and idle records, and who is away stands where its last heartbeat was.
+    pub fn quorum_view(&self, here: Here<'_>) -> QuorumView {
+        let end = |version: u64, at: SimTime| version + at.as_nanos() / IDLE.as_nanos();
+        let high_watermark = end(self.controller.image.version, here.0);
+        let node = |broker: BrokerIndex| {
+            if self.takes_part(here, broker) {
+                return QuorumNode {
+                    end_offset: high_watermark,
+                    fetched: here.0,
+                };
+            }
+            let fetched = self.controller.last_heartbeat[broker.index()];
+            QuorumNode {
+                end_offset: end(self.brokers[broker.index()].image.version, fetched),
+                fetched,
+            }
+        };
+        QuorumView {
+            leader: self.quorum.active(),
+            epoch: self.quorum.epoch,
+            high_watermark,
+            brokers: (0..self.brokers.len() as u16)
+                .map(BrokerIndex)
+                .map(node)
+                .collect(),
+        }
+    }
+
     /// Whether there is a controller that can change anything.
     pub(super) fn is_controlled(&self, ctx: &Context<'_>) -> bool {
-        let quorum = &self.quorum;
-        quorum.voters.is_empty() || self.holder_takes_part(ctx) && self.has_majority(ctx)
+        self.is_controlled_at((ctx.now, ctx.network))
+    }
+
+    /// The same, for those who only look.
+    pub fn is_controlled_at(&self, here: Here<'_>) -> bool {
+        self.quorum.voters.is_empty() || self.holder_takes_part(here) && self.has_majority(here)
     }
 
     /// Whether a broker's requests get to a controller that can change anything.
@@ -151,7 +189,9 @@ impl Cluster {
         match self.quorum.office {
             Office::Held { .. } => self.watch_holder(ctx),
             Office::Vacant { until } if ctx.now < until => self.plan_tick(ctx, until),
-            Office::Vacant { .. } if self.has_majority(ctx) => self.elect_controller(ctx),
+            Office::Vacant { .. } if self.has_majority((ctx.now, ctx.network)) => {
+                self.elect_controller(ctx);
+            }
             Office::Vacant { .. } => {
                 let until = ctx.now + self.election_timeout();
                 self.quorum.office = Office::Vacant { until };
@@ -161,7 +201,8 @@ impl Cluster {
     }
 
     fn watch_holder(&mut self, ctx: &mut Context<'_>) {
-        let (takes_part, majority) = (self.holder_takes_part(ctx), self.has_majority(ctx));
+        let here = (ctx.now, &*ctx.network);
+        let (takes_part, majority) = (self.holder_takes_part(here), self.has_majority(here));
         let timeout = self.fetch_timeout();
         let due = match (takes_part, majority) {
             (true, true) => {
@@ -185,7 +226,10 @@ impl Cluster {
     /// Somebody takes office: sessions of brokers begin anew, and so do its tasks.
     fn elect_controller(&mut self, ctx: &mut Context<'_>) {
         let voters = self.quorum.voters.iter().copied();
-        let Some(elected) = voters.filter(|&voter| self.takes_part(ctx, voter)).min() else {
+        let Some(elected) = voters
+            .filter(|&voter| self.takes_part((ctx.now, ctx.network), voter))
+            .min()
+        else {
             return;
         };
         self.quorum.office = Office::Held {
@@ -210,24 +254,24 @@ impl Cluster {
     }
 
     /// Whether a voter runs and reaches the others.
-    fn takes_part(&self, ctx: &Context<'_>, voter: BrokerIndex) -> bool {
+    fn takes_part(&self, (now, network): Here<'_>, voter: BrokerIndex) -> bool {
         let runs = match self.brokers[voter.index()].process {
             Process::Up | Process::ShuttingDown => true,
-            Process::Starting => self.quorum.ready[voter.index()] <= ctx.now,
+            Process::Starting => self.quorum.ready[voter.index()] <= now,
             Process::Paused | Process::Down => false,
         };
-        runs && ctx.network.is_open(ctx.network.controller(voter))
+        runs && network.is_open(network.controller(voter))
     }
 
-    fn holder_takes_part(&self, ctx: &Context<'_>) -> bool {
+    fn holder_takes_part(&self, here: Here<'_>) -> bool {
         matches!(self.quorum.office, Office::Held { broker, incarnation }
             if self.brokers[broker.index()].incarnation == incarnation
-                && self.takes_part(ctx, broker))
+                && self.takes_part(here, broker))
     }
 
-    fn has_majority(&self, ctx: &Context<'_>) -> bool {
+    fn has_majority(&self, here: Here<'_>) -> bool {
         let voters = &self.quorum.voters;
-        let present = voters.iter().filter(|&&voter| self.takes_part(ctx, voter));
+        let present = voters.iter().filter(|&&voter| self.takes_part(here, voter));
         present.count() * 2 > voters.len()
     }
 

@@ -48,6 +48,11 @@ impl Quotas {
         }
     }
 
+    /// There are so many producers; a clone says its name when it starts.
+    pub(super) fn make_room(&mut self, producers: usize) {
+        self.client_ids.resize(producers, Arc::default());
+    }
+
     /// Another limit for an entity, or none any more.
     fn set(&mut self, entity: &QuotaEntity, producer_byte_rate: Option<u64>) {
         self.given.retain(|quota| quota.entity != *entity);

@@ -38,6 +38,13 @@ pub struct ReplicationQuota {
 }
 
 impl ReplicationQuota {
+    /// Another limit; what was let through under an earlier one counts as paid for.
+    pub(super) fn limit(&mut self, rate: Option<u64>) {
+        if self.rate != rate {
+            (self.rate, self.free_at) = (rate, SimTime::ZERO);
+        }
+    }
+
     fn is_free(&self, now: SimTime) -> bool {
         self.rate.is_none() || self.free_at <= now
     }
@@ -118,6 +125,7 @@ impl Cluster {
             for broker in &mut self.brokers {
                 broker.replication_quota.rate = throttle;
             }
+            self.dynamic.note_throttle(throttle);
         }
         self.publish(ctx, image);
         Ok(())
@@ -163,6 +171,7 @@ impl Cluster {
         for broker in &mut self.brokers {
             broker.replication_quota.rate = None;
         }
+        self.dynamic.note_throttle(None);
     }
 
     fn begin_reassignment(&mut self, index: PartitionIndex, target: &[BrokerIndex]) {

@@ -57,8 +57,9 @@ impl Cluster {
         let next = ctx.now + interval;
         ctx.queue
             .push(next, Rank::CONTROLLER, Event::ProducerIdExpiration);
-        let age = SimSpan::from_millis(settings.producer_id_expiration_ms);
         for (index, leader) in self.served() {
+            let settings = self.brokers[leader.index()].settings.transactions;
+            let age = SimSpan::from_millis(settings.producer_id_expiration_ms);
             let partition = &mut self.partitions[index.index()];
             for producer in partition.expire_producers(age, ctx.now) {
                 let fact = Fact::ProducerForgotten {

@@ -1,11 +1,14 @@
 //! The cluster at time zero: everybody up, every preferred replica leading, metadata applied.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
-use crate::sim::cluster::broker::Broker;
+use crate::sim::cluster::broker::{Broker, Connection};
 use crate::sim::cluster::cleaner::CLEANER_BACKOFF;
 use crate::sim::cluster::controller::Controller;
+use crate::sim::cluster::dynamic::Dynamic;
 use crate::sim::cluster::election::Eligible;
 use crate::sim::cluster::group::Group;
 use crate::sim::cluster::quorum::Quorum;
@@ -29,7 +32,8 @@ impl Cluster {
         let (mut topics, mut laid_out) = (Vec::new(), Vec::new());
         for (place, topic) in config.topics.iter().enumerate() {
             let index = TopicIndex(place as u16);
-            let would_be = auto_created(config, topic);
+            let is_used = place < config.first_topics().len();
+            let would_be = auto_created(config, topic).filter(|_| is_used);
             let first = partitions.len() as u32;
             if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
                 partitions.extend(lay_out(index, layout));
@@ -47,13 +51,14 @@ impl Cluster {
                 } else {
                     Arc::default()
                 },
+                deletions: 0,
             });
             laid_out.push(ids);
         }
         let of_topics = partitions.len();
         partitions.extend(lay_out_state_log(config));
         let state_log = partitions.len() - of_topics;
-        let transactions = Transactions::new(config, of_topics, state_log);
+        let transactions = Transactions::new(of_topics, state_log);
         let image = Arc::new(Image {
             version: 1,
             partitions: partitions
@@ -87,8 +92,34 @@ impl Cluster {
             recompression: Recompression::default(),
             transactions,
             quorum,
+            deleted: BTreeMap::new(),
+            topic_configs: Arc::new(config.topics.iter().map(own_configs).collect()),
+            dynamic: Dynamic::new(config),
         }
     }
+
+    /// Makes room for producers and topics that commands have named since.
+    pub fn make_room(&mut self, config: &Config) {
+        let (producers, topics) = (config.producers.len(), config.topics.len());
+        for broker in &mut self.brokers {
+            broker
+                .connections
+                .resize(producers * 2, Connection::default());
+        }
+        self.quotas.make_room(producers);
+        self.topics.resize(topics, Arc::default());
+        Arc::make_mut(&mut self.topic_configs).resize(topics, Level::new());
+        let image = Arc::make_mut(&mut self.controller.image);
+        image.topics.resize(topics, TopicImage::default());
+    }
+}
+
+fn own_configs(topic: &TopicConfig) -> Level {
+    topic
+        .existing
+        .iter()
+        .flat_map(|it| it.given.clone())
+        .collect()
 }
 
 fn controller(config: &Config, brokers: &[Broker], image: Arc<Image>) -> Controller {
@@ -147,6 +178,7 @@ fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
         replicas,
         start_offsets: vec![0; count as usize],
         settings: TopicSettings::clone(&settings.topic_defaults),
+        given: Vec::new(),
         history: HistoryDetail::Sums,
     })
 }

@@ -19,6 +19,8 @@ pub struct BrokerConfig {
     pub request_time: SimSpan,
     /// Broker configuration by its real names.
     pub settings: BrokerSettings,
+    /// What of it was given, key by key: its `server.properties`.
+    pub given: Vec<(String, String)>,
 }
 
 /// One direction-free link between two machines.

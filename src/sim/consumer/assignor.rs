@@ -231,7 +231,10 @@ mod tests {
                 };
                 let partitions = (0..count).map(partition).collect();
                 place += count;
-                TopicImage { partitions }
+                TopicImage {
+                    partitions,
+                    deletions: 0,
+                }
             })
             .collect();
         Image {

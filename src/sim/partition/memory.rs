@@ -90,6 +90,8 @@ pub(in crate::sim) fn batch_of(producer: ProducerIndex, part: &Part, content: Co
             base_sequence: part.base_sequence,
             content,
         },
+        codec: part.codec,
+        appended: SimTime::ZERO,
     }
 }
 

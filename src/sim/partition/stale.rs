@@ -174,6 +174,8 @@ impl Partition {
         let epoch = self.stale_leader(at).map_or(0, |leader| leader.epoch);
         let batch = LogBatch {
             leader_epoch: epoch,
+            codec: self.settings.compression.of_batch(part.codec),
+            appended: now,
             ..batch_of(producer, part, Content::Plain)
         };
         let base_offset = self.append_apart(at, batch);

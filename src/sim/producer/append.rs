@@ -141,6 +141,11 @@ impl Client {
             Route::Hash(_) | Route::Sticky | Route::Drawn | Route::Custom(_) => count > 0,
         };
         if !is_there {
+            // Its partition may have been deleted while it waited for memory.
+            if let Some(unused) = call.memory.take() {
+                self.pool.deallocate(unused);
+                self.serve_waiters(ctx.now);
+            }
             return self.wait_for_metadata(call);
         }
         if call

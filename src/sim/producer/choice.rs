@@ -153,7 +153,7 @@ impl Client {
 
     /// What the class said about this call, or says now.
     fn chosen(&mut self, ctx: &Context<'_>, call: &mut SendCall, count: u32) -> u32 {
-        if let Some(number) = call.chosen {
+        if let Some(number) = call.chosen.filter(|&number| number < count) {
             return number;
         }
         call.asked += 1;

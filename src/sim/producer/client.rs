@@ -230,6 +230,14 @@ impl Client {
     pub(super) fn learn_partitions(&mut self, topic: TopicIndex, partitions: &[PartitionIndex]) {
         let known = self.metadata.topic(topic).queues.len();
         for &partition in partitions.iter().skip(known) {
+            // Batches wait by name: those for a deleted partition go to its namesake.
+            let mut queues = self.accumulator.queues.iter();
+            if self.metadata.topic(topic).deletions > 0
+                && let Some(place) = queues.position(|queue| queue.partition == partition)
+            {
+                self.metadata.topic_mut(topic).queues.push(place as u32);
+                continue;
+            }
             let mut queue = Queue::new(partition);
             queue.next_ordinal = self
                 .first_ordinals
@@ -275,6 +283,21 @@ impl Client {
             }
             self.first_ordinals[place] = queue.next_ordinal;
         }
+    }
+
+    /// Forgets the partitions of a topic that was deleted; their batches wait without a leader.
+    /// Says whether the broker that tells of it knows as much as the client does.
+    pub(super) fn follow_deletions(&mut self, topic: TopicIndex, deletions: u32) -> bool {
+        let state = self.metadata.topic_mut(topic);
+        if state.deletions < deletions {
+            (state.deletions, state.is_known) = (deletions, false);
+            for place in std::mem::take(&mut state.queues) {
+                self.accumulator.front_mut(place).leader = None;
+            }
+            self.sticky[topic.index()] = None;
+            self.class_partitioners[topic.index()] = None;
+        }
+        state.deletions == deletions
     }
 
     /// Where it stands: its `client.rack`, or what is known of its machine.

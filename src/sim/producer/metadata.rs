@@ -37,6 +37,8 @@ pub struct TopicState {
     pub queues: Vec<u32>,
     /// Whether `queues` may be used: a rebootstrap forgets.
     pub is_known: bool,
+    /// How often a topic of its name was deleted, as far as the client has heard.
+    pub deletions: u32,
 }
 
 /// Where a broker stands, seen from the client.

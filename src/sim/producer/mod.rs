@@ -36,6 +36,7 @@ mod sleep;
 mod split;
 mod sticky_by_batch;
 mod transaction;
+mod twin;
 mod view;
 mod wire;
 
@@ -90,6 +91,8 @@ pub struct Producer {
     next_client: NextClient,
     earlier: Earlier,
     looks: Looks,
+    /// The rate that a command gave its process, in millionths of records per second.
+    rate_set: Option<u64>,
 }
 
 /// Whether another client follows when the present one is closed.
@@ -138,6 +141,7 @@ impl Producer {
             next_client: NextClient::None,
             earlier: Earlier::default(),
             looks: Looks::new(producer.monitor),
+            rate_set: None,
         }
     }
 
@@ -309,6 +313,7 @@ impl Producer {
     fn start_process(&mut self, ctx: &mut Context<'_>) {
         self.state = ProcessState::Running;
         self.looks.go_on(ctx.now, monitor::From::Here);
+        self.rate_set = None;
         self.replays.fill(ReplayPosition::default());
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
@@ -469,6 +474,7 @@ impl Producer {
             .as_mut()
             .ok_or("the producer is not running")?;
         application.set_rate(micro_records_per_second, ctx.now);
+        self.rate_set = Some(micro_records_per_second);
         self.schedule(ctx);
         Ok(())
     }

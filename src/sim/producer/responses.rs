@@ -32,6 +32,11 @@ impl Client {
             (request.channel, request.api, request.throttle_ms)
         };
         let connection = self.connections.get_mut(channel.slot);
+        // TCP hands nothing over behind what a refusing link took: the reset is on its way.
+        let first = connection.in_flight.front().map(|sent| sent.request);
+        if first.is_some_and(|first| first != id && ctx.requests.is_lost(first)) {
+            return ctx.requests.release(id);
+        }
         connection.used_ms = now_ms;
         let sent = connection.in_flight.pop_front();
         assert!(
@@ -96,7 +101,7 @@ impl Client {
         let mut wants_another = false;
         for &topic in &topics {
             let known = image.topic(topic);
-            if known.partitions.is_empty() {
+            if !self.follow_deletions(topic, known.deletions) || known.partitions.is_empty() {
                 wants_another = true;
                 continue;
             }

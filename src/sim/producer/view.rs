@@ -52,6 +52,20 @@ impl Producer {
         }
     }
 
+    /// Records without an outcome that were taken at such a moment; a Java batch by its first.
+    pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
+        let accumulator = match self.live_client() {
+            Some(Library::Java(client)) => &client.accumulator,
+            Some(Library::Rdkafka(client)) => return client.records_waiting(counts),
+            None => return 0,
+        };
+        let batches = accumulator.batches.in_use();
+        batches
+            .filter(|(_, batch)| batch.stage != Stage::ExpiredInFlight && counts(batch.created))
+            .map(|(id, _)| u64::from(accumulator.size_of(id).0))
+            .sum()
+    }
+
     /// The client, while its process exists.
     fn live_client(&self) -> Option<&Library> {
         self.client

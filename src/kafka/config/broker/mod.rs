@@ -8,6 +8,7 @@
 //!
 //! Source: `AbstractKafkaConfig` and the `*Config` classes that it gathers.
 
+pub mod dynamic;
 mod table;
 
 use super::super::settings::{

@@ -133,10 +133,23 @@ impl Cluster {
         ctx: &mut Context<'_>,
         place: IdPlace,
     ) {
-        let completions = &self.transactions.completions;
-        let Some(completion) = completions.iter().find(|known| known.place == place) else {
+        let completions = &mut self.transactions.completions;
+        let Some(completion) = completions.iter_mut().find(|known| known.place == place) else {
             return;
         };
+        // A partition that went with its topic needs no marker.
+        completion
+            .left
+            .retain(|participant, stage| match participant {
+                Participant::Partition(index) if *stage == MarkerStage::Waiting => {
+                    !self.partitions[index.index()].is_deleted()
+                }
+                _ => true,
+            });
+        let is_done = completion.left.is_empty();
+        let waiting = completion.left.iter();
+        let waiting = waiting.filter(|(_, stage)| **stage == MarkerStage::Waiting);
+        let waiting: Vec<Participant> = waiting.map(|(participant, _)| *participant).collect();
         let at = completion.at;
         let index = self.transactions.id(place).partition;
         if !self.partitions[index.index()].is_led_by(at) {
@@ -147,12 +160,9 @@ impl Cluster {
         if !self.brokers[at.index()].is_serving() {
             return Self::complete_later(ctx, at, place);
         }
-        if completion.left.is_empty() {
+        if is_done {
             return self.complete(ctx, at, place);
         }
-        let waiting = completion.left.iter();
-        let waiting = waiting.filter(|(_, stage)| **stage == MarkerStage::Waiting);
-        let waiting: Vec<Participant> = waiting.map(|(participant, _)| *participant).collect();
         let mut has_leaderless = false;
         for participant in waiting {
             match self.leader_of(ctx, at, participant) {

@@ -117,7 +117,7 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
     }
     let settings = &first.settings.transactions;
     let brokers = config.brokers.len() as u32;
-    let topic = TopicIndex(config.topics.len() as u16);
+    let topic = TopicIndex::TRANSACTION_STATE;
     let of_topic = TopicSettings {
         min_insync_replicas: settings.state_log_min_isr,
         unclean_leader_election: false,
@@ -140,8 +140,8 @@ pub(super) fn lay_out_state_log(config: &Config) -> Vec<Partition> {
 
 impl Transactions {
     /// Coordinators of a cluster whose first so many partitions are those of topics.
-    pub(super) fn new(config: &Config, first: usize, count: usize) -> Self {
-        let topic = TopicIndex(config.topics.len() as u16);
+    pub(super) fn new(first: usize, count: usize) -> Self {
+        let topic = TopicIndex::TRANSACTION_STATE;
         let index = |number: u32| {
             PartitionIndex::new(first as u32 + number, TopicPartition { topic, number })
         };

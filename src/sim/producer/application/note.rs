@@ -54,10 +54,10 @@ impl Application {
                 _ => return,
             }
         };
-        let value = if has_value {
-            NotedValue::Payload(record.payload)
-        } else {
-            NotedValue::Tombstone
+        let value = match (thread.load, u16::try_from(thread.next_call)) {
+            _ if !has_value => NotedValue::Tombstone,
+            (None, Ok(call)) => NotedValue::Scripted(record.payload, call),
+            _ => NotedValue::Payload(record.payload),
         };
         let key = key.map(Vec::as_slice);
         let room = client.note(ctx, taken, key, value);

@@ -44,7 +44,9 @@ impl Load {
         let key_length = key.map(|key| key.len() as u32);
         let (payload, value) = match record.value {
             // Key and value have one form: what one of them leaves is the other.
-            NotedValue::Payload(bytes) => (bytes, key_bytes(bytes, key_length.unwrap_or(0))),
+            NotedValue::Payload(bytes) | NotedValue::Scripted(bytes, _) => {
+                (bytes, key_bytes(bytes, key_length.unwrap_or(0)))
+            }
             NotedValue::Tombstone => (payload_bytes(key_length, None, &[]), 0),
         };
         let topic = self.config.topic;

@@ -115,7 +115,7 @@ impl Rdkafka {
         metric: RdkafkaPartitionMetric,
     ) -> Option<f64> {
         use RdkafkaPartitionMetric as M;
-        let places = &self.topics[partition.topic.index()].toppars;
+        let places = &self.topics.get(partition.topic.index())?.toppars;
         let &place = places.get(partition.number as usize)?;
         let toppar = &self.toppars[place as usize];
         let sequences = &toppar.sequences;

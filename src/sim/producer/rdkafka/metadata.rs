@@ -180,7 +180,7 @@ impl Rdkafka {
         let (mut leaders, mut is_news) = (Leaders::Known, false);
         for topic in topics {
             let known = image.topic(topic);
-            if known.partitions.is_empty() {
+            if !self.follow_deletions(ctx, topic, known.deletions) || known.partitions.is_empty() {
                 leaders = Leaders::Missing;
                 self.topic_is_unknown(ctx, topic);
                 continue;
@@ -210,6 +210,26 @@ impl Rdkafka {
             ctx.fact(self.rank, fact);
         }
         self.wake_all_threads(ctx.now);
+    }
+
+    /// Forgets the partitions of a topic that was deleted. Says whether the broker that tells of it
+    /// knows as much as the client does.
+    ///
+    /// Simplification: their messages wait for a namesake until they time out, where the real
+    /// client fails them with `_UNKNOWN_PARTITION`.
+    fn follow_deletions(
+        &mut self,
+        ctx: &mut Context<'_>,
+        topic: TopicIndex,
+        deletions: u32,
+    ) -> bool {
+        let heard = self.topics[topic.index()].deletions;
+        if heard < deletions {
+            for place in self.topics[topic.index()].forget(deletions) {
+                self.move_to(ctx, place, None);
+            }
+        }
+        heard <= deletions
     }
 
     /// While a leader is unknown the question is repeated, less and less often.
@@ -245,6 +265,12 @@ impl Rdkafka {
             ctx.fact(self.rank, fact);
         }
         for &partition in partitions.iter().skip(known) {
+            if self.topics[topic.index()].deletions > 0
+                && let Some(place) = self.toppars.iter().position(|it| it.partition == partition)
+            {
+                self.topics[topic.index()].toppars.push(place as u32);
+                continue;
+            }
             let number = partition.name().number;
             let earlier = self.first_ordinals.get(partition.index());
             let toppar = Toppar::new(partition, topic, number, earlier.copied().unwrap_or(0));

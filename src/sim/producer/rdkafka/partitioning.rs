@@ -29,6 +29,8 @@ pub struct Topic {
     pub unassigned: VecDeque<Unassigned>,
     /// How many left that queue, so that its places have numbers that stay.
     pub unassigned_gone: u64,
+    /// How often a topic of its name was deleted, as far as the client has heard.
+    pub deletions: u32,
     /// The partition of messages whose key does not decide.
     sticky: Sticky,
 }
@@ -73,6 +75,15 @@ struct Sticky {
     current: u32,
     /// When it was drawn; nothing is long ago.
     drawn: Option<SimTime>,
+}
+
+impl Topic {
+    /// It was deleted: nothing is known of it any more. Gives the places of its partitions.
+    pub fn forget(&mut self, deletions: u32) -> Vec<u32> {
+        (self.deletions, self.knowledge) = (deletions, Knowledge::Unknown);
+        self.sticky = Sticky::default();
+        std::mem::take(&mut self.toppars)
+    }
 }
 
 impl Rdkafka {

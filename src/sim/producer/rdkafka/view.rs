@@ -7,6 +7,19 @@ use crate::sim::time::SimTime;
 use crate::sim::view::{ConnectionView, QueueView, TransactionalClientView};
 
 impl Rdkafka {
+    /// Messages without an outcome that were taken at such a moment.
+    pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
+        let unassigned = self.topics.iter().flat_map(|topic| &topic.unassigned);
+        let returned = self.toppars.iter().flat_map(|toppar| &toppar.returned);
+        unassigned
+            .map(|waiting| &waiting.message)
+            .chain(returned.map(|returned| &returned.message))
+            .chain(self.toppars.iter().flat_map(|toppar| &toppar.fresh))
+            .chain(self.batches.in_use().flat_map(|batch| &batch.messages))
+            .filter(|message| counts(message.enqueued))
+            .count() as u64
+    }
+
     /// The queue and what is in it.
     pub fn queue_view(&self, now: SimTime) -> QueueView {
         let limits = &self.settings.queue;

@@ -1,0 +1,128 @@
+//! What of a broker's configuration can change while it runs, and how a change is checked.
+//!
+//! Source: `DynamicBrokerConfig`, `DynamicThreadPool`, `LogCleaner.validateReconfiguration`,
+//! `ServerTopicConfigSynonyms`. Simplification: unknown names are refused, where Kafka keeps them.
+
+use std::collections::BTreeMap;
+
+use super::super::values::Values;
+use super::super::{ConfigKey, ConfigProblem, Valid, ValueKind, nearest};
+use super::{find, table};
+use crate::kafka::version::KafkaVersion;
+
+/// What was set on one topic, on one broker, or for all brokers.
+pub type Level = BTreeMap<String, String>;
+
+/// The limits of what is copied to replicas that move; no file can set them.
+pub const THROTTLES: &[ConfigKey] = &[
+    throttle(
+        "leader.replication.throttled.rate",
+        "Bytes per second sent to throttled replicas.",
+    ),
+    throttle(
+        "follower.replication.throttled.rate",
+        "Bytes per second taken as a throttled replica.",
+    ),
+];
+
+/// Pools of threads, which may be halved or doubled at most in one step.
+const POOLS: [&str; 5] = [
+    "num.io.threads",
+    "num.network.threads",
+    "num.replica.fetchers",
+    "num.recovery.threads.per.data.dir",
+    "log.cleaner.threads",
+];
+
+/// Dynamic keys that are neither pools nor defaults of topics.
+const OTHERS: [&str; 4] = [
+    "log.cleaner.backoff.ms",
+    "log.cleaner.dedupe.buffer.size",
+    "producer.id.expiration.ms",
+    "transaction.partition.verification.enable",
+];
+
+const fn throttle(name: &'static str, help: &'static str) -> ConfigKey {
+    ConfigKey::new(name, ValueKind::Long, "9223372036854775807", help).valid(Valid::AtLeast(0))
+}
+
+/// The key of brokers that is the default of a key of topics.
+pub fn synonym(of_topic: &str) -> Option<&'static ConfigKey> {
+    match of_topic {
+        "max.message.bytes" => find("message.max.bytes"),
+        "segment.ms" => find("log.roll.ms"),
+        "min.cleanable.dirty.ratio" => find("log.cleaner.min.cleanable.ratio"),
+        name => ["", "log.", "log.cleaner."]
+            .iter()
+            .find_map(|start| find(&format!("{start}{name}"))),
+    }
+}
+
+/// Every key that can change while a broker runs.
+pub fn keys() -> impl Iterator<Item = &'static ConfigKey> {
+    let of_logs = super::super::topic::table().filter_map(|key| synonym(key.name));
+    let named = POOLS.into_iter().chain(OTHERS).filter_map(find);
+    of_logs.chain(named).chain(THROTTLES)
+}
+
+/// Sets what has a value, and deletes what has none.
+pub fn apply(level: &mut Level, changes: &[(String, Option<String>)]) {
+    for (key, value) in changes {
+        match value {
+            Some(value) => level.insert(key.clone(), value.clone()),
+            None => level.remove(key),
+        };
+    }
+}
+
+/// Checks names and values of changes, whatever the broker has now.
+pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> {
+    let set = changes.iter().cloned();
+    let set: Vec<_> = set.filter_map(|(key, value)| Some((key, value?))).collect();
+    let mut fixed: Vec<&str> = set.iter().map(|(name, _)| name.as_str()).collect();
+    fixed.retain(|name| keys().all(|key| key.name != *name));
+    if let Some(name) = fixed.iter().find(|name| find(name).is_none()) {
+        let near = nearest(name, table().chain(THROTTLES));
+        return Err(ConfigProblem {
+            hint: near.map(|known| format!("did you mean {known}?")),
+            ..ConfigProblem::new(name, format!("{name} is no broker configuration"))
+        });
+    }
+    if let Some(first) = fixed.first() {
+        let text = format!(
+            "Cannot update these configs dynamically: [{}]",
+            fixed.join(", ")
+        );
+        return Err(ConfigProblem::new(first, text));
+    }
+    let (_, problems) = Values::read(keys(), KafkaVersion::DEFAULT, &set);
+    problems.into_iter().next().map_or(Ok(()), Err)
+}
+
+/// Checks the step from one whole configuration to the next.
+pub fn check_step(before: &[(String, String)], after: &[(String, String)]) -> Result<(), String> {
+    let read = |pairs| Values::read(keys(), KafkaVersion::DEFAULT, pairs).0;
+    let (before, after) = (read(before), read(after));
+    for name in POOLS {
+        let (old, new): (u64, u64) = (before.or_zero(name), after.or_zero(name));
+        let (of_cleaner, of_others) = match new {
+            _ if new == old => continue,
+            0 => return Err("Log cleaner threads should be at least 1".to_owned()),
+            _ if new < old / 2 => ("reduced to less than half", "be at least half"),
+            _ if new > old * 2 => (
+                "increased to more than double",
+                "not be greater than double",
+            ),
+            _ => continue,
+        };
+        return Err(if name == "log.cleaner.threads" {
+            format!("Log cleaner threads cannot be {of_cleaner} the current value {old}")
+        } else {
+            format!(
+                "Dynamic thread count update validation failed for {name}={new}, value should \
+                 {of_others} the current value {old}"
+            )
+        });
+    }
+    Ok(())
+}

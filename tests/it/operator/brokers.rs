@@ -1,0 +1,92 @@
+//! Dynamic configurations of brokers and topics.
+
+use super::Desk;
+
+#[test]
+fn a_limit_of_one_broker_holds_for_the_partitions_that_it_leads() {
+    let mut desk = Desk::shop("");
+    desk.types("broker config 2 message.max.bytes=100")
+        .waits(6.0);
+    let partitions = desk.0.insight().partitions().iter();
+    let goes_on: Vec<bool> = partitions.map(|it| it.log_end_offset > 80).collect();
+    assert_eq!(goes_on, [true, false, true]);
+}
+
+#[test]
+fn a_change_takes_effect_when_the_metadata_reaches_the_broker() {
+    let mut desk = Desk::shop_on("controller.quorum.append.linger.ms = 500", "");
+    desk.types("broker config * message.max.bytes=100");
+    assert_eq!(desk.waits(0.49).tally("shop").failed(), 0);
+    assert!(desk.waits(0.1).tally("shop").failed() > 0);
+}
+
+#[test]
+fn what_a_topic_says_itself_comes_before_what_brokers_say() {
+    let mut desk = Desk::shop("");
+    desk.types("topic config events max.message.bytes=1048588");
+    desk.types("broker config * message.max.bytes=100");
+    assert_eq!(desk.waits(2.0).tally("shop").failed(), 0);
+}
+
+#[test]
+fn what_is_deleted_is_as_the_file_says_again() {
+    let mut desk = Desk::shop("");
+    desk.types("broker config 1 message.max.bytes=100")
+        .waits(1.0);
+    desk.types("kafka-configs.sh --alter --broker 1 --delete-config message.max.bytes");
+    let failed = desk.waits(1.0).tally("shop").failed();
+    assert_eq!(desk.waits(2.0).tally("shop").failed(), failed);
+}
+
+#[test]
+fn a_broker_is_described_with_everything_that_gives_a_key_a_value() {
+    let mut desk = Desk::shop_on("num.io.threads = 6", "");
+    desk.types("broker config 1 num.io.threads=12").sees(
+        "kafka-configs.sh --describe --broker 1",
+        "  num.io.threads=12 sensitive=false synonyms={DYNAMIC_BROKER_CONFIG:num.io.threads=12, \
+         STATIC_BROKER_CONFIG:num.io.threads=6, DEFAULT_CONFIG:num.io.threads=8}",
+    );
+}
+
+#[test]
+fn a_higher_throttle_ends_a_move_that_crawled() {
+    let mut desk = Desk::of(
+        &super::SHOP
+            .replace("factor = 3", "factor = 1")
+            .replace("200", "90000"),
+    );
+    let plan = r#"'{"version":1,"partitions":[{"topic":"events","partition":0,"replicas":[2]}]}'"#;
+    desk.types(&format!(
+        "kafka-reassign-partitions.sh --execute --throttle 10 --reassignment-json-file {plan}"
+    ));
+    assert_eq!(desk.waits(5.0).0.simulation().moving_partitions().len(), 1);
+    for side in ["1 leader", "1 follower", "2 leader", "2 follower"] {
+        desk.types(&format!(
+            "broker config {side}.replication.throttled.rate=90000000"
+        ));
+    }
+    assert_eq!(desk.waits(5.0).0.simulation().moving_partitions(), []);
+}
+
+#[test]
+fn threads_are_doubled_at_most() {
+    Desk::shop("").is_refused(
+        "broker config 1 num.io.threads=17",
+        "double the current value 8",
+    );
+}
+
+#[test]
+fn one_broker_has_no_min_isr_of_its_own_where_replicas_are_eligible() {
+    Desk::shop("").is_refused(
+        "broker config 1 min.insync.replicas=2",
+        "while ELR is enabled",
+    );
+}
+
+#[test]
+fn a_dead_broker_cannot_be_configured() {
+    Desk::shop("")
+        .types("broker kill 1")
+        .is_refused("broker config 1 num.io.threads=9", "Timed out");
+}

@@ -1,0 +1,78 @@
+//! `producer clone`: a scale-out.
+
+use kdrill::command::complete;
+use kdrill::insight::path;
+use kdrill::sim::view::ProcessState;
+
+use super::{Desk, SHOP};
+use crate::support::{assert_kept, seconds};
+
+const LATER: &str = "[[timeline]]\nat = '5s'\ndo = 'producer clone shop'\n";
+
+#[test]
+fn a_clone_sends_as_much_as_its_original_does_by_now() {
+    let mut desk = Desk::shop("");
+    desk.types("rate shop 500")
+        .types("producer clone shop")
+        .waits(2.0);
+    assert!((980..=1_000).contains(&desk.tally("shop-clone").acknowledged()));
+}
+
+#[test]
+fn a_clone_has_what_was_set_on_its_original() {
+    let mut desk = Desk::shop("");
+    desk.types("set producer shop linger.ms=9000");
+    desk.types("producer clone shop").waits(0.5);
+    assert_eq!(desk.tally("shop-clone").acknowledged(), 0);
+}
+
+#[test]
+fn a_clone_with_the_same_transactional_id_fences_its_original() {
+    let text = SHOP.replace("rate =", "transaction = { records = 10 }, rate =");
+    let mut desk = Desk::of(&(text + "config.transactional.id = 'shop-0'"));
+    desk.types("producer clone shop").waits(3.0);
+    let states: Vec<_> = desk
+        .0
+        .insight()
+        .producers()
+        .iter()
+        .map(|it| it.state)
+        .collect();
+    assert_eq!(states, [ProcessState::Exited, ProcessState::Running]);
+}
+
+#[test]
+fn every_clone_has_a_name_that_the_prompt_knows_at_once() {
+    let mut desk = Desk::shop("");
+    desk.types("producer clone shop")
+        .sees("producer clone shop", "shop-clone-2");
+    let offers = complete("rate shop-clone-", 16, desk.0.names());
+    assert_eq!(offers[0].text, "shop-clone-2");
+}
+
+#[test]
+fn going_back_takes_a_clone_away_even_from_a_pane_that_shows_it() {
+    let mut desk = Desk::shop("");
+    desk.types("producer clone shop").waits(1.0);
+    let metric = path::parse(
+        "producer.shop-clone.record-send-rate",
+        desk.0.simulation().config(),
+    );
+    desk.0.ask(metric.unwrap()).unwrap();
+    desk.0.rewind_to(seconds(0.5));
+    desk.is_refused("producer crash shop-clone", "there is no producer");
+}
+
+#[test]
+fn expectations_can_speak_of_a_clone_of_the_timeline() {
+    let expect =
+        "[[expect]]\nmetric = 'producer.shop-clone.record-send-total'\nat = '7s'\nabove = 190";
+    assert_kept(&Desk::shop(&format!("{LATER}{expect}")).waits(60.0).0);
+}
+
+#[test]
+fn a_clone_that_is_typed_before_that_of_the_timeline_is_saved_and_saved_again() {
+    let mut desk = Desk::shop(LATER);
+    desk.types("producer clone shop").waits(6.0);
+    assert_eq!(desk.saved().saved().0.digest(), desk.0.digest());
+}
