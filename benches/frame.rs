@@ -11,7 +11,9 @@ use kdrill::sim::time::SimTime;
 use kdrill::tui::Run;
 use kdrill::tui::model::{Detail, Origin};
 use kdrill::tui::pace::Speed;
-use kdrill::tui::theme::{Charset, Colors, Theme};
+use kdrill::tui::preset::Preset;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -21,8 +23,8 @@ fn run() -> Run {
     let scenario = load(source, &Overrides::default()).expect("the library loads");
     let mut session = Session::new(Arc::new(scenario));
     let _reached = session.advance_to(SimTime::from_seconds(130), u64::MAX);
-    let theme = Theme::new(Colors::True, Charset::Unicode);
-    Run::new(session, theme, Speed::REAL, Origin::CommandLine)
+    let settings = Settings::new(Colors::True, Charset::Unicode);
+    Run::new(session, settings, Speed::REAL, Origin::CommandLine)
 }
 
 fn frame(criterion: &mut Criterion) {
@@ -31,11 +33,13 @@ fn frame(criterion: &mut Criterion) {
     for (width, height) in [(80, 24), (120, 36), (200, 60)] {
         let area = Rect::new(0, 0, width, height);
         let mut buffer = Buffer::empty(area);
-        for (name, detail) in [
-            ("dashboard", Detail::Dashboard),
-            ("expanded", Detail::Expanded),
+        for (name, detail, preset) in [
+            ("dashboard", Detail::Dashboard, Preset::Overview),
+            ("producer", Detail::Dashboard, Preset::Producer),
+            ("expanded", Detail::Expanded, Preset::Overview),
         ] {
             run.model.detail = detail;
+            run.model.settings.preset = preset;
             let id = BenchmarkId::new(name, format!("{width}x{height}"));
             group.bench_function(id, |bencher| {
                 bencher.iter(|| {

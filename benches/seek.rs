@@ -111,11 +111,27 @@ fn seeks(session: &mut Session) {
     );
 }
 
+/// Splits the run in its middle, and lets both branches go on for a second.
+fn fork(session: &mut Session) {
+    let (middle, later) = (SimTime::from_seconds(1_800), SimTime::from_seconds(1_801));
+    session.approach(middle);
+    let _ = session.advance_to(middle, u64::MAX);
+    let mut other = None;
+    let split = timed(|| other = Some(session.clone()));
+    let both = timed(|| {
+        for branch in other.iter_mut().chain([session]) {
+            let _ = branch.advance_to(later, u64::MAX);
+        }
+    });
+    println!("  fork: {split:.2?}, the next second of both branches {both:.2?}");
+}
+
 fn main() {
     for (name, text) in [("bench", TEXT.to_owned()), ("full buffer", full())] {
         let scenario = loaded(&text);
         drop(hour(name, &scenario, Memory::ForwardsOnly));
         let mut session = hour(name, &scenario, Memory::Snapshots);
         seeks(&mut session);
+        fork(&mut session);
     }
 }

@@ -5,6 +5,7 @@ mod keys;
 mod outputs;
 mod record;
 mod rehearse;
+mod screen;
 mod shot;
 mod swarm;
 
@@ -20,7 +21,8 @@ pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
 pub use outputs::OutputArgs;
 pub use record::{AsciicastName, RecordArgs};
 pub use rehearse::{DebriefFormatName, RehearseArgs};
-pub use shot::{BackgroundName, PaneName, ShotArgs, StillFormatName};
+pub use screen::{ConfigAction, LooksArgs, ScreenArgs};
+pub use shot::{ShotArgs, StillFormatName};
 pub use swarm::SwarmArgs;
 
 /// Rehearse Kafka producer incidents in a terminal.
@@ -80,6 +82,12 @@ pub enum Action {
     Swarm(SwarmArgs),
     /// Print a JSON schema of scenario files, for editors.
     Schema,
+    /// Make, find or check the configuration file: theme, presets, keys.
+    Config {
+        /// What to do with it.
+        #[command(subcommand)]
+        action: ConfigAction,
+    },
     /// Print what makes a shell complete kdrill's words.
     Completions {
         /// Which shell.
@@ -178,38 +186,6 @@ pub struct RunArgs {
     /// What the screen looks like, and how fast it goes.
     #[command(flatten)]
     pub screen: ScreenArgs,
-}
-
-/// What the screen looks like, and how fast it goes.
-#[derive(Debug, Args)]
-pub struct ScreenArgs {
-    /// Simulated seconds in a real one: 4, 1/2, max.
-    #[arg(long, value_name = "FACTOR", value_parser = speed)]
-    pub speed: Option<f64>,
-    /// Colours of the screen; `auto` asks the terminal, and respects `NO_COLOR`.
-    #[arg(long, value_name = "NAME", value_enum, default_value_t)]
-    pub theme: ThemeName,
-    /// Draw with ASCII characters only.
-    #[arg(long)]
-    pub ascii: bool,
-}
-
-/// How many colours the screen uses.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum ThemeName {
-    /// As many as the terminal shows.
-    #[default]
-    Auto,
-    /// None: bold, dim and reversed only.
-    Mono,
-    /// The terminal's own sixteen.
-    #[value(name = "16")]
-    Sixteen,
-    /// The 256 of xterm.
-    #[value(name = "256")]
-    Indexed,
-    /// 24 bits.
-    Truecolor,
 }
 
 /// What a report is written as.

@@ -1,17 +1,16 @@
 //! From the command line to a comparison of two runs: on the screen, or as a report.
 
-use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use kdrill::cli::{DiffArgs, DiffFormatName};
 use kdrill::diff::{self, Format, Request};
-use kdrill::headless::{Exit, complain};
+use kdrill::headless::Exit;
+use kdrill::tui::Start;
 
 use crate::screen;
 
 /// Compares two scenarios, or one with itself changed.
-pub fn run(args: DiffArgs) -> ExitCode {
-    let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
+pub fn run(args: DiffArgs) -> Result<ExitCode, Exit> {
     let wants_report = args.headless || args.format.is_some() || args.output.is_some();
     let request = Request {
         b: args.b.unwrap_or_else(|| args.a.clone()),
@@ -27,14 +26,10 @@ pub fn run(args: DiffArgs) -> ExitCode {
         },
         output: args.output,
     };
-    if wants_report || !has_terminal {
-        return diff::run(&request).into();
+    if wants_report || !screen::has_terminal() || screen::is_plain(&args.screen) {
+        return Ok(diff::run(&request).into());
     }
-    match diff::load_both(&request) {
-        Ok(both) => screen::run_pair(both, &args.screen),
-        Err(problems) => {
-            complain(&problems);
-            Exit::Usage.into()
-        }
-    }
+    let (a, b) = diff::load_both(&request).map_err(crate::wrong_usage)?;
+    let both = Start::Pair(Box::new([a, b].map(screen::session)));
+    Ok(screen::show(both, &args.screen, None)?.exit.code().into())
 }

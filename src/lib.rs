@@ -4,6 +4,7 @@ pub mod cli;
 pub mod command;
 pub mod diff;
 pub mod headless;
+pub mod home;
 pub mod insight;
 pub mod kafka;
 pub mod keys;

@@ -8,7 +8,6 @@ mod rehearse;
 mod screen;
 mod shot;
 
-use std::io::IsTerminal;
 use std::process::ExitCode;
 
 use clap::Parser;
@@ -32,27 +31,41 @@ fn main() -> ExitCode {
         Some(Action::List) => catalog::list().into(),
         Some(Action::Show { name }) => catalog::show(&name).into(),
         Some(Action::Rehearse(args)) => rehearse::run(&args),
-        Some(Action::Record(args)) => record::run(args).into(),
-        Some(Action::Shot(args)) => shot::run(args).into(),
-        Some(Action::Diff(args)) => compare::run(args),
+        Some(Action::Record(args)) => code(record::run(args)),
+        Some(Action::Shot(args)) => code(shot::run(args)),
+        Some(Action::Diff(args)) => code(compare::run(args)),
         Some(Action::Keys(args)) => keys(args),
         Some(Action::New(args)) => new(args).into(),
         Some(Action::Lint(args)) => lint(args).into(),
         Some(Action::Swarm(args)) => swarm(args),
         Some(Action::Schema) => catalog::print(&kdrill::scenario::schema()).into(),
+        Some(Action::Config { action }) => code(looks::configure(action)),
         Some(Action::Completions { shell }) => manual::completions(shell).into(),
         Some(Action::Man { folder }) => manual::pages(folder.as_deref()).into(),
         None => run(cli.run),
     }
 }
 
+/// The exit code of what ran to its end, or stopped before.
+fn code(outcome: Result<impl Into<ExitCode>, Exit>) -> ExitCode {
+    outcome.map_or_else(Into::into, Into::into)
+}
+
+/// Says what is wrong with the command line, or with a file that it names.
+fn wrong_usage(problem: impl AsRef<str>) -> Exit {
+    complain(problem.as_ref());
+    Exit::Usage
+}
+
 /// On the screen where there is a terminal and nothing asks for a report; headless otherwise.
 fn run(args: RunArgs) -> ExitCode {
-    let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     let wants_report = args.headless || args.format.is_some() || args.output.is_some();
     let wants_report = wants_report || args.outputs.trace.is_some();
-    if has_terminal && !wants_report && !select::is_several(&args.scenarios) {
-        return screen::run(&args);
+    if (screen::has_terminal() || args.screen.plain)
+        && !wants_report
+        && !select::is_several(&args.scenarios)
+    {
+        return code(screen::run(&args));
     }
     if args.scenarios.is_empty() {
         complain(

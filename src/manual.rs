@@ -33,7 +33,11 @@ fn write_all(mut command: clap::Command, folder: &Path) -> io::Result<Exit> {
     // Subcommands get their full names: `kdrill run` is explained by kdrill-run(1).
     command.build();
     std::fs::create_dir_all(folder)?;
-    let pages = command.get_subcommands().chain([&command]);
+    let inner = command
+        .get_subcommands()
+        .filter(|one| one.get_name() != "help")
+        .flat_map(clap::Command::get_subcommands);
+    let pages = command.get_subcommands().chain(inner).chain([&command]);
     for one in pages.filter(|one| one.get_name() != "help") {
         let name = one.get_display_name().unwrap_or_else(|| one.get_name());
         let text = page(one)?;

@@ -1,7 +1,7 @@
 //! From the command line to a recording.
 
 use kdrill::cli::{AsciicastName, RecordArgs};
-use kdrill::headless::{Exit, complain};
+use kdrill::headless::Exit;
 use kdrill::recording::{self, Asciicast, Request, Script};
 use kdrill::scenario::Overrides;
 use kdrill::tui::pace::Speed;
@@ -9,16 +9,11 @@ use kdrill::tui::pace::Speed;
 use crate::looks;
 
 /// Makes the recording that is asked for.
-pub fn run(args: RecordArgs) -> Exit {
-    let script = match script(&args) {
-        Ok(script) => script,
-        Err(problem) => {
-            complain(&problem);
-            return Exit::Usage;
-        }
-    };
-    recording::run(&Request {
-        theme: looks::fixed(args.theme, args.ascii),
+pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
+    let script = script(&args).map_err(crate::wrong_usage)?;
+    Ok(recording::run(&Request {
+        settings: looks::for_file(&args.looks)?,
+        journal: args.follow_journal,
         scenario: args.scenario,
         overrides: Overrides {
             seed: args.seed,
@@ -37,7 +32,7 @@ pub fn run(args: RecordArgs) -> Exit {
             AsciicastName::V3 => Asciicast::V3,
         },
         output: args.output,
-    })
+    }))
 }
 
 fn script(args: &RecordArgs) -> Result<Script, String> {

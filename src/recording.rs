@@ -7,6 +7,7 @@
 
 mod cast;
 mod director;
+mod journal;
 mod screen;
 mod script;
 
@@ -14,19 +15,21 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::headless::{Exit, complain, paint_for, select};
+use crate::headless::{Exit, complain, select};
 use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario, load};
+use crate::scenario::{Overrides, Scenario};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::still::Background;
 use crate::tui::pace::Speed;
-use crate::tui::theme::Theme;
+use crate::tui::settings::Settings;
 
 pub use cast::Asciicast;
 pub use script::{Script, ScriptProblem};
 
 use cast::Cast;
 use director::{Director, Take};
+use journal::Journal;
 
 /// Frames of a recording at most: two hours and a half at 15 a second.
 const FRAMES_MAX: u64 = 135_000;
@@ -51,9 +54,11 @@ pub struct Request {
     /// The simulated moment of the last one; the end of the run where none is given.
     pub to: Option<SimSpan>,
     /// Looks.
-    pub theme: Theme,
+    pub settings: Settings,
     /// What is pressed and typed.
     pub script: Script,
+    /// A saved run of the scenario, whose commands are typed at their moments.
+    pub journal: Option<PathBuf>,
     /// The version of the format.
     pub format: Asciicast,
     /// Where it goes; `None` is standard output.
@@ -66,8 +71,8 @@ pub fn run(request: &Request) -> Exit {
     // Without a handler Ctrl+C still ends the process, only less gracefully.
     let _registered =
         signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
-    let scenario = match load_one(request) {
-        Ok(scenario) => scenario,
+    let (scenario, journal) = match load(request) {
+        Ok(loaded) => loaded,
         Err(problem) => {
             complain(&problem);
             return Exit::Usage;
@@ -84,7 +89,7 @@ pub fn run(request: &Request) -> Exit {
             return Exit::Unwritten;
         }
     };
-    let Some(cast) = record(scenario, request, &interrupted) else {
+    let Some(cast) = record(scenario, journal, request, &interrupted) else {
         return Exit::Interrupted;
     };
     match destination.write(&cast) {
@@ -96,27 +101,37 @@ pub fn run(request: &Request) -> Exit {
     }
 }
 
-fn load_one(request: &Request) -> Result<Scenario, String> {
-    let mut found = select::select(std::slice::from_ref(&request.scenario));
-    let source = match (found.pop(), found.len()) {
-        (Some(Ok(source)), 0) => source,
-        (Some(Err(nothing)), 0) => return Err(nothing.to_string()),
-        _ => {
-            return Err(
-                "error: a recording shows one scenario\n\nname a file instead of a folder"
-                    .to_owned(),
-            );
-        }
+fn load(request: &Request) -> Result<(Scenario, Journal), String> {
+    let scenario = select::load_one(&request.scenario, &request.overrides)?;
+    let loaded = match &request.journal {
+        None => (scenario, Journal::new()),
+        Some(path) => journal::split(select::load_one(path, &request.overrides)?, &scenario)?,
     };
-    let paint = paint_for(&std::io::stderr());
-    load(source, &request.overrides).map_err(|problems| problems.render(paint))
+    let (from, end) = (request.from, loaded.0.config.duration);
+    let to = request.to.map_or(end, |to| to.min(end));
+    if to < from {
+        return Err(format!(
+            "error: the recording would end at {to}, before it begins at {from}\n\ngive an earlier --from"
+        ));
+    }
+    Ok(loaded)
 }
 
 /// The recording; nothing when somebody pressed Ctrl+C.
-fn record(scenario: Scenario, request: &Request, interrupted: &AtomicBool) -> Option<String> {
-    let mut cast = Cast::new(request.format, request.size, &scenario.title);
+fn record(
+    scenario: Scenario,
+    journal: Journal,
+    request: &Request,
+    interrupted: &AtomicBool,
+) -> Option<String> {
+    let mut cast = Cast::new(
+        request.format,
+        request.size,
+        &scenario.title,
+        Background::wanted_by(request.settings.theme),
+    );
     let session = Session::new(Arc::new(scenario));
-    let mut director = Director::new(session, request);
+    let mut director = Director::new(session, journal, request);
     for frame in 0..FRAMES_MAX {
         if interrupted.load(Ordering::Relaxed) {
             return None;

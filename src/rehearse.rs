@@ -1,6 +1,5 @@
 //! From the command line to a rehearsal: which one, on the screen or by a script.
 
-use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -11,6 +10,7 @@ use kdrill::headless::{Exit, complain, select, wheel};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
 use kdrill::scenario::Source;
+use kdrill::tui::Start;
 
 use crate::screen;
 
@@ -30,9 +30,9 @@ pub fn run(args: &RehearseArgs) -> ExitCode {
             return Exit::Usage.into();
         }
     };
-    let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
-    if has_terminal && args.script.is_none() {
-        return on_screen(args, source, seed);
+
+    if screen::has_terminal() && args.script.is_none() {
+        return on_screen(args, &source, seed);
     }
     let request = Request {
         source,
@@ -79,8 +79,8 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
     }
 }
 
-fn on_screen(args: &RehearseArgs, source: Source, seed: Option<u64>) -> ExitCode {
-    let scenario = match load_rehearsal(&source, seed) {
+fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>) -> ExitCode {
+    let scenario = match load_rehearsal(source, seed) {
         Ok(scenario) => scenario,
         Err(problem) => {
             complain(&problem);
@@ -94,13 +94,14 @@ fn on_screen(args: &RehearseArgs, source: Source, seed: Option<u64>) -> ExitCode
             return Exit::Unwritten.into();
         }
     };
-    let Some((debrief, code)) = screen::rehearse(&args.screen, (scenario, source, seed)) else {
-        return Exit::Usage.into();
+    let start = Start::Run(Box::new(screen::session(scenario)));
+    let outcome = match screen::show(start, &args.screen, None) {
+        Ok(outcome) => outcome,
+        Err(exit) => return exit.into(),
     };
-    let decided = debrief.filter(|debrief| debrief.times.decided.is_some());
-    let Some(debrief) = decided else {
+    let Some(debrief) = outcome.run.and_then(|run| run.debrief) else {
         complain("the rehearsal was left before it was won or lost");
-        return code.into();
+        return outcome.exit.code().into();
     };
     let exit = publish(&debrief, file, format(args));
     remember(&debrief);

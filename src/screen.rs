@@ -1,132 +1,135 @@
-//! From the command line to the screen: theme, speed, and where scenarios come from.
+//! From the command line to the screen: which face, with which settings, and what stays afterwards.
 
-use std::path::Path;
+use std::io::{self, ErrorKind, IsTerminal};
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::sync::mpsc::{Receiver, sync_channel};
 
-use kdrill::cli::{RunArgs, ScreenArgs, ThemeName};
-use kdrill::headless::{Exit, complain, paint_for, select};
-use kdrill::rehearsal::debrief::Debrief;
-use kdrill::scenario::{Overrides, Paint, Scenario, Source, load};
+use kdrill::cli::{RunArgs, ScreenArgs};
+use kdrill::headless::{Exit, catalog, complain, select};
+use kdrill::home::{self, State};
+use kdrill::report::Report;
+use kdrill::report::serve::Exporter;
+use kdrill::scenario::{Origin, Overrides, Paint, Scenario, Source, load};
 use kdrill::session::Session;
+use kdrill::still::ansi;
 use kdrill::tui::pace::Speed;
-use kdrill::tui::theme::{Charset, Colors, Environment, Theme};
-use kdrill::tui::{self, Options};
+use kdrill::tui::theme::Environment;
+use kdrill::tui::{self, Load, Options, Outcome, Start, plain};
+
+use crate::{looks, wrong_usage};
+
+/// Whether somebody sits at a terminal.
+pub fn has_terminal() -> bool {
+    io::stdin().is_terminal() && io::stdout().is_terminal()
+}
+
+/// Whether lines are wanted instead of panes.
+pub fn is_plain(screen: &ScreenArgs) -> bool {
+    screen.plain || Environment::of_process().is_dumb()
+}
 
 /// Shows a scenario, or the library where none is named.
-pub fn run(args: &RunArgs) -> ExitCode {
+pub fn run(args: &RunArgs) -> Result<ExitCode, Exit> {
     let overrides = Overrides {
         seed: args.seed,
         until: args.until,
         set: args.set.clone(),
         vary: None,
     };
-    let Some(wanted) = args.scenarios.first() else {
-        return shown(tui::run_picker(options(&args.screen, None, overrides)));
+    let start = match args.scenarios.first() {
+        None if is_plain(&args.screen) => return Ok(catalog::list().into()),
+        None => Start::Picker,
+        Some(wanted) => Start::Run(Box::new(session(
+            select::load_one(wanted, &overrides).map_err(wrong_usage)?,
+        ))),
     };
-    let source = match select::select(std::slice::from_ref(wanted)).pop() {
-        Some(Ok(source)) => source,
-        Some(Err(nothing)) => {
-            complain(&nothing.to_string());
-            return Exit::Usage.into();
-        }
-        None => return Exit::Usage.into(),
-    };
-    let loaded = load(source.clone(), &overrides);
-    let scenario = match loaded {
-        Ok(scenario) => scenario,
-        Err(problems) => {
-            complain(&problems.render(paint_for(&std::io::stderr())));
-            return Exit::Usage.into();
-        }
-    };
-    let session = Session::new(Arc::new(scenario));
-    shown(tui::run(
-        session,
-        options(&args.screen, Some(source), overrides),
-    ))
+    let exporter = args.outputs.serve_metrics.map(Exporter::bind).transpose();
+    let exporter = exporter.map_err(|error| wrong_usage(format!("error: {error}")))?;
+    let outcome = show(start, &args.screen, exporter)?;
+    Ok(match outcome.run {
+        // Lines in a log end as a headless run does.
+        Some(run) if !has_terminal() => Exit::of(&Report::of(&run.session)).into(),
+        _ => outcome.exit.code().into(),
+    })
 }
 
-/// Shows a rehearsal: what it came to, and how the screen was left. `None`: it could not be shown.
-pub fn rehearse(
+/// A run of a scenario, at its start.
+pub fn session(scenario: Scenario) -> Session {
+    Session::new(Arc::new(scenario))
+}
+
+/// Shows it until somebody leaves. What went wrong has been said.
+pub fn show(
+    start: Start,
     screen: &ScreenArgs,
-    (scenario, source, seed): (Scenario, Source, Option<u64>),
-) -> Option<(Option<Debrief>, u8)> {
-    let overrides = Overrides {
-        seed,
-        vary: seed,
-        ..Overrides::default()
-    };
-    let session = Session::new(Arc::new(scenario));
-    match tui::rehearse(session, options(screen, Some(source), overrides)) {
-        Ok((exit, debrief)) => Some((debrief, exit.code())),
-        Err(error) => {
-            complain(&format!("error: the screen cannot be used: {error}"));
-            None
-        }
-    }
-}
-
-/// Shows two runs side by side.
-pub fn run_pair((a, b): (Scenario, Scenario), screen: &ScreenArgs) -> ExitCode {
-    let again = a.clone();
+    exporter: Option<Exporter>,
+) -> Result<Outcome, Exit> {
+    let is_watched = has_terminal() || exporter.is_some();
     let options = Options {
-        load: Box::new(move |_| Ok(again.clone())),
-        ..options(screen, None, Overrides::default())
+        settings: looks::for_terminal(screen)?,
+        speed: screen.speed.map_or(
+            if is_watched { Speed::REAL } else { Speed::Max },
+            Speed::nearest,
+        ),
+        load: reload(&start),
+        state: State::open(home::state_folder().filter(|_| has_terminal())),
+        config_file: screen.looks.config.clone().or_else(home::config_file),
+        exporter,
     };
-    let session = |scenario| Session::new(Arc::new(scenario));
-    shown(tui::run_pair(session(a), session(b), options))
-}
-
-fn options(screen: &ScreenArgs, named: Option<Source>, overrides: Overrides) -> Options {
-    Options {
-        theme: theme(screen),
-        speed: screen.speed.map_or(Speed::nearest(1.0), Speed::nearest),
-        load: Box::new(move |name| reload(name, named.as_ref(), &overrides)),
-    }
-}
-
-fn theme(screen: &ScreenArgs) -> Theme {
-    let environment = Environment::of_process();
-    let colors = match screen.theme {
-        ThemeName::Auto => environment.colors(),
-        ThemeName::Mono => Colors::None,
-        ThemeName::Sixteen => Colors::Sixteen,
-        ThemeName::Indexed => Colors::Indexed,
-        ThemeName::Truecolor => Colors::True,
-    };
-    let charset = if screen.ascii {
-        Charset::Ascii
-    } else {
-        environment.charset()
-    };
-    Theme::new(colors, charset)
-}
-
-/// The scenario of the command line read again, with what the command line changes about it; or
-/// one of the library as it is.
-fn reload(name: &str, named: Option<&Source>, overrides: &Overrides) -> Result<Scenario, String> {
-    let is_named = |source: &&Source| match source {
-        Source::Path(path) => is_stem(path, name),
-        Source::Embedded(known) | Source::Text { name: known, .. } => known == name,
-    };
-    let (source, overrides) = match named.filter(is_named) {
-        Some(source) => (source.clone(), overrides.clone()),
-        None => (Source::Embedded(name.to_owned()), Overrides::default()),
-    };
-    load(source, &overrides).map_err(|problems| problems.render(Paint::Plain))
-}
-
-fn is_stem(path: &Path, name: &str) -> bool {
-    path.file_stem().is_some_and(|stem| stem == name) || path.to_string_lossy() == name
-}
-
-fn shown(outcome: std::io::Result<tui::Exit>) -> ExitCode {
-    match outcome {
-        Ok(exit) => exit.code().into(),
-        Err(error) => {
-            complain(&format!("error: the screen cannot be used: {error}"));
-            Exit::Usage.into()
+    let outcome = match start {
+        Start::Run(session) if is_plain(screen) => {
+            let keyboard = has_terminal().then(typed_lines);
+            plain::tell(*session, &options, keyboard.as_ref(), &mut io::stdout())
+                .map_err(|error| unwritten(&error))?
         }
+        start => tui::show(start, options)
+            .map_err(|error| wrong_usage(format!("error: the screen cannot be used: {error}")))?,
+    };
+    if let Some(frame) = &outcome.last_frame {
+        let _printed = catalog::print(&ansi::render(frame));
     }
+    Ok(outcome)
+}
+
+/// A reader that went away has read enough.
+fn unwritten(error: &io::Error) -> Exit {
+    if error.kind() == ErrorKind::BrokenPipe {
+        return Exit::Held;
+    }
+    complain(&format!("error: could not write standard output: {error}"));
+    Exit::Unwritten
+}
+
+/// The terminal's own line editing is what screen readers know; reading it blocks.
+fn typed_lines() -> Receiver<String> {
+    let (sender, lines) = sync_channel(0);
+    std::thread::spawn(move || {
+        io::stdin()
+            .lines()
+            .map_while(Result::ok)
+            .try_for_each(|line| sender.send(line))
+    });
+    lines
+}
+
+/// Reads a scenario of the command line again, with what the command line changes about it; or one
+/// of the library as it is.
+fn reload(start: &Start) -> Load {
+    let sessions = match start {
+        Start::Picker => &[],
+        Start::Run(one) => std::slice::from_ref(&**one),
+        Start::Pair(both) => &both[..],
+    };
+    let scenarios = sessions.iter().map(Session::scenario);
+    let named: Vec<(String, Origin)> = scenarios
+        .map(|one| (one.name.clone(), one.origin.clone()))
+        .collect();
+    Box::new(move |name| {
+        let loaded = match named.iter().find(|(known, _)| known == name) {
+            Some((_, origin)) => load(origin.source.clone(), &origin.overrides),
+            None => load(Source::Embedded(name.to_owned()), &Overrides::default()),
+        };
+        loaded.map_err(|problems| problems.render(Paint::Plain))
+    })
 }

@@ -4,9 +4,8 @@
 //! the size and the looks that were asked for, never on the terminal or the environment; the file
 //! is written whole or not at all.
 
-pub(crate) mod ansi;
+pub mod ansi;
 mod svg;
-mod text;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,16 +13,17 @@ use std::sync::Arc;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::headless::{Exit, complain, paint_for, select};
+use crate::headless::{Exit, complain, select};
 use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario, load};
+use crate::scenario::{Overrides, Scenario};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
 use crate::tui::model::{Detail, Origin};
 use crate::tui::pace::Speed;
 use crate::tui::pane::Pane;
-use crate::tui::theme::Theme;
+use crate::tui::settings::Settings;
+use crate::tui::text::{self, cells};
 
 pub use svg::Background;
 
@@ -52,7 +52,7 @@ pub struct Request {
     /// The pane that takes the whole screen; all of them where none is named.
     pub pane: Option<Pane>,
     /// Looks.
-    pub theme: Theme,
+    pub settings: Settings,
     /// What it is written as.
     pub format: StillFormat,
     /// Where it goes; `None` is standard output.
@@ -61,7 +61,7 @@ pub struct Request {
 
 /// Runs the scenario up to the moment and writes the frame.
 pub fn run(request: &Request) -> Exit {
-    let scenario = match load_one(request) {
+    let scenario = match select::load_one(&request.scenario, &request.overrides) {
         Ok(scenario) => scenario,
         Err(problem) => {
             complain(&problem);
@@ -88,21 +88,6 @@ pub fn run(request: &Request) -> Exit {
     }
 }
 
-fn load_one(request: &Request) -> Result<Scenario, String> {
-    let mut found = select::select(std::slice::from_ref(&request.scenario));
-    let source = match (found.pop(), found.len()) {
-        (Some(Ok(source)), 0) => source,
-        (Some(Err(nothing)), 0) => return Err(nothing.to_string()),
-        _ => {
-            return Err(
-                "error: a still shows one scenario\n\nname a file instead of a folder".to_owned(),
-            );
-        }
-    };
-    let paint = paint_for(&std::io::stderr());
-    load(source, &request.overrides).map_err(|problems| problems.render(paint))
-}
-
 /// One frame, and what it shows.
 #[derive(Debug)]
 pub struct Still {
@@ -117,7 +102,12 @@ impl Still {
     pub fn take(scenario: Scenario, request: &Request) -> Self {
         let name = scenario.name.clone();
         let session = Session::new(Arc::new(scenario));
-        let mut run = Run::new(session, request.theme, Speed::REAL, Origin::CommandLine);
+        let mut run = Run::new(
+            session,
+            request.settings.clone(),
+            Speed::REAL,
+            Origin::CommandLine,
+        );
         if let Some(pane) = request.pane {
             run.model.focus = pane;
             run.model.detail = Detail::Expanded;
@@ -137,23 +127,9 @@ impl Still {
     /// The frame as it is written.
     pub fn render(&self, format: StillFormat) -> String {
         match format {
-            StillFormat::Text => text::render(&self.buffer),
+            StillFormat::Text => text::of_buffer(&self.buffer),
             StillFormat::Ansi => ansi::render(&self.buffer),
             StillFormat::Svg(background) => svg::render(&self.buffer, &self.title, background),
         }
     }
-}
-
-/// Cells of one line, without those that a wide character to their left covers: the column and
-/// the cell.
-fn cells(buffer: &Buffer, y: u16) -> impl Iterator<Item = (u16, &ratatui::buffer::Cell)> {
-    let mut next = buffer.area.left();
-    (buffer.area.left()..buffer.area.right()).filter_map(move |x| {
-        let cell = &buffer[(x, y)];
-        if x < next {
-            return None;
-        }
-        next = x + crate::tui::text::width(cell.symbol()).max(1);
-        Some((x, cell))
-    })
 }

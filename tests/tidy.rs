@@ -34,9 +34,11 @@ const LAYERS: &[(&str, &[&str])] = &[
         "report",
         &["session", "scenario", "command", "insight", "sim", "kafka"],
     ),
+    ("home", &["report", "command"]),
     (
         "headless",
         &[
+            "home",
             "cli",
             "report",
             "session",
@@ -61,6 +63,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "tui",
         &[
+            "home",
+            "report",
             "session",
             "scenario",
             "command",
@@ -97,7 +101,9 @@ const LAYERS: &[(&str, &[&str])] = &[
     ),
     (
         "cli",
-        &["session", "scenario", "command", "insight", "sim", "kafka"],
+        &[
+            "tui", "still", "session", "scenario", "command", "insight", "sim", "kafka",
+        ],
     ),
 ];
 /// What engine and arithmetic must not know.

@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 
 use crate::sim::time::SimSpan;
 
-use super::ThemeName;
+use super::LooksArgs;
 use super::shot::size;
 
 /// What to record, and how.
@@ -15,6 +15,7 @@ use super::shot::size;
     at 12s press space          when the simulated clock shows 12 s\n  \
     type \":broker kill 2\"      a character a frame\n  \
     press Enter                 a character, space, Enter, Esc, Tab, Up, F5, Ctrl+R …\n  \
+    say \"The pool is full.\"     a caption\n  \
     wait 2s                     seconds of the recording\n\n\
     Examples:\n  \
     kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
@@ -31,7 +32,7 @@ pub struct RecordArgs {
     #[arg(long, value_name = "N", default_value_t = 15,
           value_parser = clap::value_parser!(u32).range(5..=60))]
     pub fps: u32,
-    /// Simulated seconds in a second of the recording: 4, 1/2.
+    /// Simulated seconds in a second of the recording; the nearest power of two from 1/16 to 64.
     #[arg(long, value_name = "FACTOR", default_value = "1", value_parser = speed)]
     pub speed: f64,
     /// The simulated moment of the first frame.
@@ -43,18 +44,18 @@ pub struct RecordArgs {
     /// Press and type what this file says.
     #[arg(long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
+    /// Type the commands of this saved run of the scenario, each at its moment.
+    #[arg(long, value_name = "FILE")]
+    pub follow_journal: Option<PathBuf>,
     /// Another seed for all random streams.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Change a value of the scenario, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Colours; `auto` is truecolor, whatever the terminal shows.
-    #[arg(long, value_name = "NAME", value_enum, default_value_t)]
-    pub theme: ThemeName,
-    /// Draw with ASCII characters only.
-    #[arg(long)]
-    pub ascii: bool,
+    /// What frames look like.
+    #[command(flatten)]
+    pub looks: LooksArgs,
     /// The version of the file format.
     #[arg(long, value_name = "VERSION", value_enum, default_value_t)]
     pub asciicast: AsciicastName,
@@ -76,10 +77,10 @@ pub enum AsciicastName {
 /// A factor above 0, and not without bound.
 fn speed(text: &str) -> Result<f64, &'static str> {
     let factor = super::speed(text)?;
-    if factor.is_finite() {
+    if factor <= 64.0 {
         Ok(factor)
     } else {
-        Err("a recording has frames, so its speed is a number, such as 16")
+        Err("a recording has frames, so its speed is a number up to 64")
     }
 }
 

@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 use crate::sim::time::SimSpan;
+use crate::still::Background;
+use crate::tui::pane::Pane;
 
-use super::ThemeName;
+use super::LooksArgs;
 
 /// Columns and lines of a still at most.
 const CELLS_MAX: u16 = 1_000;
@@ -18,7 +20,7 @@ const CELLS_MAX: u16 = 1_000;
     Examples:\n  \
     kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
     kdrill shot hot-key --pane load --size 80x24\n  \
-    kdrill shot dead-leader --at 130s --background light -o dead-leader.svg\n  \
+    kdrill shot dead-leader --at 130s --theme light -o dead-leader.svg\n  \
     kdrill shot two-clients --format ansi | less -R"
 )]
 pub struct ShotArgs {
@@ -33,22 +35,19 @@ pub struct ShotArgs {
     pub size: (u16, u16),
     /// Show one pane on the whole screen.
     #[arg(long, value_name = "NAME", value_enum)]
-    pub pane: Option<PaneName>,
+    pub pane: Option<Pane>,
     /// Another seed for all random streams.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Change a value of the scenario, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Colours; `auto` is truecolor, whatever the terminal shows.
-    #[arg(long, value_name = "NAME", value_enum, default_value_t)]
-    pub theme: ThemeName,
-    /// What an SVG stands on.
-    #[arg(long, value_name = "NAME", value_enum, default_value_t)]
-    pub background: BackgroundName,
-    /// Draw with ASCII characters only.
-    #[arg(long)]
-    pub ascii: bool,
+    /// What frames look like.
+    #[command(flatten)]
+    pub looks: LooksArgs,
+    /// What an SVG stands on; by default what the theme is for, or dark.
+    #[arg(long, value_name = "NAME")]
+    pub background: Option<Background>,
     /// What it is written as; by default what the file's name ends in, and text without a file.
     #[arg(long, value_name = "FORMAT", value_enum)]
     pub format: Option<StillFormatName>,
@@ -77,39 +76,6 @@ pub enum StillFormatName {
     Ansi,
     /// A picture.
     Svg,
-}
-
-/// What an SVG stands on.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum BackgroundName {
-    /// Light text on dark ground.
-    #[default]
-    Dark,
-    /// Dark text on white.
-    Light,
-}
-
-/// The panes by name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum PaneName {
-    /// What `buffer.memory` holds, or librdkafka's queue.
-    Fill,
-    /// bufferpool-wait-ratio and the truth behind it.
-    Wait,
-    /// Load of each partition.
-    Load,
-    /// Transaction markers, or consumers.
-    Markers,
-    /// Brokers and the links of producers.
-    Cluster,
-    /// Warnings in sentences.
-    Warnings,
-    /// What happened.
-    Events,
-    /// What must hold.
-    Expectations,
-    /// What became of every record.
-    Ledger,
 }
 
 /// `120x36`.

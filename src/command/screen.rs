@@ -27,10 +27,14 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "split the run here into two branches, A and B, which go on side by side",
     ),
     ("drop a|b", "give up a branch; the other one goes on alone"),
+    (
+        "help [WORD…]",
+        "keys and commands, or those that have these words",
+    ),
 ];
 
 /// The words that commands of the screen begin with.
-const VERBS: [&str; 4] = ["goto", "save", "fork", "drop"];
+const VERBS: [&str; 5] = ["goto", "save", "fork", "drop", "help"];
 
 /// One of the two branches of a run that was split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,6 +75,8 @@ pub enum ScreenCommand {
     Fork,
     /// Give up a branch.
     Drop(Branch),
+    /// Show the keys and commands that have these words.
+    Help(String),
 }
 
 /// A moment as people say it.
@@ -112,6 +118,10 @@ pub fn parse(line: &str) -> Option<Result<ScreenCommand, CommandProblem>> {
     match verb(line)? {
         "goto" => Some(goto(line).map(ScreenCommand::Goto)),
         "save" => Some(save(line).map(ScreenCommand::Save)),
+        "help" => {
+            let words: Vec<&str> = line.split_whitespace().skip(1).collect();
+            Some(Ok(ScreenCommand::Help(words.join(" "))))
+        }
         "fork" => Some(fork(line)),
         "drop" => Some(dropped(line).map(ScreenCommand::Drop)),
         _ => None,

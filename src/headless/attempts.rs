@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use crate::command::text::{append, escaped};
+use crate::home;
 use crate::rehearsal::debrief::Debrief;
 use crate::report::output::{Destination, WriteError};
 
@@ -52,13 +53,7 @@ impl Attempt {
 
 /// Where rehearsals are remembered: `$XDG_STATE_HOME/kdrill`, by default `~/.local/state/kdrill`.
 pub fn file() -> Option<PathBuf> {
-    let variable = |name: &str| std::env::var_os(name).filter(|value| !value.is_empty());
-    let state = variable("XDG_STATE_HOME").map(PathBuf::from);
-    let state = state.filter(|path| path.is_absolute()).or_else(|| {
-        let home = PathBuf::from(variable("HOME")?);
-        Some(home.join(".local").join("state"))
-    })?;
-    Some(state.join("kdrill").join("rehearsals.json"))
+    Some(home::state_folder()?.join("rehearsals.json"))
 }
 
 /// Earlier rehearsals, oldest first; none where they cannot be read.

@@ -208,6 +208,9 @@ fn type_line(session: &mut Session, line: &ScriptLine) -> Result<(), Untypable> 
         "hint" => {
             let _told = session.take_hint();
         }
+        "ack" => {
+            let _seen = session.acknowledge_all();
+        }
         "give-up" => session.give_up(),
         command => {
             let refused_before = session.deeds().len();

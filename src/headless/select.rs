@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::command::text::escaped;
-use crate::scenario::{Source, library};
+use crate::scenario::{Overrides, Scenario, Source, library, load};
 
 /// Folders within folders that are looked into at most.
 const FOLDER_DEPTH_MAX: usize = 16;
@@ -34,6 +34,22 @@ impl std::error::Error for NothingThere {}
 /// The scenarios that are meant, in order; files of a folder by their path.
 pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
     wanted.iter().flat_map(|path| select_one(path)).collect()
+}
+
+/// Loads the one scenario that is meant; the error is what to print.
+pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
+    let mut found = select_one(wanted);
+    let source = match (found.pop(), found.len()) {
+        (Some(found), 0) => found,
+        _ => Err(nothing(
+            wanted,
+            "has several scenarios",
+            "name a file instead of a folder",
+        )),
+    };
+    let source = source.map_err(|nothing| nothing.to_string())?;
+    let paint = super::paint_for(&std::io::stderr());
+    load(source, overrides).map_err(|problems| problems.render(paint))
 }
 
 /// Whether several scenarios may be meant, so that there is no screen to show them on.

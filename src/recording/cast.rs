@@ -7,6 +7,8 @@ use std::fmt::Write;
 
 use serde_json::json;
 
+use crate::still::Background;
+
 /// A version of the format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Asciicast {
@@ -27,9 +29,14 @@ pub(super) struct Cast {
 
 impl Cast {
     /// A recording without events.
-    pub(super) fn new(format: Asciicast, (columns, lines): (u16, u16), title: &str) -> Self {
+    pub(super) fn new(
+        format: Asciicast,
+        (columns, lines): (u16, u16),
+        title: &str,
+        background: Option<Background>,
+    ) -> Self {
         let env = json!({ "TERM": "xterm-256color" });
-        let header = match format {
+        let mut header = match format {
             Asciicast::V2 => json!({
                 "version": 2, "width": columns, "height": lines, "title": title, "env": env,
             }),
@@ -39,6 +46,13 @@ impl Cast {
                 "title": title,
             }),
         };
+        if let Some([fg, bg, palette]) = background.map(Background::terminal_theme) {
+            let terminal = match format {
+                Asciicast::V2 => &mut header,
+                Asciicast::V3 => &mut header["term"],
+            };
+            terminal["theme"] = json!({ "fg": fg, "bg": bg, "palette": palette });
+        }
         Self {
             format,
             text: format!("{header}\n"),
@@ -85,7 +99,7 @@ mod tests {
     use super::*;
 
     fn cast(format: Asciicast) -> String {
-        let mut cast = Cast::new(format, (80, 24), "a \"title\"");
+        let mut cast = Cast::new(format, (80, 24), "a \"title\"", None);
         cast.output(0, "\x1b[2J");
         cast.output(500_000, "");
         cast.marker(1_500_000, "broker 2 dies");

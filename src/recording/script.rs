@@ -7,17 +7,20 @@
 //! press Enter
 //! wait 2s                         # seconds of the recording
 //! press Tab Tab e
+//! say "The pool is full."         # a caption
 //! ```
 
 use std::fmt;
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::KeyEvent;
 
 use crate::command::units;
 use crate::sim::time::SimSpan;
+use crate::tui::key::Key;
+use crate::tui::msg::Msg;
 
 /// One thing that is done.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) enum Action {
     /// Wait until the simulated clock shows this.
     At(SimSpan),
@@ -27,10 +30,16 @@ pub(super) enum Action {
     Press(KeyEvent),
     /// Press a key, and let it be seen before anything else is done.
     Type(char),
+    /// Show a caption from now on; an empty one gives the word back to the playbook.
+    Say(String),
+    /// Do what a key would, whichever key that is.
+    Tell(Msg),
+    /// Let what lies on top be read, if anything does, and close it.
+    Read,
 }
 
 /// Actions in their order.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Script {
     actions: Vec<Action>,
 }
@@ -61,11 +70,7 @@ impl Script {
             let words = shell_words::split(line)
                 .map_err(|_unclosed| problem("a quotation mark is not closed".to_owned()))?;
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
-            let words = match words.iter().position(|word| word.starts_with('#')) {
-                Some(comment) => &words[..comment],
-                None => &words[..],
-            };
-            read(words, &mut actions).map_err(problem)?;
+            read(&words, &mut actions).map_err(problem)?;
         }
         Ok(Self { actions })
     }
@@ -76,7 +81,8 @@ impl Script {
 }
 
 fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
-    const EXPECTED: &str = "expected `at TIME …`, `wait TIME`, `press KEY …` or `type \"TEXT\"`";
+    const EXPECTED: &str =
+        "expected `at TIME …`, `wait TIME`, `press KEY …`, `say \"TEXT\"` or `type \"TEXT\"`";
     match words {
         [] => Ok(()),
         ["at", time, rest @ ..] => {
@@ -89,8 +95,12 @@ fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
         }
         ["press", keys @ ..] if !keys.is_empty() => {
             for name in keys {
-                actions.push(Action::Press(key(name)?));
+                actions.push(Action::Press(name.parse::<Key>()?.into()));
             }
+            Ok(())
+        }
+        ["say", text] => {
+            actions.push(Action::Say((*text).to_owned()));
             Ok(())
         }
         ["type", text] => {
@@ -105,53 +115,10 @@ fn duration(text: &str) -> Result<SimSpan, String> {
     units::duration(text).map_err(|problem| problem.to_string())
 }
 
-/// A key by its name: a character, `space`, `Enter`, `F5`, `Ctrl+R`.
-fn key(name: &str) -> Result<KeyEvent, String> {
-    let (modifiers, rest) = match name.split_once('+') {
-        Some((ctrl, rest)) if ctrl.eq_ignore_ascii_case("ctrl") && !rest.is_empty() => {
-            (KeyModifiers::CONTROL, rest)
-        }
-        _ => (KeyModifiers::NONE, name),
-    };
-    let mut characters = rest.chars();
-    let code = match (characters.next(), characters.next()) {
-        (Some(only), None) if modifiers == KeyModifiers::CONTROL => {
-            KeyCode::Char(only.to_ascii_lowercase())
-        }
-        (Some(only), None) => KeyCode::Char(only),
-        _ => {
-            named(&rest.to_ascii_lowercase()).ok_or_else(|| format!("there is no key `{name}`"))?
-        }
-    };
-    Ok(KeyEvent::new(code, modifiers))
-}
-
-fn named(name: &str) -> Option<KeyCode> {
-    Some(match name {
-        "space" => KeyCode::Char(' '),
-        "enter" | "return" => KeyCode::Enter,
-        "esc" | "escape" => KeyCode::Esc,
-        "tab" => KeyCode::Tab,
-        "backtab" => KeyCode::BackTab,
-        "backspace" => KeyCode::Backspace,
-        "delete" => KeyCode::Delete,
-        "left" => KeyCode::Left,
-        "right" => KeyCode::Right,
-        "up" => KeyCode::Up,
-        "down" => KeyCode::Down,
-        "home" => KeyCode::Home,
-        "end" => KeyCode::End,
-        "pageup" => KeyCode::PageUp,
-        "pagedown" => KeyCode::PageDown,
-        _ => {
-            let number = name.strip_prefix('f')?.parse::<u8>().ok()?;
-            KeyCode::F(Some(number).filter(|number| (1..=12).contains(number))?)
-        }
-    })
-}
-
 #[cfg(test)]
 mod tests {
+    use crossterm::event::{KeyCode, KeyModifiers};
+
     use super::*;
 
     #[test]

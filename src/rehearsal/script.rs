@@ -28,7 +28,7 @@ pub struct ScriptLine {
     pub number: usize,
     /// When it is typed.
     pub when: Moment,
-    /// The command, or `hint`, or `give-up`.
+    /// The command, or `ack`, `hint` or `give-up`.
     pub command: String,
 }
 

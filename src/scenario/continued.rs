@@ -205,7 +205,12 @@ fn from_folder(folder: &Path, file: &Path) -> Option<PathBuf> {
 fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: Expected) -> String {
     let overrides = &scenario.origin.overrides;
     let mut text = format!("extends = {}\n", quoted(parent));
-    append(&mut text, format_args!("{}", sets(&overrides.set)));
+    // What was drawn for the timeline stands in the one that is written here.
+    let drawn = &scenario.origin.drawn;
+    let changes = drawn.iter().filter(|set| !set.starts_with("timeline."));
+    text.push_str(&sets(
+        &changes.chain(&overrides.set).cloned().collect::<Vec<_>>(),
+    ));
     if expected == Expected::Nothing {
         text.push_str("# The run ends before some of what was expected.\nexpect = []\n");
     }
@@ -220,7 +225,7 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
     if !changed.is_empty() {
         append(&mut text, format_args!("\n[scenario]\n{changed}"));
     }
-    if !timeline.typed.is_empty() || overrides.until.is_some() {
+    if !timeline.typed.is_empty() || overrides.until.is_some() || !drawn.is_empty() {
         text.push_str(&timeline.all());
     }
     text
@@ -229,7 +234,7 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
 /// The original's text, changed and continued.
 fn whole(scenario: &Scenario, timeline: &str) -> String {
     let overrides = &scenario.origin.overrides;
-    let mut changes = overrides.set.clone();
+    let mut changes = [&scenario.origin.drawn[..], &overrides.set].concat();
     changes.extend(overrides.seed.map(|seed| format!("scenario.seed={seed}")));
     changes.extend(overrides.until.map(|_| {
         let end = moment(SimTime::ZERO + scenario.config.duration);

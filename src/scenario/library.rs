@@ -7,7 +7,7 @@ use include_dir::{Dir, include_dir};
 use crate::command::text::nearest;
 use crate::sim::time::SimSpan;
 
-use super::{Overrides, Source, load};
+use super::{Level, Overrides, Source, load};
 
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/scenarios");
 
@@ -22,6 +22,8 @@ pub struct Entry {
     pub title: String,
     /// The question that it answers: its file's leading comment.
     pub question: String,
+    /// How much Kafka it takes to follow.
+    pub level: Option<Level>,
     /// How long a run takes in simulated time.
     pub duration: SimSpan,
 }
@@ -94,7 +96,13 @@ fn describe(path: &str) -> Option<Entry> {
             .map_or("", |(folder, _)| folder)
             .to_owned(),
         title: scenario.title.clone(),
-        question: scenario.question.clone(),
+        question: if scenario.is_blind() {
+            scenario.asks()
+        } else {
+            &scenario.question
+        }
+        .to_owned(),
+        level: scenario.level,
         duration: scenario.config.duration,
     })
 }

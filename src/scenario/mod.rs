@@ -34,7 +34,7 @@ use std::sync::Arc;
 
 use crate::command::Names;
 use crate::insight::expectation::Expectation;
-use crate::rehearsal::plan::Plan;
+use crate::rehearsal::plan::{Plan, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
 use crate::sim::time::SimSpan;
 
@@ -77,6 +77,17 @@ pub enum Level {
     Advanced,
 }
 
+impl Level {
+    /// As a scenario file says it.
+    pub const fn word(self) -> &'static str {
+        match self {
+            Self::Beginner => "beginner",
+            Self::Intermediate => "intermediate",
+            Self::Advanced => "advanced",
+        }
+    }
+}
+
 /// A scenario that can be run.
 #[derive(Clone, Debug)]
 pub struct Scenario {
@@ -113,6 +124,8 @@ pub struct Origin {
     pub source: Source,
     /// What the command line changed about it.
     pub overrides: Overrides,
+    /// What a rehearsal drew by its seed, as `path=value`.
+    pub drawn: Vec<String>,
 }
 
 /// Something worth knowing about a scenario that is not wrong.
@@ -127,6 +140,18 @@ pub struct Note {
 }
 
 impl Scenario {
+    /// Its question alone, without the first answer that follows it.
+    pub fn asks(&self) -> &str {
+        self.question.split_inclusive('?').next().unwrap_or("")
+    }
+
+    /// Whether its cause is to be found out, and so is not told beforehand.
+    pub fn is_blind(&self) -> bool {
+        self.plan
+            .as_ref()
+            .is_some_and(|plan| plan.secrecy == Secrecy::Blind)
+    }
+
     /// The names that commands use in this scenario.
     pub fn names(&self) -> Names {
         Names::of(&self.config)
@@ -167,9 +192,10 @@ fn read(
             "--until must be above 0 and at most {days} days"
         )));
     }
-    let origin = Origin {
+    let mut origin = Origin {
         source: source.clone(),
         overrides: overrides.clone(),
+        drawn: Vec::new(),
     };
     let main = match sources.open(source) {
         Ok(main) => main,
@@ -179,7 +205,7 @@ fn read(
         }
     };
     let mut whole = extend::read(sources, main, findings);
-    vary::apply(&mut whole.table, overrides.vary, findings);
+    origin.drawn = vary::apply(&mut whole.table, overrides.vary, findings);
     for set in &overrides.set {
         set::apply(&mut whole.table, set, sources, findings);
     }

@@ -17,8 +17,8 @@ use super::tree::{Node, Table, Value};
 /// Steps of a millisecond are fine enough for people.
 const NANOS_PER_STEP: u64 = 1_000_000;
 
-/// Draws by `seed`; without one, only says what is wrong.
-pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings) {
+/// Draws by `seed`; without one, only says what is wrong. Returns the draws as `path=value`.
+pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings) -> Vec<String> {
     let entries = root
         .get("rehearsal")
         .and_then(Node::as_table)
@@ -27,29 +27,38 @@ pub(crate) fn apply(root: &mut Table, seed: Option<u64>, findings: &mut Findings
         .map(<[Node]>::to_vec)
         .unwrap_or_default();
     if entries.is_empty() {
-        return;
+        return Vec::new();
     }
+    let mut drawn = Vec::new();
     let mut trial = root.clone();
     for entry in &entries {
         // What is wrong with the entry's shape is said with that of all others.
         let Some(table) = entry.as_table() else {
             continue;
         };
-        if let Err(problem) = vary(&mut trial, table, entry, seed.unwrap_or(0)) {
-            findings.problem(problem);
+        match vary(&mut trial, table, entry, seed.unwrap_or(0)) {
+            Ok(set) => drawn.extend(set),
+            Err(problem) => findings.problem(problem),
         }
     }
-    if seed.is_some() {
-        *root = trial;
+    if seed.is_none() {
+        return Vec::new();
     }
+    *root = trial;
+    drawn
 }
 
-fn vary(root: &mut Table, table: &Table, entry: &Node, seed: u64) -> Result<(), Problem> {
+fn vary(
+    root: &mut Table,
+    table: &Table,
+    entry: &Node,
+    seed: u64,
+) -> Result<Option<String>, Problem> {
     let Some((path_node, path)) = table
         .get("path")
         .and_then(|node| Some((node, node.as_text()?)))
     else {
-        return Ok(());
+        return Ok(None);
     };
     let together = table.get("together").and_then(Node::as_text);
     let mut stream = Draws::new(seed, together.unwrap_or(path));
@@ -71,7 +80,31 @@ fn vary(root: &mut Table, table: &Table, entry: &Node, seed: u64) -> Result<(), 
     for part in &mut parts {
         part.place = path_node.place;
     }
-    set::put(&ROOT, root, &parts, drawn)
+    let set = format!("{path}={}", written(&drawn.value));
+    set::put(&ROOT, root, &parts, drawn).map(|()| Some(set))
+}
+
+/// A value as TOML.
+fn written(value: &Value) -> String {
+    let quoted = |text: &str| toml::Value::from(text).to_string();
+    match value {
+        Value::Text(text) => quoted(text),
+        Value::Integer(number) => number.unwrap_or(i128::MAX).to_string(),
+        Value::Float(text) | Value::Datetime(text) => text.clone(),
+        Value::Boolean(flag) => flag.to_string(),
+        Value::Array(items) => {
+            let items: Vec<_> = items.iter().map(|item| written(&item.value)).collect();
+            format!("[{}]", items.join(", "))
+        }
+        Value::Table(table) => {
+            let entries: Vec<_> = table
+                .entries
+                .iter()
+                .map(|entry| format!("{} = {}", quoted(&entry.key), written(&entry.node.value)))
+                .collect();
+            format!("{{ {} }}", entries.join(", "))
+        }
+    }
 }
 
 /// Draws for one word, independent of those for others.

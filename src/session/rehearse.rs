@@ -5,7 +5,7 @@
 
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
-use crate::rehearsal::{Rehearsal, Verdict};
+use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 
 use super::Session;
 
@@ -53,6 +53,22 @@ impl Session {
     /// Somebody has seen that an alert fires.
     pub fn acknowledge(&mut self, alert: &str) {
         self.remember(alert, DeedKind::Acknowledged);
+    }
+
+    /// Somebody has seen all alerts that fire; their names.
+    pub fn acknowledge_all(&mut self) -> Vec<String> {
+        let Some(rehearsal) = &self.rehearsal else {
+            return Vec::new();
+        };
+        let alerts = rehearsal.plan().alerts.iter().enumerate();
+        let firing: Vec<String> = alerts
+            .filter(|(place, _)| matches!(rehearsal.alert(*place), AlertState::Firing { .. }))
+            .map(|(_, rule)| rule.name.clone())
+            .collect();
+        for name in &firing {
+            self.acknowledge(name);
+        }
+        firing
     }
 
     /// Somebody looks at something on the screen. Only the first look after a page is remembered:

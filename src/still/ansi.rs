@@ -89,7 +89,7 @@ fn color(codes: &mut String, color: Color, above: u8) {
 }
 
 /// Its lines; blanks at their ends are left out where they look like nothing.
-pub(super) fn render(buffer: &Buffer) -> String {
+pub fn render(buffer: &Buffer) -> String {
     let mut text = String::new();
     for y in buffer.area.top()..buffer.area.bottom() {
         let is_seen = |cell: &Cell| cell.symbol() != " " || Look::of(cell) != Look::PLAIN;

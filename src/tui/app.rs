@@ -1,106 +1,67 @@
 //! The loop behind the screen. One line waits; everything after it is synchronous: input becomes a
 //! message, the message changes the model, effects go to the session, a frame is drawn.
 
-use std::fmt;
 use std::io;
 use std::sync::Arc;
 
-use crossterm::event::KeyEvent;
+use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
+use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
-use crate::rehearsal::debrief::Debrief;
 use crate::session::Session;
 use crate::tui::input::{FRAME, Input, Inputs};
-use crate::tui::model::Origin;
+use crate::tui::model::{Origin, Rehearsing};
+use crate::tui::mouse::{self, Grip};
 use crate::tui::msg::{Effect, Msg};
-use crate::tui::pace::Speed;
 use crate::tui::picker::{self, Choice, Picker};
-use crate::tui::run::{Load, Run};
+use crate::tui::run::Run;
+use crate::tui::settings::{Settings, Switch};
+use crate::tui::shell::{Exit, Options, Outcome, Start};
 use crate::tui::terminal::Screen;
-use crate::tui::theme::Theme;
+use crate::tui::tour;
 
-/// How the screen looks and runs.
-pub struct Options {
-    /// Looks.
-    pub theme: Theme,
-    /// The speed at the start.
-    pub speed: Speed,
-    /// Where scenarios come from: for starting over, and for the list.
-    pub load: Load,
-}
-
-impl fmt::Debug for Options {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Options")
-            .field("theme", &self.theme)
-            .field("speed", &self.speed)
-            .finish_non_exhaustive()
-    }
-}
-
-/// Why the screen was left.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
-    /// A person left.
-    Quit,
-    /// A signal asked for it.
-    Signal(i32),
-}
-
-impl Exit {
-    /// The exit code of the process: 0, or 128 and the signal.
-    pub fn code(self) -> u8 {
-        match self {
-            Self::Quit => 0,
-            Self::Signal(signal) => u8::try_from(128 + signal).unwrap_or(255),
+/// Takes the terminal until somebody leaves.
+pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
+    let stage = match start {
+        Start::Picker => Stage::Pick(Box::new(Picker::new(options.settings.looks()))),
+        Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &options)),
+        Start::Pair(both) => {
+            let [a, b] = *both;
+            let mut run = options.open(a, Origin::CommandLine);
+            run.set_beside(b);
+            Stage::Run(run)
         }
-    }
-}
-
-/// Runs a session on the screen until somebody leaves.
-pub fn run(session: Session, options: Options) -> io::Result<Exit> {
-    rehearse(session, options).map(|(exit, _)| exit)
-}
-
-/// The same, and what the rehearsal came to by then, where the run is one.
-pub fn rehearse(session: Session, options: Options) -> io::Result<(Exit, Option<Debrief>)> {
-    let stage = Stage::Run(Box::new(
-        Run::new(session, options.theme, options.speed, Origin::CommandLine).briefed(),
-    ));
-    block_on(stage, options)
-}
-
-/// Runs two sessions beside each other on the screen until somebody leaves.
-pub fn run_pair(a: Session, b: Session, options: Options) -> io::Result<Exit> {
-    let mut run = Run::new(a, options.theme, options.speed, Origin::CommandLine);
-    run.set_beside(b);
-    block_on(Stage::Run(Box::new(run)), options).map(|(exit, _)| exit)
-}
-
-/// Shows the library and runs what is picked, until somebody leaves.
-pub fn run_picker(options: Options) -> io::Result<Exit> {
-    let picker = Picker::new(options.theme);
-    block_on(Stage::Pick(Box::new(picker)), options).map(|(exit, _)| exit)
-}
-
-fn block_on(stage: Stage, options: Options) -> io::Result<(Exit, Option<Debrief>)> {
+    };
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()?;
     runtime.block_on(async {
         // Signals must find their handlers before there is a terminal to give back.
         let inputs = Inputs::open()?;
-        let screen = Screen::enter()?;
+        let screen = Screen::enter(options.state.clone())?;
         App {
             screen,
             stage,
             options,
             clock: None,
             drawn: None,
+            grip: Grip::Free,
+            drag: None,
         }
         .go(inputs)
         .await
     })
+}
+
+/// A run, with the tour where it is the first; not for who is on call, or has an audience.
+fn welcome(session: Session, origin: Origin, options: &Options) -> Box<Run> {
+    let mut run = options.open(session, origin);
+    let has_time =
+        run.model.rehearsing == Rehearsing::Not && options.settings.presenter == Switch::Off;
+    if has_time && options.state.take_tour() {
+        tour::begin(&mut run.model);
+    }
+    run
 }
 
 /// What is on the screen.
@@ -125,26 +86,52 @@ struct App {
     /// When the last frame began, while simulated time passes.
     clock: Option<Instant>,
     drawn: Option<Drawn>,
+    grip: Grip,
+    /// Where the pointer was dragged last. Only that is followed, once a frame: a seek takes time.
+    drag: Option<MouseEvent>,
 }
 
 impl App {
-    async fn go(mut self, mut inputs: Inputs) -> io::Result<(Exit, Option<Debrief>)> {
+    async fn go(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
         // People see something before anything else takes time.
         self.draw()?;
         loop {
             let input = inputs.next(self.next_frame()).await;
             if let Some(exit) = self.take(input)? {
-                return Ok((exit, self.debrief()));
+                return Ok(self.leave(exit));
             }
             self.draw_if_due()?;
         }
     }
 
-    /// What the rehearsal came to, where the run is one.
-    fn debrief(&self) -> Option<Debrief> {
+    fn leave(self, exit: Exit) -> Outcome {
+        let (run, last_frame) = match self.stage {
+            Stage::Pick(_) => (None, None),
+            Stage::Run(run) => {
+                self.options.close(&run);
+                let last_frame = (run.model.settings.leave_last_frame == Switch::On).then(|| {
+                    let mut area = self.screen.area();
+                    let mut frame = Buffer::empty(area);
+                    run.draw(&mut frame);
+                    // The footer's keys work no more, and the shell needs a line.
+                    area.height = area.height.saturating_sub(1);
+                    frame.resize(area);
+                    frame
+                });
+                (Some(run), last_frame)
+            }
+        };
+        Outcome {
+            exit,
+            run,
+            last_frame,
+        }
+    }
+
+    fn settings(&self) -> &Settings {
         match &self.stage {
-            Stage::Run(run) => run.session.debrief(),
-            Stage::Pick(_) => None,
+            Stage::Run(run) => &run.model.settings,
+            Stage::Pick(_) => &self.options.settings,
         }
     }
 
@@ -165,6 +152,12 @@ impl App {
                 Some(msg) => self.apply(msg),
                 None => Ok(None),
             },
+            Input::Mouse(event) if matches!(event.kind, MouseEventKind::Drag(_)) => {
+                self.drag = Some(event);
+                self.changed();
+                Ok(None)
+            }
+            Input::Mouse(event) => self.point(event).map(|()| None),
             Input::Paste(text) => self.apply(Msg::Paste(text)),
             Input::Resized => self.apply(Msg::Resized),
             Input::Frame => self.frame(),
@@ -182,9 +175,19 @@ impl App {
 
     fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
         match &self.stage {
-            Stage::Pick(picker) => picker.meaning(key),
+            Stage::Pick(_) => Picker::meaning(key),
             Stage::Run(run) => run.meaning(key),
         }
+    }
+
+    fn point(&mut self, event: MouseEvent) -> io::Result<()> {
+        let messages = match &self.stage {
+            Stage::Pick(_) => Vec::from_iter(mouse::wheel(event)),
+            Stage::Run(run) => self.grip.meaning(event, &run.scene()),
+        };
+        messages
+            .into_iter()
+            .try_for_each(|msg| self.apply(msg).map(|_never_leaves| ()))
     }
 
     /// A frame's time has come: simulated time follows.
@@ -208,6 +211,8 @@ impl App {
             }
             Stage::Run(run) => {
                 let effects = run.apply(msg, &self.options.load);
+                // The next key may come before the next frame.
+                run.measure(self.screen.area());
                 self.perform(effects)
             }
         }
@@ -229,15 +234,9 @@ impl App {
                 match (self.options.load)(&name) {
                     Ok(scenario) => {
                         let session = Session::new(Arc::new(scenario));
-                        let run = Run::new(
-                            session,
-                            self.options.theme,
-                            self.options.speed,
-                            Origin::Picker,
-                        )
-                        .briefed();
+                        let run = welcome(session, Origin::Picker, &self.options);
                         self.clock = None;
-                        self.stage = Stage::Run(Box::new(run));
+                        self.stage = Stage::Run(run);
                     }
                     Err(text) => {
                         if let Stage::Pick(picker) = &mut self.stage {
@@ -259,13 +258,16 @@ impl App {
     /// Performs in order what a run leaves to the terminal.
     fn perform(&mut self, effects: Vec<Effect>) -> io::Result<Option<Exit>> {
         for effect in effects {
-            match effect {
-                Effect::Quit => return Ok(Some(Exit::Quit)),
-                Effect::Clear => self.screen.clear()?,
-                Effect::Suspend => {
+            match (effect, &mut self.stage) {
+                (Effect::Quit, _) => return Ok(Some(Exit::Quit)),
+                (Effect::Clear, _) => self.screen.clear()?,
+                (Effect::Suspend, _) => {
                     self.suspend()?;
                 }
-                Effect::ToPicker => self.back_to_picker(),
+                (Effect::ToPicker, _) => self.back_to_picker(),
+                (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
+                (Effect::Remember(line), Stage::Run(run)) => self.options.remember(run, &line),
+                (Effect::Keep(setting), Stage::Run(run)) => self.options.keep(run, setting),
                 // The run has performed all others.
                 _ => {}
             }
@@ -274,8 +276,10 @@ impl App {
     }
 
     fn back_to_picker(&mut self) {
-        let mut picker = Picker::new(self.options.theme);
+        self.options.settings = self.settings().clone();
+        let mut picker = Picker::new(self.options.settings.looks());
         if let Stage::Run(run) = &self.stage {
+            self.options.close(run);
             picker.select(&run.session.scenario().name);
         }
         self.stage = Stage::Pick(Box::new(picker));
@@ -289,8 +293,15 @@ impl App {
     }
 
     fn draw(&mut self) -> io::Result<()> {
+        if let Some(drag) = self.drag.take() {
+            self.point(drag)?;
+        }
+        self.screen.listen_to_mouse(self.settings().mouse)?;
         if let Stage::Run(run) = &mut self.stage {
-            run.measure(self.screen.area());
+            if run.model.area != self.screen.area() {
+                run.measure(self.screen.area());
+            }
+            self.options.publish(run);
         }
         let stage = &self.stage;
         self.screen.draw(|buffer| match stage {

@@ -9,6 +9,7 @@ use std::mem;
 use crate::command::screen::Branch;
 use crate::session::Session;
 use crate::sim::time::SimTime;
+use crate::tui::model::Rehearsing;
 use crate::tui::msg::{Branched, Life, Msg, Trouble};
 use crate::tui::run::Run;
 use crate::tui::scene::ask_for_series;
@@ -21,10 +22,10 @@ pub fn split(run: &mut Run) -> Msg {
             "drop one: `drop a` or `drop b`",
         );
     }
-    if run.session.scenario().plan.is_some() {
+    if run.model.rehearsing == Rehearsing::UnderWay {
         return refused(
-            "a rehearsal is not split: pages and score are of one run",
-            "`s` saves it as a scenario",
+            "a rehearsal is split after its debrief: pages and score are of one run",
+            "`give-up` ends it",
         );
     }
     run.other = Some(run.session.clone());

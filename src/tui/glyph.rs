@@ -21,8 +21,8 @@ pub struct Glyphs {
     pub bar: &'static str,
     /// Half a cell at its end.
     pub bar_half: &'static str,
-    /// Eight levels of a vertical bar.
-    pub levels: [&'static str; 8],
+    /// Six levels of a vertical bar.
+    pub levels: [&'static str; 6],
     /// The part of a timeline that has passed.
     pub passed: &'static str,
     /// The part ahead that the run has been through, before somebody went back.
@@ -45,8 +45,8 @@ pub struct Glyphs {
     pub axis_y_tick: &'static str,
     /// Horizontal axis.
     pub axis_x: &'static str,
-    /// A chart's area where charts are not made of braille.
-    pub area: &'static str,
+    /// A step of the playbook on a time axis.
+    pub step: &'static str,
     /// Something holds.
     pub held: &'static str,
     /// Something failed.
@@ -85,8 +85,6 @@ pub struct Glyphs {
     pub watermark: &'static str,
     /// Nothing to show.
     pub none: &'static str,
-    /// Whether charts may use braille.
-    pub braille: bool,
 }
 
 /// For terminals that show Unicode.
@@ -101,7 +99,7 @@ pub const UNICODE: Glyphs = Glyphs {
     free: "·",
     bar: "━",
     bar_half: "╸",
-    levels: ["▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"],
+    levels: ["▁", "▂", "▃", "▄", "▅", "▆"],
     passed: "━",
     known: "┅",
     ahead: "─",
@@ -113,7 +111,7 @@ pub const UNICODE: Glyphs = Glyphs {
     axis_y: "│",
     axis_y_tick: "┤",
     axis_x: "─",
-    area: "░",
+    step: "◆",
     held: "✓",
     failed: "✗",
     pending: "○",
@@ -133,7 +131,6 @@ pub const UNICODE: Glyphs = Glyphs {
     stable: "▲",
     watermark: "△",
     none: "–",
-    braille: true,
 };
 
 /// The twins for terminals that do not.
@@ -148,7 +145,7 @@ pub const ASCII: Glyphs = Glyphs {
     free: ".",
     bar: "=",
     bar_half: "-",
-    levels: ["_", "_", ".", ".", "-", "-", "=", "#"],
+    levels: ["_", ".", "-", "~", "=", "#"],
     passed: "=",
     known: "~",
     ahead: "-",
@@ -160,7 +157,7 @@ pub const ASCII: Glyphs = Glyphs {
     axis_y: "|",
     axis_y_tick: "+",
     axis_x: "-",
-    area: ":",
+    step: "*",
     held: "+",
     failed: "x",
     pending: "o",
@@ -180,7 +177,6 @@ pub const ASCII: Glyphs = Glyphs {
     stable: "^",
     watermark: "|",
     none: "-",
-    braille: false,
 };
 
 /// Replaces whatever is left beyond ASCII (titles, keys, sentences of a scenario) by a twin, so

@@ -26,7 +26,10 @@ pub const HEIGHT_MIN: u16 = 24;
 const WIDTH_WIDE: u16 = 160;
 /// From this size on every pane has its own place in two columns.
 const WIDTH_FULL: u16 = 100;
-const HEIGHT_FULL: u16 = 34;
+const BODY_HEIGHT_FULL: u16 = 30;
+/// What a pane of a preset needs at least.
+const PANE_WIDTH_MIN: u16 = 38;
+const PANE_HEIGHT_MIN: u16 = 8;
 /// Lines above the panes.
 const HEADER_LINES: u16 = 2;
 
@@ -47,6 +50,13 @@ pub struct Wants {
     pub playbook: u16,
 }
 
+impl Wants {
+    /// Whether the markers' pane has neither lanes nor consumers to show.
+    pub const fn has_no_markers(self) -> bool {
+        self.lanes == 0 && self.consumers == 0
+    }
+}
+
 /// One place on the dashboard: a pane, or several that share it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Slot {
@@ -54,6 +64,17 @@ pub struct Slot {
     pub outline: Rect,
     /// The panes that can show in it.
     pub panes: &'static [Pane],
+}
+
+impl Slot {
+    /// The pane that shows in it, where `shared` is the one that was chosen among several.
+    pub fn shown(&self, shared: Pane) -> Pane {
+        if self.panes.contains(&shared) {
+            shared
+        } else {
+            self.panes[0]
+        }
+    }
 }
 
 /// The dashboard for one size of terminal.
@@ -126,11 +147,48 @@ pub fn dashboard(area: Rect, wants: Wants) -> Dashboard {
 pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
     if body.width >= WIDTH_WIDE {
         wide(body, wants)
-    } else if body.width >= WIDTH_FULL && body.height >= HEIGHT_FULL - HEADER_LINES - 1 {
+    } else if body.width >= WIDTH_FULL && body.height >= BODY_HEIGHT_FULL {
         full(body, wants)
     } else {
         compact(body, wants)
     }
+}
+
+/// The rows of a preset, as many rows and panes as there is room for; the first row is twice as
+/// high as the others. A focused pane that is not among them borrows the last place; an
+/// empty one leaves its own to its neighbours.
+pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
+    let count = (wanted.len() as u16).min((body.height / PANE_HEIGHT_MIN).max(1));
+    let lower = (body.height / (count + 1)).max(PANE_HEIGHT_MIN - 1);
+    let mut slots = Vec::new();
+    let mut rest = body;
+    for (rows_below, panes) in (0..count).rev().zip(wanted) {
+        let [mut row, below] = rows(rest, rest.height.saturating_sub(rows_below * lower));
+        rest = below;
+        let mut panes = panes.clone();
+        if wants.has_no_markers() && panes.len() > 1 && focus != Pane::Markers {
+            panes.retain(|pane| *pane != Pane::Markers);
+        }
+        let count = (panes.len() as u16).min((body.width / PANE_WIDTH_MIN).max(1));
+        for (panes_left, pane) in (1..=count).rev().zip(panes) {
+            let [outline, right] = columns(
+                row,
+                if panes_left == 2 {
+                    52
+                } else {
+                    100 / panes_left
+                },
+            );
+            row = right;
+            slots.push(one(outline, pane.alone()));
+        }
+    }
+    if !slots.iter().any(|slot| slot.panes == [focus])
+        && let Some(last) = slots.last_mut()
+    {
+        last.panes = focus.alone();
+    }
+    slots
 }
 
 /// Two columns and one shared place.
@@ -165,7 +223,7 @@ const fn load_lines(wants: Wants) -> u16 {
 /// consumers: so many at most.
 fn marker_lines(wants: Wants, (consumers_max, lanes_max): (u16, u16)) -> u16 {
     outlined(match wants.lanes {
-        0 => wants.consumers.clamp(2, consumers_max),
+        0 => wants.consumers.clamp(1, consumers_max),
         lanes => lanes.clamp(2, lanes_max),
     })
 }
@@ -174,12 +232,19 @@ fn marker_lines(wants: Wants, (consumers_max, lanes_max): (u16, u16)) -> u16 {
 fn full(body: Rect, wants: Wants) -> Vec<Slot> {
     let [main, ledger] = rows(body, body.height.saturating_sub(2));
     let [left, right] = columns(main, 54);
+
     // What partitions do not need goes to the charts.
     let spare = (main.height + 2).saturating_sub(load_lines(wants).saturating_add(5));
     let upper = spare.clamp(12, share(main.height, 46).max(12));
     let [fill, below] = rows(left, upper);
     let markers = marker_lines(wants, (CONSUMER_LINES_MAX, LANE_LINES_MAX));
     let load = load_lines(wants).min(below.height.saturating_sub(markers));
+    // An empty pane keeps one line.
+    let load = if wants.has_no_markers() {
+        (below.height + 1).saturating_sub(markers)
+    } else {
+        load
+    };
     let [load, markers] = rows(below, load);
     let [wait, rest] = rows(right, upper);
     let machines = outlined(wants.machines.saturating_add(1)).min(share(rest.height, 40));
@@ -187,9 +252,9 @@ fn full(body: Rect, wants: Wants) -> Vec<Slot> {
     // A person who rehearses follows the playbook; what kdrill would say is hidden.
     let (warned, told) = match wants.playbook {
         0 => (36, 50),
-        _ => (24, 34),
+        _ => (0, 34),
     };
-    let [warnings, rest] = rows(rest, share(rest.height, warned));
+    let [warnings, rest] = rows(rest, share(rest.height, warned).max(outlined(1)));
     let events = (u32::from(rest.height) * told).div_ceil(100) as u16;
     let [events, expectations] = rows(rest, events);
     vec![
@@ -355,7 +420,8 @@ mod tests {
             (200, 60),
             (400, 120),
         ] {
-            let dashboard = dashboard(Rect::new(0, 0, width, height), WANTS);
+            let wants = Wants { lanes: 5, ..WANTS };
+            let dashboard = dashboard(Rect::new(0, 0, width, height), wants);
             for pane in [Pane::Fill, Pane::Wait, Pane::Partitions, Pane::Markers] {
                 let slot = dashboard
                     .slots

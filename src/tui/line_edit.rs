@@ -36,6 +36,19 @@ pub struct LineEdit {
 }
 
 impl LineEdit {
+    /// Puts the first line of `text` at the cursor.
+    pub fn paste(&mut self, text: &str) {
+        for c in text.lines().next().unwrap_or("").chars() {
+            self.apply(Edit::Insert(c));
+        }
+    }
+
+    /// Whether a text contains every word of this line, in any case.
+    pub fn is_found_in(&self, text: &str) -> bool {
+        let (words, text) = (self.text().to_lowercase(), text.to_lowercase());
+        words.split_whitespace().all(|word| text.contains(word))
+    }
+
     /// The whole line.
     pub fn text(&self) -> String {
         self.chars.iter().collect()

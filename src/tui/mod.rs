@@ -12,34 +12,44 @@
 //! - However the program ends, the terminal is given back ([`terminal`]).
 
 mod app;
+pub mod cue;
 pub mod draw;
 mod fork;
 pub mod glyph;
 mod input;
+pub mod key;
 pub mod keymap;
 pub mod layout;
 pub mod line_edit;
+pub mod listing;
 pub mod model;
+pub mod mouse;
 pub mod msg;
 pub mod number;
 pub mod pace;
 pub mod pane;
 pub mod panel;
 pub mod picker;
+pub mod plain;
 mod plan;
+pub mod preset;
 pub mod prompt;
 mod rehearsing;
 pub mod run;
 pub mod scene;
 pub mod seek;
+pub mod settings;
+mod shell;
 pub mod shorten;
 mod terminal;
 pub mod text;
 pub mod theme;
+mod tour;
 pub mod update;
 pub mod widget;
 pub mod zoom;
 
-pub use app::{Exit, Options, rehearse, run, run_pair, run_picker};
+pub use app::show;
 pub use draw::draw;
 pub use run::{Load, Patience, Run};
+pub use shell::{Exit, Options, Outcome, Start};

@@ -3,22 +3,30 @@
 
 use std::time::Duration;
 
+use ratatui::layout::Rect;
+
 use crate::command::screen::Branch;
 use crate::insight::why::Chain;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::line_edit::LineEdit;
+use crate::tui::listing::{Listing, Order};
 use crate::tui::msg::{Life, Trouble};
 use crate::tui::pace::{Motion, Pace, Speed};
 use crate::tui::pane::{PANES, Pane};
 use crate::tui::prompt::Prompt;
+use crate::tui::settings::{Setting, Settings};
 use crate::tui::theme::Theme;
 use crate::tui::zoom::Zoom;
 
 /// The state of the screen while a scenario runs.
 #[derive(Clone, Debug)]
 pub struct Model {
-    /// Looks.
+    /// How the person likes it.
+    pub settings: Settings,
+    /// The looks that the settings come to.
     pub theme: Theme,
+    /// The screen, as it was last laid out.
+    pub area: Rect,
     /// How simulated time follows real time.
     pub pace: Pace,
     /// The seek under way, if there is one.
@@ -39,8 +47,22 @@ pub struct Model {
     pub layer: Layer,
     /// The command prompt.
     pub prompt: Prompt,
-    /// Which events are shown.
+    /// Which rows are shown.
     pub filter: LineEdit,
+    /// The pane whose rows they are.
+    pub filtered: Pane,
+    /// The order of each pane's rows, by [`Pane::index`].
+    pub orders: [Order; PANES],
+    /// What the focused pane has to filter and sort, as it was last laid out.
+    pub listing: Listing,
+    /// What is looked for in the sheet on top.
+    pub search: LineEdit,
+    /// The first line shown of that sheet.
+    pub sheet_scroll: u16,
+    /// The caption of the tour that is shown, from 0.
+    pub tour: Option<usize>,
+    /// Where captions are shown without a presenter: what a key script said last, or nothing.
+    pub caption: Option<String>,
     /// How much of the run charts show.
     pub zoom: Zoom,
     /// First line shown of each pane, by [`Pane::index`]; for events, lines up from the newest.
@@ -89,28 +111,39 @@ pub enum Detail {
 pub enum Layer {
     /// Nothing.
     None,
-    /// The list of keys, from this line on.
-    Help(u16),
     /// The command prompt.
     Prompt,
-    /// The events' filter, being typed.
+    /// A pane's filter, being typed.
     Filter,
-    /// What of the focused pane is exact, approximated or absent, from this line on.
-    Card(u16),
-    /// What the focused pane shows comes from, from this line on.
-    Why(Vec<Chain>, u16),
-    /// A longer text, from this line on.
-    Text(String, u16),
-    /// What one of Kafka's tools printed, from this line on.
-    Output(String, u16),
+    /// A text to read.
+    Sheet(Sheet),
+    /// The same, while what is looked for in it is typed.
+    Search(Sheet),
+    /// The settings, one of them selected.
+    Settings(Setting),
     /// The question whether to leave this run for the list of scenarios.
     Leave,
-    /// What the person on call knows at the start, from this line on.
-    Briefing(u16),
-    /// What the rehearsal came to, from this line on.
-    Debrief(u16),
-    /// A hint, from this line on.
-    Hint(String, u16),
+}
+
+/// A text that lies over the dashboard.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Sheet {
+    /// Keys and commands.
+    Help,
+    /// What of the focused pane is exact, approximated or absent.
+    Card,
+    /// What the focused pane shows comes from.
+    Why(Vec<Chain>),
+    /// Why the scenario could not be read again.
+    Problems(String),
+    /// What one of Kafka's tools printed.
+    Output(String),
+    /// What the person on call knows at the start.
+    Briefing,
+    /// What the rehearsal came to.
+    Debrief,
+    /// A hint.
+    Hint(String),
 }
 
 /// How much a pane holds and shows.
@@ -178,20 +211,30 @@ pub struct RunFacts {
 
 impl Model {
     /// The screen as it is when a run begins.
-    pub fn new(theme: Theme, facts: RunFacts, origin: Origin) -> Self {
+    pub fn new(settings: Settings, facts: RunFacts, origin: Origin) -> Self {
         Self {
-            theme,
+            theme: settings.looks(),
+            focus: first_pane(&settings),
+            settings,
+            area: Rect::ZERO,
             pace: Pace::new(Motion::Running, Speed::REAL),
             seek: None,
             fork: None,
             life: Life::Going,
             run: facts.length,
-            focus: Pane::Fill,
+
             shared: Pane::Warnings,
             detail: Detail::Dashboard,
             layer: Layer::None,
             prompt: Prompt::default(),
             filter: LineEdit::default(),
+            filtered: Pane::Events,
+            orders: [Order::default(); PANES],
+            listing: Listing::None,
+            search: LineEdit::default(),
+            sheet_scroll: 0,
+            tour: None,
+            caption: None,
             zoom: Zoom::fitting(facts.length),
             scroll: [0; PANES],
             extents: [Extent::default(); PANES],
@@ -214,6 +257,25 @@ impl Model {
         self.focus == pane
     }
 
+    /// Lays a sheet on top, to be read from its start.
+    pub(crate) fn open(&mut self, sheet: Sheet) {
+        self.prompt.clear();
+        self.search.take();
+        self.sheet_scroll = 0;
+        self.layer = Layer::Sheet(sheet);
+    }
+
+    /// Changes the settings, and what follows from them.
+    pub(crate) fn change(&mut self, change: impl FnOnce(&mut Settings)) {
+        let preset = self.settings.preset;
+        change(&mut self.settings);
+        self.theme = self.settings.looks();
+        if self.settings.preset != preset {
+            self.detail = Detail::Dashboard;
+            self.focus_on(first_pane(&self.settings));
+        }
+    }
+
     /// Moves the focus.
     pub(crate) fn focus_on(&mut self, pane: Pane) {
         self.focus = pane;
@@ -221,4 +283,8 @@ impl Model {
             self.shared = pane;
         }
     }
+}
+
+fn first_pane(settings: &Settings) -> Pane {
+    settings.layouts.panes(settings.preset)[0]
 }

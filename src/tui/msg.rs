@@ -7,7 +7,9 @@ use crate::insight::why::{Chain, Question};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::line_edit::Edit;
 use crate::tui::pane::Pane;
+use crate::tui::preset::Preset;
 use crate::tui::seek::Target;
+use crate::tui::settings::Setting;
 
 /// What can reach the screen's state: keys by their meaning, real time, answers of the session.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,6 +20,8 @@ pub enum Msg {
     Close,
     /// Open the help.
     Help,
+    /// Open the help at what has these words.
+    HelpOn(String),
     /// Pause, or go on.
     TogglePause,
     /// One event on, then stay.
@@ -54,8 +58,26 @@ pub enum Msg {
     ProducerPrevious,
     /// Open the command prompt.
     OpenPrompt,
-    /// Open the events' filter.
+    /// Open the filter of a pane, or the search in a sheet.
     OpenFilter,
+    /// Sort the focused table by its next column.
+    Sort,
+    /// Sort it the other way round.
+    Reverse,
+    /// Show the panes of a preset; all panes where it is shown already.
+    Preset(Preset),
+    /// Open the settings.
+    OpenSettings,
+    /// The next value of the selected setting.
+    ValueNext,
+    /// Its value before.
+    ValuePrevious,
+    /// The next value of this setting.
+    Turn(Setting),
+    /// Begin the tour.
+    Tour,
+    /// Copy what lies on top, or the focused pane.
+    Copy,
     /// What of the focused pane is exact, approximated or absent.
     OpenCard,
     /// What the focused pane shows comes from.
@@ -97,6 +119,8 @@ pub enum Msg {
     Frame(Duration),
     /// The engine moved on.
     Advanced(Advanced),
+    /// A presenter has come to a mark; what happens there.
+    Cued(String),
     /// A seek began, and got as far as this.
     Sought(Sought),
     /// There is another number of branches, or another one in focus.
@@ -235,6 +259,14 @@ pub enum Effect {
     Restart,
     /// Stop the process as Ctrl+Z does.
     Suspend,
+    /// Take the text of what lies on top, or of the focused pane.
+    Copy,
+    /// Hand this text to the terminal's clipboard.
+    Clipboard(String),
+    /// Remember this line for the prompt of later runs.
+    Remember(String),
+    /// Write this setting into the configuration file.
+    Keep(Setting),
     /// Clear the terminal and draw everything anew.
     Clear,
 }

@@ -1,15 +1,19 @@
 //! The panes of the dashboard and their order: the digit that focuses a pane is its place here.
 
+use clap::ValueEnum;
+
 /// One pane.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Pane {
-    /// What `buffer.memory` holds.
+    /// What `buffer.memory` holds, or librdkafka's queue.
     Fill,
     /// `bufferpool-wait-ratio` and the truth behind it.
     Wait,
     /// Load of each partition.
+    #[value(name = "load")]
     Partitions,
-    /// Transaction markers.
+    /// Transaction markers, or consumers.
+    #[value(alias = "consumers")]
     Markers,
     /// Brokers and the links of producers.
     Cluster,
@@ -17,7 +21,8 @@ pub enum Pane {
     Warnings,
     /// What happened.
     Events,
-    /// What must hold.
+    /// What must hold, or the playbook.
+    #[value(alias = "playbook")]
     Expectations,
     /// What became of every record.
     Ledger,
@@ -50,16 +55,9 @@ impl Pane {
         (b'1' + self as u8) as char
     }
 
-    /// The pane after this one.
-    #[must_use]
-    pub const fn next(self) -> Self {
-        Self::ALL[(self.index() + 1) % PANES]
-    }
-
-    /// The pane before this one.
-    #[must_use]
-    pub const fn previous(self) -> Self {
-        Self::ALL[(self.index() + PANES - 1) % PANES]
+    /// It alone, as the panes of a place.
+    pub fn alone(self) -> &'static [Self] {
+        &Self::ALL[self.index()..=self.index()]
     }
 
     /// Its name.
@@ -106,7 +104,5 @@ mod tests {
     fn digits_and_order_agree() {
         let digits: String = Pane::ALL.iter().map(|pane| pane.digit()).collect();
         assert_eq!(digits, "123456789");
-        assert_eq!(Pane::Ledger.next(), Pane::Fill);
-        assert_eq!(Pane::Fill.previous(), Pane::Ledger);
     }
 }

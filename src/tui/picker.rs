@@ -6,9 +6,9 @@ mod preview;
 use crossterm::event::KeyEvent;
 
 use crate::scenario::library::{self, Entry};
-use crate::scenario::{Overrides, Scenario, Source, load};
+use crate::scenario::{Level, Overrides, Scenario, Source, load};
 use crate::tui::keymap::{self, Context};
-use crate::tui::line_edit::{Edit, LineEdit};
+use crate::tui::line_edit::LineEdit;
 use crate::tui::msg::{Msg, Scroll};
 use crate::tui::theme::Theme;
 
@@ -85,21 +85,25 @@ impl Picker {
         }
     }
 
-    /// What a key means here. `q` leaves as long as nothing is typed.
-    pub fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
-        let msg = keymap::lookup(Context::Picker, None, key)?;
-        let leaves = matches!(msg, Msg::Edit(Edit::Insert('q' | 'Q'))) && self.filter.is_empty();
-        Some(if leaves { Msg::Quit } else { msg })
+    /// What a key means here. `q` is typed like any letter: `quota` and `queue` are looked for.
+    pub fn meaning(key: &KeyEvent) -> Option<Msg> {
+        keymap::lookup(Context::Picker, None, key)
     }
 
     /// Scenarios that contain every word that was typed.
     pub fn matching(&self) -> Vec<&Entry> {
-        let filter = self.filter.text().to_lowercase();
         let contains = |entry: &&Entry| {
-            let all = [&entry.name, &entry.category, &entry.title, &entry.question];
-            filter
-                .split_whitespace()
-                .all(|word| all.iter().any(|text| text.to_lowercase().contains(word)))
+            let level = entry.level.map_or("", Level::word);
+            self.filter.is_found_in(
+                &[
+                    &entry.name,
+                    &entry.category,
+                    &entry.title,
+                    &entry.question,
+                    level,
+                ]
+                .join(" "),
+            )
         };
         self.entries.iter().filter(contains).collect()
     }
@@ -151,9 +155,7 @@ fn take(picker: &mut Picker, msg: Msg) -> Choice {
         }
         Msg::Edit(edit) if picker.filter.apply(edit) => picker.selected = 0,
         Msg::Paste(text) => {
-            text.lines().next().unwrap_or("").chars().for_each(|c| {
-                picker.filter.apply(Edit::Insert(c));
-            });
+            picker.filter.paste(&text);
             picker.selected = 0;
         }
         Msg::Scroll(by) => picker.scroll(by),

@@ -9,8 +9,8 @@ use ratatui::layout::Rect;
 use crate::command::screen::Branch;
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::model::{Detail, Model};
-use crate::tui::pane::Pane;
-use crate::tui::panel::difference;
+use crate::tui::panel::{caption, difference};
+use crate::tui::scene::Scene;
 
 /// From this size of the body on, there are two dashboards side by side.
 const WIDTH_BOTH: u16 = 200;
@@ -29,39 +29,51 @@ pub struct Plan {
     pub captions: Option<[Rect; 2]>,
     /// What they differ in; empty where there is one.
     pub difference: Rect,
+    /// Captions and the big clock; empty where there are none.
+    pub band: Rect,
 }
 
 impl Plan {
-    /// The plan for a terminal of this size; the wants of the branch in focus, and of the other.
-    pub fn new(area: Rect, model: &Model, wants: [Wants; 2]) -> Self {
-        let Some(focus) = model.fork else {
-            let dashboard = layout::dashboard(area, wants[0]);
-            let slots = shown(model, dashboard.body, &dashboard.slots);
-            return Self {
-                dashboard: Dashboard { slots, ..dashboard },
-                beside: Vec::new(),
-                captions: None,
-                difference: Rect::ZERO,
-            };
-        };
-        let lines = difference::lines(area.height);
+    /// The plan for a terminal of this size.
+    pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
+        let model = scene.model;
+        let wants = scene.wants();
+        let differences = model.fork.map_or(0, |_| difference::lines(area.height));
+        let captions = caption::lines(model, area.width);
         let upper = Rect {
-            height: area.height.saturating_sub(lines),
+            height: area.height.saturating_sub(differences + captions),
             ..area
         };
-        let mut dashboard = layout::dashboard(upper, wants[0]);
-        let difference = Rect {
-            height: lines,
-            ..dashboard.footer
+        let mut dashboard = layout::dashboard(upper, wants);
+        let mut above_footer = |height: u16| {
+            let taken = Rect {
+                height,
+                ..dashboard.footer
+            };
+            dashboard.footer.y = taken.bottom();
+            taken
         };
-        dashboard.footer.y = dashboard.footer.y.saturating_add(lines);
+        let (difference, band) = (above_footer(differences), above_footer(captions));
+        dashboard.slots = shown(model, dashboard.body, wants);
         let plan = Self {
             dashboard,
             beside: Vec::new(),
             captions: None,
             difference,
+            band,
         };
-        plan.with_branches(model, focus, wants)
+        match (model.fork, scene.other()) {
+            (Some(focus), Some(other)) => plan.with_branches(model, focus, [wants, other.wants()]),
+            _ => plan,
+        }
+    }
+
+    /// The place of the focused pane.
+    pub fn focused(&self, model: &Model) -> Option<&Slot> {
+        self.dashboard
+            .slots
+            .iter()
+            .find(|slot| slot.panes.contains(&model.focus))
     }
 
     fn with_branches(mut self, model: &Model, focus: Branch, wants: [Wants; 2]) -> Self {
@@ -71,7 +83,6 @@ impl Plan {
             Detail::Expanded => body.width >= WIDTH_PANES,
         };
         if !has_room {
-            self.dashboard.slots = shown(model, body, &self.dashboard.slots);
             return self;
         }
         let left = Rect {
@@ -94,7 +105,7 @@ impl Plan {
                 height: half.height.saturating_sub(1),
                 ..half
             };
-            shown(model, half, &layout::slots(half, wants))
+            shown(model, half, wants)
         };
         self.dashboard.slots = slots(halves[place], wants[0]);
         self.beside = slots(halves[1 - place], wants[1]);
@@ -103,16 +114,17 @@ impl Plan {
     }
 }
 
-/// The places that are shown: all, or the whole body for the focused pane.
-fn shown(model: &Model, body: Rect, slots: &[Slot]) -> Vec<Slot> {
-    match model.detail {
-        Detail::Dashboard => slots.to_vec(),
-        Detail::Expanded => {
-            let place = model.focus.index();
-            vec![Slot {
-                outline: body,
-                panes: &Pane::ALL[place..=place],
-            }]
-        }
+/// The places that are shown: all, those of a preset, or the whole body for the focused pane.
+fn shown(model: &Model, body: Rect, wants: Wants) -> Vec<Slot> {
+    match (
+        model.detail,
+        model.settings.layouts.rows(model.settings.preset),
+    ) {
+        (Detail::Dashboard, None) => layout::slots(body, wants),
+        (Detail::Dashboard, Some(rows)) => layout::preset(body, rows, model.focus, wants),
+        (Detail::Expanded, _) => vec![Slot {
+            outline: body,
+            panes: model.focus.alone(),
+        }],
     }
 }

@@ -1,10 +1,8 @@
 //! The command prompt: a line, what was typed before, and what its last word could become.
 
+use crate::home::HISTORY_LINES_MAX;
 use crate::tui::line_edit::{Edit, LineEdit};
 use crate::tui::msg::{Completion, Trouble};
-
-/// Lines that the prompt remembers.
-pub const HISTORY_LINES_MAX: usize = 200;
 
 /// The prompt's state; it outlives the prompt's being open.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,6 +32,14 @@ pub struct Offer {
 }
 
 impl Prompt {
+    /// A prompt at which these lines were typed before, oldest first.
+    pub fn after(history: Vec<String>) -> Self {
+        Self {
+            history,
+            ..Self::default()
+        }
+    }
+
     /// Applies one change to the line.
     pub fn edit(&mut self, edit: Edit) {
         self.line.apply(edit);

@@ -1,15 +1,20 @@
 //! A rehearsal on the screen: what its own keys and words do to the session.
 
-use crate::rehearsal::{AlertState, Verdict};
+use crate::rehearsal::Verdict;
 use crate::session::Session;
-use crate::tui::model::{Layer, Model, Rehearsing};
-use crate::tui::msg::{Completion, Msg, Trouble};
+use crate::tui::model::{Model, Rehearsing, Sheet};
+use crate::tui::msg::{Msg, Trouble};
 use crate::tui::pace::Motion;
 use crate::tui::pane::Pane;
 use crate::tui::run::Run;
 
 /// Words of the prompt that are the screen's own in a rehearsal, with what they do.
-const WORDS: [&str; 4] = ["ack", "briefing", "give-up", "hint"];
+pub(super) const WORDS: [(&str, &str); 4] = [
+    ("ack", "say that the page is seen"),
+    ("briefing", "the briefing again, or the debrief"),
+    ("give-up", "lose, and be told the cause"),
+    ("hint", "the next hint, which costs score"),
+];
 
 /// A model for a run that is a rehearsal, if it is one.
 pub(super) fn prepare(model: &mut Model, session: &Session) {
@@ -25,21 +30,22 @@ pub(super) fn brief(model: &mut Model) {
     if model.rehearsing == Rehearsing::UnderWay {
         model.rehearsing = Rehearsing::Briefing;
         model.pace.motion = Motion::Paused;
-        model.layer = Layer::Briefing(0);
+        model.open(Sheet::Briefing);
     }
 }
 
-/// Tells the session when somebody looks after a page.
-pub(super) fn notice_looking(session: &mut Session, model: &Model, msg: &Msg) {
-    let what = match msg {
-        Msg::Focus(pane) => *pane,
-        Msg::FocusNext => model.focus.next(),
-        Msg::FocusPrevious => model.focus.previous(),
-        Msg::Expand | Msg::OpenCard => model.focus,
-        Msg::OpenFilter => Pane::Events,
-        _ => return,
-    };
-    session.viewed(&format!("pane: {}", what.name()));
+/// Whether somebody looks at a pane by it: the first look after a page is its detection.
+pub(super) fn is_look(msg: &Msg) -> bool {
+    matches!(
+        msg,
+        Msg::Focus(_)
+            | Msg::FocusNext
+            | Msg::FocusPrevious
+            | Msg::Expand
+            | Msg::OpenCard
+            | Msg::OpenFilter
+            | Msg::Preset(_)
+    )
 }
 
 /// A word of the prompt that is the screen's own.
@@ -54,43 +60,26 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
             run.session.give_up();
             Some(Msg::Answered(Ok("given up".to_owned())))
         }
-        "briefing" => {
-            run.model.prompt.clear();
-            Some(Msg::OpenBriefing)
-        }
+        "briefing" => Some(Msg::OpenBriefing),
         _ => None,
     }
 }
 
 /// Completes the screen's own words, where one of them is begun.
-pub(super) fn complete(session: &Session, line: &str) -> Option<Completion> {
-    session.rehearsal()?;
-    let begun = line.trim_start();
-    let words: Vec<String> = WORDS
+pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
+    let words = WORDS
         .iter()
-        .filter(|word| !begun.is_empty() && word.starts_with(begun))
-        .map(|word| (*word).to_owned())
-        .collect();
-    let start = line.len() - begun.len();
-    (!words.is_empty()).then_some(Completion { start, words })
+        .filter(|(word, _)| session.rehearsal().is_some() && word.starts_with(line.trim_start()));
+    words.map(|(word, _)| (*word).to_owned()).collect()
 }
 
 /// Says that the firing alerts are seen.
 pub(super) fn acknowledge(session: &mut Session) -> Msg {
-    let Some(rehearsal) = session.rehearsal() else {
-        return failed("there is nothing to acknowledge");
-    };
-    let alerts = rehearsal.plan().alerts.iter().enumerate();
-    let firing: Vec<String> = alerts
-        .filter(|(place, _)| matches!(rehearsal.alert(*place), AlertState::Firing { .. }))
-        .map(|(_, rule)| rule.name.clone())
-        .collect();
+    let firing = session.acknowledge_all();
     if firing.is_empty() {
         return failed("no alert fires");
     }
-    for name in &firing {
-        session.acknowledge(name);
-    }
+
     Msg::Answered(Ok(format!("acknowledged: {}", firing.join(", "))))
 }
 

@@ -13,20 +13,22 @@ use tokio::time::Instant;
 use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
+use crate::rehearsal::debrief::Debrief;
 use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::cue;
 use crate::tui::draw;
 use crate::tui::fork;
 use crate::tui::keymap::{self, Context};
-use crate::tui::model::{Model, Origin, RunFacts};
+use crate::tui::model::{Model, Notice, Origin, RunFacts};
 use crate::tui::msg::{Advanced, Completion, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::rehearsing;
-use crate::tui::scene::{ask_for_series, is_secret};
-use crate::tui::seek::{self, Marks, Target, Wait};
-use crate::tui::theme::Theme;
+use crate::tui::scene::{Scene, ask_for_series, is_secret};
+use crate::tui::seek::{self, Target, Wait};
+use crate::tui::settings::{Settings, Switch};
 use crate::tui::update::update;
 
 /// Things that may happen in the engine before the clock is looked at again.
@@ -61,16 +63,20 @@ pub struct Run {
     pub other: Option<Session>,
     /// How much of a frame's simulated time has to pass before it is drawn.
     pub patience: Patience,
+    /// Frames stop at this moment, for a script that acts exactly there.
+    pub horizon: SimTime,
+    /// What the rehearsal came to when it was decided; going back afterwards does not change it.
+    pub debrief: Option<Debrief>,
 }
 
 impl Run {
     /// A session on a screen, as it is at the start.
-    pub fn new(mut session: Session, theme: Theme, speed: Speed, origin: Origin) -> Self {
+    pub fn new(mut session: Session, settings: Settings, speed: Speed, origin: Origin) -> Self {
         let facts = RunFacts {
             length: session.end().since(SimTime::ZERO),
             producers: session.scenario().config.producers.len(),
         };
-        let mut model = Model::new(theme, facts, origin);
+        let mut model = Model::new(settings, facts, origin);
         model.pace.speed = speed;
         ask_for_series(&mut session);
         rehearsing::prepare(&mut model, &session);
@@ -79,6 +85,8 @@ impl Run {
             session,
             other: None,
             patience: Patience::default(),
+            horizon: SimTime::NEVER,
+            debrief: None,
         }
     }
 
@@ -107,19 +115,23 @@ impl Run {
     }
 
     /// Takes a message, lets the session do what it asks for, and returns what is left for the
-    /// terminal: [`Effect::Quit`], [`Effect::ToPicker`], [`Effect::Suspend`], [`Effect::Clear`].
+    /// terminal and the person's folders.
     pub fn apply(&mut self, msg: Msg, load: &Load) -> Vec<Effect> {
-        let mut left = Vec::new();
-        rehearsing::notice_looking(&mut self.session, &self.model, &msg);
-        for effect in update(&mut self.model, msg) {
-            match effect {
-                Effect::Quit | Effect::ToPicker | Effect::Suspend | Effect::Clear => {
-                    left.push(effect);
-                }
-                effect => perform(self, load, effect),
-            }
+        let is_look = rehearsing::is_look(&msg);
+        let effects = update(&mut self.model, msg);
+        if is_look {
+            self.session
+                .viewed(&format!("pane: {}", self.model.focus.name()));
         }
-        left
+        effects
+            .into_iter()
+            .filter_map(|effect| perform(self, load, effect))
+            .collect()
+    }
+
+    /// What a frame is drawn from now.
+    pub fn scene(&self) -> Scene<'_> {
+        Scene::new(&self.model, &self.session).beside(self.other.as_ref())
     }
 
     /// Lets simulated time pass as it would before somebody's eyes, without drawing.
@@ -144,8 +156,9 @@ impl Run {
     }
 }
 
-/// Hands an effect to the session, and its outcome to the model.
-fn perform(run: &mut Run, load: &Load, effect: Effect) {
+/// Hands an effect to the session, and its outcome to the model; returns what is left of it.
+fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
+    let mut left = None;
     let outcome = match effect {
         Effect::Advance(elapsed) => advance(run, elapsed),
         Effect::Step => {
@@ -160,6 +173,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) {
         Effect::Fork => fork::split(run),
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
+            left = Some(Effect::Remember(line.clone()));
             rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line))
         }
         Effect::Acknowledge => rehearsing::acknowledge(&mut run.session),
@@ -173,13 +187,33 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) {
             Msg::Explained(why(question, simulation, insight))
         }
         Effect::Restart => restart(run, load),
-        Effect::Quit | Effect::ToPicker | Effect::Suspend | Effect::Clear => return,
+        Effect::Copy => return Some(copy(run)),
+        Effect::Quit
+        | Effect::ToPicker
+        | Effect::Suspend
+        | Effect::Clear
+        | Effect::Clipboard(_)
+        | Effect::Remember(_)
+        | Effect::Keep(_) => return Some(effect),
     };
     // What comes back asks for nothing more.
     let _none = update(&mut run.model, outcome);
     if let Some(decided) = rehearsing::decided(run) {
+        run.debrief = run.session.debrief();
         let _none = update(&mut run.model, decided);
     }
+    left
+}
+
+fn copy(run: &mut Run) -> Effect {
+    let text = draw::copied(&run.scene());
+    // No terminal says whether it obeys.
+    let words = format!(
+        "{} lines went to the clipboard, if the terminal allows OSC 52",
+        text.lines().count()
+    );
+    run.model.notice = Some(Notice::Done(words));
+    Effect::Clipboard(text)
 }
 
 /// Does what was typed: the screen's own commands here, all others in the session.
@@ -192,6 +226,7 @@ fn command(run: &mut Run, line: &str) -> Msg {
         Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
         Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
         Some(Ok(ScreenCommand::Fork)) => fork::split(run),
+        Some(Ok(ScreenCommand::Help(words))) => Msg::HelpOn(words),
         Some(Ok(ScreenCommand::Drop(branch))) => fork::drop_branch(run, branch),
         Some(Err(problem)) => Msg::Answered(Err(trouble(problem))),
         None => Msg::Answered(run.session.command(line).map_err(|problem| {
@@ -218,12 +253,7 @@ fn save(session: &Session, file: Option<&Path>) -> Msg {
 
 /// Goes to another moment, or as far as that can be done at once.
 fn sought(run: &mut Run, target: Target) -> Msg {
-    let told = if is_secret(&run.model, &run.session) {
-        Marks::Typed
-    } else {
-        Marks::All
-    };
-    let to = match seek::moment(&run.session, target, told) {
+    let to = match seek::moment(&run.session, target, &run.scene().marks) {
         Ok(to) => to,
         Err(trouble) => return Msg::Answered(Err(trouble)),
     };
@@ -243,19 +273,51 @@ fn sought(run: &mut Run, target: Target) -> Msg {
     }
 }
 
-/// Lets the session go where this frame's pace leads, as far as the frame has time.
+/// Lets the session go where this frame's pace leads, as far as the frame has time. A presenter
+/// goes there in steps, and stays at the first mark.
 fn advance(run: &mut Run, elapsed: Duration) -> Msg {
-    let target = run.model.pace.target(run.session.now(), elapsed);
-    let patience = run.patience;
-    let way = moved(run, |session| {
-        let began = Instant::now();
-        while session.advance_to(target, EVENTS_SLICE).progress == Progress::BudgetSpent {
-            if patience == Patience::Frame && began.elapsed() >= SLICE_TIME {
-                break;
-            }
+    let from = run.session.now();
+    let target = run
+        .model
+        .pace
+        .target(from, elapsed)
+        .min(run.horizon.max(from));
+    let presents =
+        run.model.settings.presenter == Switch::On && run.model.pace.motion == Motion::Running;
+    let (began, patience) = (Instant::now(), run.patience);
+    let is_late = || patience == Patience::Frame && SLICE_TIME <= began.elapsed();
+    loop {
+        let stop = if presents {
+            next_step(run.session.now()).min(target)
+        } else {
+            target
+        };
+        let way = moved(run, |session| {
+            while session.advance_to(stop, EVENTS_SLICE).progress == Progress::BudgetSpent
+                && !is_late()
+            {}
+        });
+        let advanced = Msg::Advanced(Advanced {
+            from,
+            elapsed,
+            ..way
+        });
+        if !presents || way.life == Life::Over {
+            return advanced;
         }
-    });
-    Msg::Advanced(Advanced { elapsed, ..way })
+        let scene = run.scene();
+        if let Some(cue) = cue::pause_after(&scene, from) {
+            return Msg::Cued(cue.words(&scene));
+        }
+        if target <= way.to || is_late() {
+            return advanced;
+        }
+    }
+}
+
+/// The next multiple of [`UNSEEN_STEP`], so that a pause at a round moment is exactly there.
+fn next_step(now: SimTime) -> SimTime {
+    SimTime::ZERO + UNSEEN_STEP.times(now.as_nanos() / UNSEEN_STEP.as_nanos() + 1)
 }
 
 /// Moves the session and says where from and to.
@@ -267,6 +329,7 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     if run.session.simulation().partition_count() != partitions {
         ask_for_series(&mut run.session);
     }
+    run.model.producers = run.session.simulation().config().producers.len();
     let life = if run.session.is_over() {
         Life::Over
     } else {
@@ -282,16 +345,16 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
 
 /// What the word at the end of `line` could become.
 fn complete(session: &Session, line: &str) -> Completion {
-    if let Some(completion) = rehearsing::complete(session, line) {
-        return completion;
-    }
     let offers = command::complete(line, line.len(), session.names());
     let (begun, of_screen) = screen::complete(line);
     let start = offers.first().map(|offer| offer.replace.start);
     let words = offers.into_iter().map(|offer| offer.text);
     Completion {
         start: start.unwrap_or(begun),
-        words: words.chain(of_screen).collect(),
+        words: words
+            .chain(of_screen)
+            .chain(rehearsing::complete(session, line))
+            .collect(),
     }
 }
 

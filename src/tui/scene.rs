@@ -1,25 +1,33 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
-use crate::insight::metric::{Metric, PartitionFigure};
+use crate::insight::expectation::Bound;
+use crate::insight::metric::{Metric, PartitionFigure, TopicFigure};
 use crate::insight::names;
+use crate::insight::series::Bucket;
 use crate::kafka::settings::JavaProducerSettings;
-use crate::rehearsal::plan::Secrecy;
+use crate::rehearsal::plan::Condition;
 use crate::session::Session;
 use crate::sim::config::Config;
-use crate::sim::ids::{PartitionIndex, ProducerIndex};
+use crate::sim::fact::Fact;
+use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, QueueView};
 use crate::tui::layout::Wants;
+use crate::tui::line_edit::LineEdit;
+use crate::tui::listing::SortKey;
 use crate::tui::model::{Detail, Model, Rehearsing};
 use crate::tui::pane::Pane;
-use crate::tui::seek::{self, Marks};
+use crate::tui::seek::{self, Told};
 use crate::tui::theme::Theme;
 use crate::tui::widget::chart::Sample;
 use crate::tui::widget::raster::DOTS_X;
+use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
 /// Partitions whose rates panes ask for at most.
 const PARTITIONS_ASKED_MAX: usize = 128;
+/// Topics that have charts at most.
+const TOPICS_ASKED_MAX: usize = 4;
 
 /// What a frame is drawn from.
 #[derive(Debug)]
@@ -28,8 +36,8 @@ pub struct Scene<'a> {
     pub model: &'a Model,
     /// The run.
     pub session: &'a Session,
-    /// Moments of faults and other commands, past and to come, in order.
-    pub faults: Vec<SimTime>,
+    /// Marks on time axes.
+    pub marks: Vec<Mark>,
     /// The other branch, where the run was split: axes are shared with it.
     beside: Option<&'a Session>,
 }
@@ -37,6 +45,17 @@ pub struct Scene<'a> {
 /// Asks the session to sample what panes show beyond what it samples anyway. The run does not
 /// notice; where there is no room for more, panes show a dash.
 pub fn ask_for_series(session: &mut Session) {
+    for topic in 0..session
+        .simulation()
+        .config()
+        .topics
+        .len()
+        .min(TOPICS_ASKED_MAX)
+    {
+        for figure in [TopicFigure::RecordsInRate, TopicFigure::QueuedBytes] {
+            let _asked = session.ask(Metric::Topic(TopicIndex(topic as u16), figure));
+        }
+    }
     let partitions = session.simulation().partitions();
     let names: Vec<_> = partitions
         .take(PARTITIONS_ASKED_MAX)
@@ -52,9 +71,7 @@ pub fn ask_for_series(session: &mut Session) {
 
 /// Whether what would tell the cause is hidden now.
 pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
-    let plan = session.scenario().plan.as_ref();
-    let is_blind = plan.is_some_and(|plan| plan.secrecy == Secrecy::Blind);
-    is_blind
+    session.scenario().is_blind()
         && matches!(
             model.rehearsing,
             Rehearsing::Briefing | Rehearsing::UnderWay
@@ -93,15 +110,15 @@ impl<'a> Scene<'a> {
     /// The scene now.
     pub fn new(model: &'a Model, session: &'a Session) -> Self {
         // What is to be found out has no mark.
-        let marks = if is_secret(model, session) {
-            Marks::Typed
+        let told = if is_secret(model, session) {
+            Told::Typed
         } else {
-            Marks::All
+            Told::All
         };
         Self {
             model,
             session,
-            faults: seek::faults(session, marks),
+            marks: seek::marks(session, told),
             beside: None,
         }
     }
@@ -186,6 +203,66 @@ impl<'a> Scene<'a> {
         is_secret(self.model, self.session)
     }
 
+    /// Whether a fact is hidden so: a fault of the timeline itself, which nobody sees outside of a
+    /// simulation.
+    pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
+        self.is_secret()
+            && match fact {
+                Fact::LinkChanged { .. } => true,
+                Fact::CommandApplied(_) | Fact::CommandRefused { .. } => {
+                    !self.session.journal().iter().any(|typed| typed.at == at)
+                }
+                _ => false,
+            }
+    }
+
+    /// The filter of a pane, where it has one.
+    pub fn filter(&self, pane: Pane) -> Option<&'a LineEdit> {
+        let filter = &self.model.filter;
+        (self.model.filtered == pane && !filter.is_empty()).then_some(filter)
+    }
+
+    /// Whether a pane shows a row with these words, which are made only where it has a filter.
+    pub fn shows(&self, pane: Pane, words: impl FnOnce() -> String) -> bool {
+        self.filter(pane)
+            .is_none_or(|filter| filter.is_found_in(&words()))
+    }
+
+    /// The places of the rows that a pane shows, in the order in which it does.
+    pub fn arranged<Row>(
+        &self,
+        pane: Pane,
+        rows: &[Row],
+        keys: &[SortKey<Row>],
+        words: impl Fn(&Row) -> String,
+    ) -> Vec<usize> {
+        let mut places = self.model.orders[pane.index()].places(rows, keys);
+        places.retain(|&place| self.shows(pane, || words(&rows[place])));
+        places
+    }
+
+    /// The values of a figure at which an alert fires.
+    pub fn thresholds(&self, of: Metric) -> Vec<f64> {
+        let alerts = self
+            .session
+            .scenario()
+            .plan
+            .iter()
+            .flat_map(|plan| &plan.alerts);
+        let limits = alerts.flat_map(|rule| match rule.sustained.condition {
+            Condition::Figure {
+                metric,
+                bound,
+                growth: None,
+            } if metric == of => match bound {
+                Bound::Below(limit) | Bound::Above(limit) | Bound::Equals(limit) => vec![limit],
+                Bound::Between(low, high) => vec![low, high],
+            },
+            _ => Vec::new(),
+        });
+        limits.collect()
+    }
+
     /// Looks.
     pub fn theme(&self) -> &'a Theme {
         &self.model.theme
@@ -261,6 +338,19 @@ impl<'a> Scene<'a> {
                     max: bucket.max,
                 })
             })
+            .collect()
+    }
+
+    /// Its mean for each of `cells`; nothing where it is not sampled.
+    pub fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
+        let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
+            return Vec::new();
+        };
+        let window = self.window();
+        series
+            .columns(window.from, window.to, usize::from(cells))
+            .iter()
+            .map(Bucket::mean)
             .collect()
     }
 

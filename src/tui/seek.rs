@@ -14,6 +14,7 @@ use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::time::SimTime;
 use crate::tui::msg::Trouble;
+use crate::tui::widget::timeline::{Mark, MarkKind};
 
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);
@@ -42,37 +43,58 @@ pub enum Wait {
 
 /// Which faults have a mark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Marks {
+pub enum Told {
     /// All, those to come too.
     All,
     /// Only what was typed: the others are to be found out.
     Typed,
 }
 
-/// Moments of faults and other commands, past and to come, in order.
-pub fn faults(session: &Session, marks: Marks) -> Vec<SimTime> {
-    let planned = session.simulation().config().timeline.iter();
-    let planned = planned.map(|(at, _)| *at).filter(|_| marks == Marks::All);
-    let typed = session.journal().iter().map(|entry| entry.at);
-    let mut faults: Vec<SimTime> = planned.chain(typed).collect();
-    faults.sort_unstable();
-    faults.dedup();
-    faults
-}
-
-/// Moments at which somebody lost something, as far as the run has been: refusals, failed batches.
-pub fn harms(session: &Session) -> Vec<SimTime> {
-    let marks = session.marks().iter();
+/// Faults and other commands, past and to come; and harm, pages and steps as far as the run has
+/// been. Of two marks in one cell the later one is seen.
+pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
+    let mut marks = Vec::new();
+    let mut add = |kind, moments: &mut dyn Iterator<Item = SimTime>| {
+        marks.extend(moments.map(|at| Mark { at, kind }));
+    };
+    let harms = session
+        .marks()
+        .iter()
+        .filter(|mark| severity(&mark.fact) == Severity::Error);
+    add(MarkKind::Harm, &mut harms.map(|mark| mark.at));
+    if let Some(rehearsal) = session.rehearsal() {
+        let steps = 0..rehearsal.plan().steps.len();
+        add(
+            MarkKind::Step,
+            &mut steps.filter_map(|place| rehearsal.step(place).opened),
+        );
+        add(
+            MarkKind::Page,
+            &mut rehearsal.pages().iter().map(|page| page.fired),
+        );
+    }
+    if told == Told::All {
+        add(
+            MarkKind::Fault,
+            &mut session
+                .simulation()
+                .config()
+                .timeline
+                .iter()
+                .map(|(at, _)| *at),
+        );
+    }
+    add(
+        MarkKind::Fault,
+        &mut session.journal().iter().map(|entry| entry.at),
+    );
     marks
-        .filter(|mark| severity(&mark.fact) == Severity::Error)
-        .map(|mark| mark.at)
-        .collect()
 }
 
 /// The moment that is meant now.
-pub fn moment(session: &Session, target: Target, told: Marks) -> Result<SimTime, Trouble> {
+pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTime, Trouble> {
     let now = session.now();
-    let marks = || faults(session, told).into_iter().chain(harms(session));
+    let marks = || marks.iter().map(|mark| mark.at);
     let none = |side: &str| Trouble {
         text: format!("there is no mark {side} this moment"),
         hint: None,

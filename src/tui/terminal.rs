@@ -5,7 +5,9 @@ use std::io::{self, Stdout, Write};
 use std::panic;
 use std::sync::Once;
 
+use crossterm::clipboard::CopyToClipboard;
 use crossterm::event::{DisableBracketedPaste, EnableBracketedPaste};
+use crossterm::style::Print;
 use crossterm::terminal::{
     EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
 };
@@ -15,20 +17,31 @@ use ratatui::backend::CrosstermBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
+use crate::home::State;
+use crate::tui::settings::Switch;
+
+/// Buttons, drags, and places beyond column 223. Not crossterm's capture: that reports every move.
+const MOUSE_ON: &str = "\x1b[?1000h\x1b[?1002h\x1b[?1006h";
+const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1002l\x1b[?1000l";
+
 /// The screen in use; dropping it gives the terminal back.
 #[derive(Debug)]
 pub struct Screen {
     terminal: Terminal<CrosstermBackend<Stdout>>,
+    mouse: Switch,
 }
 
 impl Screen {
     /// Takes the terminal: raw mode, alternate screen, hidden cursor.
-    pub fn enter() -> io::Result<Self> {
-        restore_on_panic();
+    pub fn enter(state: State) -> io::Result<Self> {
+        restore_on_panic(state);
         take()?;
         // From here on, failing must give it back.
         match Terminal::new(CrosstermBackend::new(io::stdout())) {
-            Ok(terminal) => Ok(Self { terminal }),
+            Ok(terminal) => Ok(Self {
+                terminal,
+                mouse: Switch::Off,
+            }),
             Err(error) => {
                 give_back();
                 Err(error)
@@ -44,6 +57,26 @@ impl Screen {
             }
         })?;
         Ok(())
+    }
+
+    /// Has the terminal report the mouse, or keep it for itself.
+    pub fn listen_to_mouse(&mut self, mouse: Switch) -> io::Result<()> {
+        if std::mem::replace(&mut self.mouse, mouse) == mouse {
+            return Ok(());
+        }
+        let sequence = match mouse {
+            Switch::On => MOUSE_ON,
+            Switch::Off => MOUSE_OFF,
+        };
+        execute!(self.terminal.backend_mut(), Print(sequence))
+    }
+
+    /// Hands text to the terminal's clipboard (OSC 52), which works through ssh, too.
+    pub fn copy(&mut self, text: &str) -> io::Result<()> {
+        execute!(
+            self.terminal.backend_mut(),
+            CopyToClipboard::to_clipboard_from(text)
+        )
     }
 
     /// The size of the screen; nothing where it cannot be asked.
@@ -72,6 +105,7 @@ impl Screen {
     /// Takes the terminal again after somebody else had it.
     pub fn retake(&mut self) -> io::Result<()> {
         take()?;
+        self.mouse = Switch::Off;
         self.clear()
     }
 }
@@ -102,6 +136,7 @@ fn give_back() {
     let mut out = io::stdout();
     let _left = execute!(
         out,
+        Print(MOUSE_OFF),
         DisableBracketedPaste,
         LeaveAlternateScreen,
         cursor::Show
@@ -110,13 +145,14 @@ fn give_back() {
     let _cooked = disable_raw_mode();
 }
 
-/// Lets a panic give the terminal back before it prints its message.
-fn restore_on_panic() {
+/// Lets a panic give the terminal back before it prints its message, and leave it in the log.
+fn restore_on_panic(state: State) {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             give_back();
+            state.log(&info.to_string());
             before(info);
         }));
     });

@@ -6,7 +6,7 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
-use ratatui::buffer::Buffer;
+use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -119,6 +119,15 @@ pub fn wrap(text: &str, cells: u16) -> Vec<String> {
     lines
 }
 
+/// One line as it is where it fits, with its columns; else as [`wrap`] breaks it.
+pub fn fold(line: &str, cells: u16) -> Vec<String> {
+    if width(line) <= cells {
+        vec![line.to_owned()]
+    } else {
+        wrap(line, cells)
+    }
+}
+
 /// Appends a word that is too long for any line, moving full lines to `lines`; returns the cells
 /// that the last one takes. `line` is empty before.
 fn push_broken(lines: &mut Vec<String>, line: &mut String, word: &str, room: u16) -> u16 {
@@ -172,6 +181,31 @@ pub fn put_line_cut(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>, e
     }
 }
 
+/// Cells of one line, without those that a wide character to their left covers: the column and
+/// the cell.
+pub fn cells(buffer: &Buffer, y: u16) -> impl Iterator<Item = (u16, &Cell)> {
+    let mut next = buffer.area.left();
+    (buffer.area.left()..buffer.area.right()).filter_map(move |x| {
+        let cell = &buffer[(x, y)];
+        if x < next {
+            return None;
+        }
+        next = x + width(cell.symbol()).max(1);
+        Some((x, cell))
+    })
+}
+
+/// The lines of a buffer, without blanks at their ends.
+pub fn of_buffer(buffer: &Buffer) -> String {
+    let mut lines = String::new();
+    for y in buffer.area.top()..buffer.area.bottom() {
+        let line: String = cells(buffer, y).map(|(_, cell)| cell.symbol()).collect();
+        lines.push_str(line.trim_end());
+        lines.push('\n');
+    }
+    lines
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -211,5 +245,12 @@ mod tests {
             ["send() waits", "for memory"]
         );
         assert_eq!(wrap("abcdef", 4), ["abcd", "ef"]);
+    }
+
+    #[test]
+    fn wide_characters_take_their_two_columns_once() {
+        let mut buffer = Buffer::empty(Rect::new(0, 0, 8, 2));
+        buffer.set_string(0, 0, "日本 ab", Style::new());
+        assert_eq!(of_buffer(&buffer), "日本 ab\n\n");
     }
 }

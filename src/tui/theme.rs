@@ -1,36 +1,71 @@
-//! Looks, by meaning: one tree of semantic styles, four palettes, the glyph table.
+//! Looks, by meaning: one tree of semantic styles, a palette for each theme, the glyph table.
 //!
-//! Foreground and background stay the terminal's own. Colour never carries a meaning alone: what
-//! red or yellow says is also said by a word, a glyph or a modifier.
+//! Foreground and background stay the terminal's own, except in high contrast. Colour never carries
+//! a meaning alone: what red or yellow says is also said by a word, a glyph or a modifier.
 
-use ratatui::style::{Color, Modifier, Style};
+mod environment;
+mod palette;
+mod styles;
+
+use anstyle::{Ansi256Color, RgbColor};
+use clap::ValueEnum;
+use ratatui::buffer::Buffer;
+use ratatui::style::{Color, Style};
 
 use crate::tui::glyph::{self, Glyphs};
 
+pub use environment::Environment;
+pub use styles::{Styles, parse_style};
+
 /// What a pane needs to know about looks.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Theme {
     /// Styles by meaning.
-    pub styles: &'static Styles,
+    pub styles: Styles,
     /// Glyphs by meaning.
     pub glyphs: &'static Glyphs,
+    /// What charts are drawn with.
+    pub marker: Marker,
+    /// Which characters may reach the terminal.
+    pub charset: Charset,
+}
+
+/// A choice of colours.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum ThemeName {
+    /// For any background.
+    Terminal,
+    /// For a dark background.
+    Dark,
+    /// For a light background.
+    Light,
+    /// Bright on black, nothing dimmed.
+    HighContrast,
+    /// Without red beside green.
+    #[value(alias = "colour-blind")]
+    ColorBlind,
+    /// Bold, dim and reversed only.
+    Mono,
 }
 
 /// How many colours the terminal shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Colors {
     /// None: modifiers only.
     None,
     /// The sixteen of the terminal's own palette.
+    #[value(name = "16")]
     Sixteen,
     /// The 256 of xterm.
+    #[value(name = "256")]
     Indexed,
     /// 24 bits.
+    #[value(name = "truecolor")]
     True,
 }
 
 /// Which character set the terminal shows.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Charset {
     /// UTF-8.
     Unicode,
@@ -38,359 +73,141 @@ pub enum Charset {
     Ascii,
 }
 
-impl Theme {
-    /// The theme for these colours and glyphs.
-    pub const fn new(colors: Colors, charset: Charset) -> Self {
-        let styles = match colors {
-            Colors::None => &MONO,
-            Colors::Sixteen => &SIXTEEN,
-            Colors::Indexed => &INDEXED,
-            Colors::True => &TRUE,
-        };
-        let glyphs = match charset {
-            Charset::Unicode => &glyph::UNICODE,
-            Charset::Ascii => &glyph::ASCII,
-        };
-        Self { styles, glyphs }
-    }
-
-    /// The theme that fits an environment.
-    pub fn detect(environment: &Environment, charset: Option<Charset>) -> Self {
-        Self::new(
-            environment.colors(),
-            charset.unwrap_or(environment.charset()),
-        )
-    }
+/// What charts are drawn with.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Marker {
+    /// Eight dots in a cell.
+    Braille,
+    /// Half blocks and shades, for fonts without braille.
+    Block,
+    /// One dot in a cell.
+    Dot,
+    /// Punctuation.
+    Ascii,
 }
 
-/// The variables that say what a terminal can do.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Environment {
-    /// `NO_COLOR`: any non-empty value means no colour.
-    pub no_color: Option<String>,
-    /// `COLORTERM`: `truecolor` or `24bit`.
-    pub colorterm: Option<String>,
-    /// `TERM`.
-    pub term: Option<String>,
-    /// The first of `LC_ALL`, `LC_CTYPE` and `LANG` that is set and not empty.
-    pub locale: Option<String>,
-}
-
-impl Environment {
-    /// What this process was given.
-    pub fn of_process() -> Self {
-        let get = |name: &str| std::env::var(name).ok();
-        let set = |name: &&&str| std::env::var(name).is_ok_and(|value| !value.is_empty());
-        Self {
-            no_color: get("NO_COLOR"),
-            colorterm: get("COLORTERM"),
-            term: get("TERM"),
-            locale: ["LC_ALL", "LC_CTYPE", "LANG"]
-                .iter()
-                .find(set)
-                .and_then(|name| get(name)),
-        }
-    }
-
-    /// How many colours may be used.
-    pub fn colors(&self) -> Colors {
-        let term = self.term.as_deref().unwrap_or("");
-        let colorterm = self.colorterm.as_deref().unwrap_or("");
-        let forbidden = self
-            .no_color
-            .as_deref()
-            .is_some_and(|value| !value.is_empty());
-        let monochrome = term == "dumb" || term.starts_with("vt1") || term.starts_with("vt2");
-        if forbidden || monochrome {
+impl ThemeName {
+    /// Its styles with somebody's own over them, by [`Styles::named`], in so many colours.
+    pub fn styles(self, colors: Colors, own: &[(&str, Style)]) -> Styles {
+        let colors = if self == Self::Mono {
             Colors::None
-        } else if matches!(colorterm, "truecolor" | "24bit") || term.ends_with("-direct") {
-            Colors::True
-        } else if term.contains("256") {
-            Colors::Indexed
         } else {
-            Colors::Sixteen
+            colors
+        };
+        let mut styles = palette::styles(self, colors);
+        for (name, style) in styles.named() {
+            // Without colours the theme's modifiers are all that tells things apart.
+            if let Some((_, own)) = own.iter().find(|(of, _)| *of == name) {
+                *style = if colors == Colors::None {
+                    style.patch(*own)
+                } else {
+                    *own
+                };
+            }
+            style.fg = style.fg.and_then(|color| colors.nearest(color));
+            style.bg = style.bg.and_then(|color| colors.nearest(color));
+        }
+        styles
+    }
+}
+
+impl Colors {
+    /// The nearest colour that there is.
+    fn nearest(self, color: Color) -> Option<Color> {
+        let wanted: anstyle::Color = match (self, color) {
+            (Self::None, _) => return None,
+            (Self::Sixteen | Self::Indexed, Color::Rgb(r, g, b)) => RgbColor(r, g, b).into(),
+            (Self::Sixteen, Color::Indexed(index)) => Ansi256Color(index).into(),
+            _ => return Some(color),
+        };
+        let index = if self == Self::Sixteen {
+            anstyle_lossy::color_to_ansi(wanted, anstyle_lossy::palette::VGA).into()
+        } else {
+            anstyle_lossy::color_to_xterm(wanted)
+        };
+        Some(Color::Indexed(index.0))
+    }
+}
+
+impl Theme {
+    /// These styles in a character set, which has the last word on the marker.
+    pub const fn new(styles: &Styles, charset: Charset, marker: Marker) -> Self {
+        let (glyphs, marker) = match charset {
+            Charset::Unicode => (&glyph::UNICODE, marker),
+            Charset::Ascii => (&glyph::ASCII, Marker::Ascii),
+        };
+        Self {
+            styles: *styles,
+            glyphs,
+            marker,
+            charset,
         }
     }
 
-    /// Which characters may be used: Unicode unless the locale is known to be something else.
-    pub fn charset(&self) -> Charset {
-        let locale = self.locale.as_deref().unwrap_or("").to_ascii_lowercase();
-        if locale.contains("utf-8") || locale.contains("utf8") {
-            Charset::Unicode
-        } else {
-            Charset::Ascii
+    /// The last thing done to every frame: its ground, and no character that cannot be shown.
+    pub fn finish(&self, buffer: &mut Buffer) {
+        if self.charset == Charset::Ascii {
+            glyph::asciify(buffer);
+        }
+        let Style { fg, bg, .. } = self.styles.screen;
+        if fg.or(bg).is_none() {
+            return;
+        }
+        for cell in &mut buffer.content {
+            cell.fg = fg.filter(|_| cell.fg == Color::Reset).unwrap_or(cell.fg);
+            cell.bg = bg.filter(|_| cell.bg == Color::Reset).unwrap_or(cell.bg);
         }
     }
 }
-
-/// Styles by meaning.
-#[derive(Debug, PartialEq, Eq)]
-pub struct Styles {
-    /// Running text.
-    pub text: TextStyles,
-    /// Lines and titles around panes.
-    pub frame: FrameStyles,
-    /// Judgements.
-    pub tone: ToneStyles,
-    /// What `buffer.memory` holds.
-    pub buffer: BufferStyles,
-    /// Charts.
-    pub chart: ChartStyles,
-}
-
-/// Running text.
-#[derive(Debug, PartialEq, Eq)]
-pub struct TextStyles {
-    /// As the terminal writes.
-    pub plain: Style,
-    /// Secondary: units, labels, what is not now.
-    pub dim: Style,
-    /// A figure or name that matters.
-    pub strong: Style,
-    /// Column headings.
-    pub heading: Style,
-    /// The product's one accent: keys, current values.
-    pub accent: Style,
-    /// What the screen is about: a scenario's name, the present on its timeline.
-    pub subject: Style,
-    /// The selected line.
-    pub selected: Style,
-}
-
-/// Lines and titles around panes.
-#[derive(Debug, PartialEq, Eq)]
-pub struct FrameStyles {
-    /// Lines.
-    pub line: Style,
-    /// Lines around the focused pane.
-    pub line_focused: Style,
-    /// A pane's name.
-    pub title: Style,
-    /// The focused pane's name.
-    pub title_focused: Style,
-    /// A pane's current value.
-    pub value: Style,
-}
-
-/// Judgements.
-#[derive(Debug, PartialEq, Eq)]
-pub struct ToneStyles {
-    /// As it should be.
-    pub good: Style,
-    /// Trouble ahead.
-    pub warn: Style,
-    /// Trouble.
-    pub bad: Style,
-}
-
-/// What `buffer.memory` holds.
-#[derive(Debug, PartialEq, Eq)]
-pub struct BufferStyles {
-    /// Batches on the wire or at the broker.
-    pub in_flight: Style,
-    /// Batches waiting to be drained.
-    pub ready: Style,
-    /// Batches that still take records.
-    pub open: Style,
-    /// Batches waiting to be sent again.
-    pub retrying: Style,
-    /// Free memory.
-    pub free: Style,
-}
-
-/// Charts.
-#[derive(Debug, PartialEq, Eq)]
-pub struct ChartStyles {
-    /// Axes and their labels.
-    pub axis: Style,
-    /// The reading that a real dashboard would show.
-    pub reading: Style,
-    /// The truth behind it.
-    pub truth: Style,
-    /// Faults.
-    pub fault: Style,
-    /// Thresholds.
-    pub threshold: Style,
-}
-
-/// The few colours that a palette decides on.
-struct Palette {
-    accent: Color,
-    good: Color,
-    warn: Color,
-    bad: Color,
-    cool: Color,
-    soft: Color,
-}
-
-const PLAIN: Style = Style::new();
-const BOLD: Style = Style::new().add_modifier(Modifier::BOLD);
-const DIM: Style = Style::new().add_modifier(Modifier::DIM);
-const REVERSED: Style = Style::new().add_modifier(Modifier::REVERSED);
-
-const fn styles(palette: &Palette) -> Styles {
-    let accent = PLAIN.fg(palette.accent);
-    Styles {
-        text: TextStyles {
-            plain: PLAIN,
-            dim: DIM,
-            strong: BOLD,
-            heading: DIM,
-            accent,
-            subject: BOLD.fg(palette.accent),
-            selected: BOLD.fg(palette.accent),
-        },
-        frame: FrameStyles {
-            line: DIM,
-            line_focused: accent,
-            title: BOLD,
-            title_focused: BOLD.fg(palette.accent),
-            value: PLAIN,
-        },
-        tone: ToneStyles {
-            good: PLAIN.fg(palette.good),
-            warn: PLAIN.fg(palette.warn),
-            bad: BOLD.fg(palette.bad),
-        },
-        buffer: BufferStyles {
-            in_flight: PLAIN.fg(palette.accent),
-            ready: PLAIN.fg(palette.cool),
-            open: PLAIN.fg(palette.soft),
-            retrying: PLAIN.fg(palette.bad),
-            free: DIM,
-        },
-        chart: ChartStyles {
-            axis: DIM,
-            reading: PLAIN.fg(palette.accent),
-            truth: PLAIN.fg(palette.soft),
-            fault: PLAIN.fg(palette.bad),
-            threshold: PLAIN.fg(palette.warn),
-        },
-    }
-}
-
-const SIXTEEN: Styles = styles(&Palette {
-    accent: Color::Cyan,
-    good: Color::Green,
-    warn: Color::Yellow,
-    bad: Color::Red,
-    cool: Color::Blue,
-    soft: Color::Magenta,
-});
-
-const INDEXED: Styles = styles(&Palette {
-    accent: Color::Indexed(38),
-    good: Color::Indexed(71),
-    warn: Color::Indexed(172),
-    bad: Color::Indexed(167),
-    cool: Color::Indexed(68),
-    soft: Color::Indexed(103),
-});
-
-const TRUE: Styles = styles(&Palette {
-    accent: Color::Rgb(38, 166, 196),
-    good: Color::Rgb(82, 168, 92),
-    warn: Color::Rgb(207, 138, 32),
-    bad: Color::Rgb(217, 87, 87),
-    cool: Color::Rgb(88, 134, 205),
-    soft: Color::Rgb(133, 133, 178),
-});
-
-const MONO: Styles = Styles {
-    text: TextStyles {
-        plain: PLAIN,
-        dim: DIM,
-        strong: BOLD,
-        heading: DIM,
-        accent: BOLD,
-        subject: BOLD,
-        selected: REVERSED,
-    },
-    frame: FrameStyles {
-        line: DIM,
-        line_focused: PLAIN,
-        title: BOLD,
-        title_focused: REVERSED,
-        value: PLAIN,
-    },
-    tone: ToneStyles {
-        good: PLAIN,
-        warn: BOLD,
-        bad: BOLD,
-    },
-    buffer: BufferStyles {
-        in_flight: PLAIN,
-        ready: PLAIN,
-        open: PLAIN,
-        retrying: PLAIN,
-        free: DIM,
-    },
-    chart: ChartStyles {
-        axis: DIM,
-        reading: BOLD,
-        truth: DIM,
-        fault: PLAIN,
-        threshold: DIM,
-    },
-};
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn environment(no_color: &str, colorterm: &str, term: &str, locale: &str) -> Environment {
-        let some = |text: &str| Some(text.to_owned());
-        Environment {
-            no_color: some(no_color),
-            colorterm: some(colorterm),
-            term: some(term),
-            locale: some(locale),
+    fn colors_of(name: ThemeName, colors: Colors) -> Vec<Color> {
+        let own = [("tone.bad", parse_style("#ff0000 on 200").unwrap())];
+        let mut styles = name.styles(colors, &own);
+        let both = styles.named().map(|(_, style)| [style.fg, style.bg]);
+        both.into_iter().flatten().flatten().collect()
+    }
+
+    #[test]
+    fn no_theme_uses_a_colour_that_the_terminal_lacks() {
+        for &name in ThemeName::value_variants() {
+            assert_eq!(colors_of(name, Colors::None), []);
+            for color in colors_of(name, Colors::Sixteen) {
+                assert!(!matches!(color, Color::Rgb(..) | Color::Indexed(16..)));
+            }
+            for color in colors_of(name, Colors::Indexed) {
+                assert!(!matches!(color, Color::Rgb(..)));
+            }
         }
     }
 
-    #[test]
-    fn an_empty_no_color_changes_nothing_and_any_other_forbids_colour() {
-        assert_eq!(
-            environment("", "", "xterm-256color", "C").colors(),
-            Colors::Indexed
-        );
-        assert_eq!(
-            environment("0", "truecolor", "xterm", "C").colors(),
-            Colors::None
-        );
+    /// Relative luminance, as WCAG 2 defines it.
+    fn luminance(rgb: [u8; 3]) -> f64 {
+        let [r, g, b] = rgb.map(|part| match f64::from(part) / 255.0 {
+            dark if dark <= 0.04045 => dark / 12.92,
+            part => libm::pow((part + 0.055) / 1.055, 2.4),
+        });
+        0.2126 * r + 0.7152 * g + 0.0722 * b
     }
 
     #[test]
-    fn colours_follow_the_terminal() {
-        assert_eq!(
-            environment("", "truecolor", "xterm", "").colors(),
-            Colors::True
-        );
-        assert_eq!(environment("", "", "xterm", "").colors(), Colors::Sixteen);
-        assert_eq!(environment("", "", "dumb", "").colors(), Colors::None);
-    }
-
-    #[test]
-    fn glyphs_follow_the_locale() {
-        assert_eq!(
-            environment("", "", "xterm", "en_GB.UTF-8").charset(),
-            Charset::Unicode
-        );
-        assert_eq!(environment("", "", "xterm", "C").charset(), Charset::Ascii);
-        assert_eq!(Environment::default().charset(), Charset::Ascii);
-    }
-
-    #[test]
-    fn without_colour_no_style_has_one() {
-        let mono = &MONO;
-        for style in [
-            mono.text.accent,
-            mono.frame.line_focused,
-            mono.tone.bad,
-            mono.buffer.retrying,
-            mono.chart.reading,
+    fn text_stands_out_from_the_ground_that_its_theme_is_for() {
+        for (theme, ground, least) in [
+            (ThemeName::Light, 255, 4.5),
+            (ThemeName::Dark, 30, 4.5),
+            (ThemeName::HighContrast, 0, 7.0),
         ] {
-            assert_eq!((style.fg, style.bg), (None, None));
+            for (name, style) in theme.styles(Colors::True, &[]).named() {
+                if let Some(Color::Rgb(r, g, b)) = style.fg
+                    && name != "frame.line"
+                {
+                    let ratio = (luminance([r, g, b]) + 0.05) / (luminance([ground; 3]) + 0.05);
+                    assert!(ratio.max(1.0 / ratio) >= least, "{theme:?} {name}");
+                }
+            }
         }
     }
 }

@@ -1,17 +1,23 @@
 //! The one place where the screen's state changes: a message in, effects out.
 
+mod look;
+mod typing;
+
 use std::time::Duration;
 
 use crate::command::screen::Moment;
 use crate::insight::why::{self, Question};
 use crate::sim::ids::ProducerIndex;
-use crate::tui::line_edit::Edit;
-use crate::tui::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek};
-use crate::tui::msg::{Advanced, Branched, Effect, Life, Msg, Scroll, Sought};
+
+use crate::tui::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek, Sheet};
+use crate::tui::msg::{Advanced, Branched, Effect, Life, Msg, Sought};
 use crate::tui::pace::{Motion, Pace, Speed};
 use crate::tui::pane::Pane;
 use crate::tui::seek::Target;
-use crate::tui::zoom::Zoom;
+use crate::tui::tour;
+
+use look::look_at;
+use typing::type_in;
 
 /// Takes one message into the state; what it returns is for the shell to do, in order.
 pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
@@ -39,6 +45,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Jump(number) => jump(model, number),
         Msg::Restart => vec![Effect::Restart],
         Msg::Save => vec![Effect::Save],
+        Msg::Copy => vec![Effect::Copy],
         Msg::Acknowledge => vec![Effect::Acknowledge],
         Msg::Hint => vec![Effect::Hint],
         Msg::Fork => vec![Effect::Fork],
@@ -69,6 +76,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         | Msg::Explained(_)
         | Msg::Restarted(_)
         | Msg::NotRestarted(_)
+        | Msg::Cued(_)
         | Msg::Decided
         | Msg::Refused(_)
         | Msg::Hinted(_) => {
@@ -96,6 +104,7 @@ fn is_key(msg: &Msg) -> bool {
             | Msg::Explained(_)
             | Msg::Restarted(_)
             | Msg::NotRestarted(_)
+            | Msg::Cued(_)
             | Msg::Decided
             | Msg::Hinted(_)
             | Msg::Refused(_)
@@ -109,26 +118,19 @@ fn close(model: &mut Model) -> Vec<Effect> {
         Layer::Filter => {
             model.filter.take();
         }
+        Layer::Search(sheet) => model.open(sheet),
+        Layer::None if model.tour.is_some() => tour::end(model),
         Layer::None if model.detail == Detail::Expanded => model.detail = Detail::Dashboard,
         Layer::None if !model.filter.is_empty() => {
             model.filter.take();
         }
         Layer::None if model.origin == Origin::Picker => model.layer = Layer::Leave,
-        Layer::Briefing(_) if model.rehearsing == Rehearsing::Briefing => {
+        Layer::Sheet(Sheet::Briefing) if model.rehearsing == Rehearsing::Briefing => {
             model.rehearsing = Rehearsing::UnderWay;
             model.pace.motion = Motion::Running;
             model.pace.forget();
         }
-        Layer::None
-        | Layer::Help(_)
-        | Layer::Card(_)
-        | Layer::Why(..)
-        | Layer::Text(..)
-        | Layer::Output(..)
-        | Layer::Briefing(_)
-        | Layer::Debrief(_)
-        | Layer::Hint(..)
-        | Layer::Leave => {}
+        Layer::None | Layer::Sheet(_) | Layer::Settings(_) | Layer::Leave => {}
     }
     Vec::new()
 }
@@ -163,50 +165,9 @@ fn set_speed(model: &mut Model, speed: Speed) {
     model.pace.forget();
 }
 
-/// What changes only the way things are looked at.
-fn look_at(model: &mut Model, msg: &Msg) {
-    match *msg {
-        Msg::Help => model.layer = Layer::Help(0),
-        Msg::FocusNext => model.focus_on(model.focus.next()),
-        Msg::FocusPrevious => model.focus_on(model.focus.previous()),
-        Msg::Focus(pane) => model.focus_on(pane),
-        Msg::Expand => {
-            model.detail = match model.detail {
-                Detail::Dashboard => Detail::Expanded,
-                Detail::Expanded => Detail::Dashboard,
-            };
-        }
-        Msg::ZoomIn => zoom_to(model, model.zoom.closer(model.run)),
-        Msg::ZoomOut => zoom_to(model, model.zoom.wider(model.run)),
-        Msg::Scroll(by) => scroll(model, by),
-        Msg::ProducerNext => model.producer = (model.producer + 1) % model.producers.max(1),
-        Msg::ProducerPrevious => {
-            let producers = model.producers.max(1);
-            model.producer = (model.producer + producers - 1) % producers;
-        }
-        Msg::OpenPrompt => model.layer = Layer::Prompt,
-        Msg::OpenFilter => {
-            model.focus_on(Pane::Events);
-            model.layer = Layer::Filter;
-        }
-        Msg::OpenCard => model.layer = Layer::Card(0),
-        Msg::OpenBriefing => model.layer = briefing(model),
-        _ => {}
-    }
-}
-
-/// The briefing, or the debrief once there is one.
-fn briefing(model: &Model) -> Layer {
-    match model.rehearsing {
-        Rehearsing::Not => model.layer.clone(),
-        Rehearsing::Briefing | Rehearsing::UnderWay => Layer::Briefing(0),
-        Rehearsing::Decided => Layer::Debrief(0),
-    }
-}
-
 /// To a moment that an answer names; nowhere from any other text.
 fn jump(model: &mut Model, number: u8) -> Vec<Effect> {
-    let Layer::Why(chains, _) = &model.layer else {
+    let Layer::Sheet(Sheet::Why(chains)) = &model.layer else {
         return Vec::new();
     };
     let moments = why::moments(chains);
@@ -231,101 +192,6 @@ fn question(model: &Model) -> Question {
         Pane::Warnings | Pane::Expectations => Question::Warnings,
         Pane::Events => Question::Events,
     }
-}
-
-fn zoom_to(model: &mut Model, zoom: Zoom) {
-    model.zoom = zoom;
-    model.notice = Some(Notice::Done(format!(
-        "the time axis shows the {}",
-        zoom.name()
-    )));
-}
-
-fn scroll(model: &mut Model, by: Scroll) {
-    let pane = model.focus;
-    let extent = model.extents[pane.index()];
-    let layer_extent = model.layer_extent;
-    let (place, extent, by) = match &mut model.layer {
-        Layer::Help(line)
-        | Layer::Card(line)
-        | Layer::Why(_, line)
-        | Layer::Text(_, line)
-        | Layer::Output(_, line)
-        | Layer::Briefing(line)
-        | Layer::Debrief(line)
-        | Layer::Hint(_, line) => (line, layer_extent, by),
-        // Events are counted up from the newest.
-        _ if pane == Pane::Events => (&mut model.scroll[pane.index()], extent, reversed(by)),
-        _ => (&mut model.scroll[pane.index()], extent, by),
-    };
-    let page = extent.visible.saturating_sub(1).max(1);
-    let from = (*place).min(extent.scroll_max());
-    let to = match by {
-        Scroll::Up => from.saturating_sub(1),
-        Scroll::Down => from.saturating_add(1),
-        Scroll::PageUp => from.saturating_sub(page),
-        Scroll::PageDown => from.saturating_add(page),
-    };
-    *place = to.min(extent.scroll_max());
-}
-
-const fn reversed(by: Scroll) -> Scroll {
-    match by {
-        Scroll::Up => Scroll::Down,
-        Scroll::Down => Scroll::Up,
-        Scroll::PageUp => Scroll::PageDown,
-        Scroll::PageDown => Scroll::PageUp,
-    }
-}
-
-fn type_in(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    match model.layer {
-        Layer::Prompt => type_command(model, msg),
-        Layer::Filter => {
-            type_filter(model, msg);
-            Vec::new()
-        }
-        Layer::Leave if msg == Msg::Accept => vec![Effect::ToPicker],
-        _ => Vec::new(),
-    }
-}
-
-fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
-    let prompt = &mut model.prompt;
-    match msg {
-        // Backspace on an empty line leaves the prompt, as in editors.
-        Msg::Edit(Edit::Backspace) if prompt.line.is_empty() => model.layer = Layer::None,
-        Msg::Edit(edit) => prompt.edit(edit),
-        Msg::Paste(text) => prompt.paste(&text),
-        Msg::HistoryOlder => prompt.older(),
-        Msg::HistoryNewer => prompt.newer(),
-        Msg::Complete if !prompt.next_offer() => {
-            return vec![Effect::Complete(prompt.line.before_cursor())];
-        }
-        Msg::Accept => match prompt.accept() {
-            Some(line) => return vec![Effect::Command(line)],
-            None => model.layer = Layer::None,
-        },
-        _ => {}
-    }
-    Vec::new()
-}
-
-fn type_filter(model: &mut Model, msg: Msg) {
-    match msg {
-        Msg::Edit(Edit::Backspace) if model.filter.is_empty() => model.layer = Layer::None,
-        Msg::Edit(edit) => {
-            model.filter.apply(edit);
-        }
-        Msg::Paste(text) => {
-            text.lines().next().unwrap_or("").chars().for_each(|c| {
-                model.filter.apply(Edit::Insert(c));
-            });
-        }
-        Msg::Accept => model.layer = Layer::None,
-        _ => {}
-    }
-    model.scroll[Pane::Events.index()] = 0;
 }
 
 fn frame(model: &mut Model, elapsed: Duration) -> Vec<Effect> {
@@ -404,7 +270,7 @@ fn answer(model: &mut Model, msg: Msg) {
             }
             // What a tool shows has lines, and a layer to be read in.
             if sentence.contains('\n') {
-                model.layer = Layer::Output(sentence, 0);
+                model.open(Sheet::Output(sentence));
             } else {
                 model.layer = Layer::None;
                 model.notice = Some(Notice::Done(sentence));
@@ -415,15 +281,14 @@ fn answer(model: &mut Model, msg: Msg) {
         }
         Msg::Answered(Err(trouble)) => model.notice = Some(Notice::Failed(trouble)),
         Msg::Completed(completion) => model.prompt.complete(&completion),
-        Msg::Explained(chains) => model.layer = Layer::Why(chains, 0),
+        Msg::Explained(chains) => model.open(Sheet::Why(chains)),
         Msg::Restarted(sentence) => restart(model, sentence),
-        Msg::NotRestarted(text) => model.layer = Layer::Text(text, 0),
+        Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
         Msg::Decided => {
             model.rehearsing = Rehearsing::Decided;
             model.pace.motion = Motion::Paused;
             model.pace.forget();
-            model.prompt.clear();
-            model.layer = Layer::Debrief(0);
+            model.open(Sheet::Debrief);
         }
         Msg::Refused(trouble) => {
             model.prompt.clear();
@@ -432,9 +297,13 @@ fn answer(model: &mut Model, msg: Msg) {
             }
             model.notice = Some(Notice::Failed(trouble));
         }
-        Msg::Hinted(text) => {
-            model.prompt.clear();
-            model.layer = Layer::Hint(text, 0);
+        Msg::Hinted(text) => model.open(Sheet::Hint(text)),
+        Msg::Cued(words) => {
+            stay(model);
+            let key = model.settings.keymap.key_of(&Msg::TogglePause);
+            model.notice = Some(Notice::Done(format!(
+                "{key} goes on from this mark: {words}"
+            )));
         }
         _ => {}
     }

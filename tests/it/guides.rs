@@ -46,3 +46,30 @@ fn the_rehearsal_for_game_masters_is_won_by_its_solution_only() {
         );
     }
 }
+
+#[test]
+fn the_page_of_scenarios_has_the_question_of_each() {
+    let mut lines = vec!["# Scenarios\n\n`kdrill NAME` runs one, and `kdrill show NAME` prints its file. `KDRILL_UPDATE=1 cargo test --test it guides` writes this page.".to_owned()];
+    for entries in
+        kdrill::scenario::library::list().chunk_by(|one, next| one.category == next.category)
+    {
+        lines.push(format!("\n## {}\n\n| scenario | the question that it answers | level | length |\n|---|---|---|--:|", entries[0].category));
+        for entry in entries {
+            let (name, scenario) = (&entry.name, crate::support::embedded(&entry.name));
+            let level = entry.level.expect("every scenario has a level").word();
+            lines.push(format!(
+                "| `{name}` | {} | {level} | {} s |",
+                scenario.asks(),
+                entry.duration.as_seconds()
+            ));
+        }
+    }
+    let (path, page) = (
+        concat!(env!("CARGO_MANIFEST_DIR"), "/docs/scenarios.md"),
+        lines.join("\n") + "\n",
+    );
+    if std::env::var_os("KDRILL_UPDATE").is_some() {
+        std::fs::write(path, &page).unwrap();
+    }
+    assert_eq!(std::fs::read_to_string(path).unwrap(), page);
+}

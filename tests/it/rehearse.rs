@@ -14,10 +14,11 @@ use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
 use kdrill::scenario::{Overrides, Paint, Source, library, load};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
-use kdrill::tui::model::{Layer, Origin};
+use kdrill::tui::model::{Layer, Origin, Sheet};
 use kdrill::tui::msg::Msg;
 use kdrill::tui::pace::Speed;
-use kdrill::tui::theme::{Charset, Colors, Theme};
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{Load, Run};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -338,9 +339,9 @@ fn frames(run: &mut Run, load: &Load, count: usize) {
 
 #[test]
 fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by_itself() {
-    let theme = Theme::new(Colors::None, Charset::Unicode);
+    let settings = Settings::new(Colors::None, Charset::Unicode);
     let load: Load = Box::new(|_| Err(String::new()));
-    let run = Run::new(session(SMALL), theme, Speed::REAL, Origin::CommandLine);
+    let run = Run::new(session(SMALL), settings, Speed::REAL, Origin::CommandLine);
     let mut run = run.briefed();
     assert!(!run.is_moving());
     assert!(screen(&run).contains("Trips are sent."));
@@ -360,7 +361,7 @@ fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by
     assert!(screen(&run).contains("It is a broker."));
     run.apply(Msg::Close, &load);
     frames(&mut run, &load, 40 * 20);
-    assert_eq!(run.model.layer, Layer::Debrief(0));
+    assert_eq!(run.model.layer, Layer::Sheet(Sheet::Debrief));
     assert!(screen(&run).contains("Lost: the time was up"));
     assert!(!run.is_moving());
     run.apply(Msg::Close, &load);
@@ -371,9 +372,9 @@ fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by
 fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     let source = Source::Embedded("stalled-fleet".to_owned());
     let scenario = load_rehearsal(&source, None).unwrap();
-    let theme = Theme::new(Colors::None, Charset::Unicode);
+    let settings = Settings::new(Colors::None, Charset::Unicode);
     let session = Session::new(Arc::new(scenario));
-    let mut run = Run::new(session, theme, Speed::REAL, Origin::CommandLine);
+    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("2 ready"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use kdrill::scenario::library;
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::Session;
 use kdrill::sim::time::{SimSpan, SimTime};
@@ -303,4 +304,23 @@ fn what_is_typed_after_the_end_is_refused() {
     let refused = session.command("rate trips 1").expect_err("it is over");
     assert_eq!(refused.message, "the run is over");
     assert!(session.command("kafka-topics.sh --list").is_ok());
+}
+
+#[test]
+fn an_incident_whose_numbers_were_drawn_is_saved_with_them() {
+    let folder = tempfile::tempdir().unwrap();
+    let drawn = Overrides {
+        seed: Some(11),
+        vary: Some(11),
+        ..Overrides::default()
+    };
+    for entry in library::list()
+        .iter()
+        .filter(|entry| entry.category == "incidents")
+    {
+        let scenario = scenario::load(Source::Embedded(entry.name.clone()), &drawn).unwrap();
+        // Nothing is saved that was not read back as the same run.
+        let saved = Session::new(Arc::new(scenario)).save(Some(&folder.path().join("saved")));
+        assert!(saved.is_ok(), "{}: {saved:?}", entry.name);
+    }
 }

@@ -4,133 +4,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::KeyCode;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
+use kdrill::tui::Run;
 use kdrill::tui::model::{Detail, Layer, Origin};
-use kdrill::tui::msg::{Effect, Life, Msg};
+use kdrill::tui::msg::Msg;
 use kdrill::tui::pace::Speed;
 use kdrill::tui::pane::Pane;
-use kdrill::tui::theme::{Charset, Colors, Theme};
-use kdrill::tui::{Load, Run};
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::{Color, Modifier};
 
+use crate::stage::{ENTER, ESC, LARGE, MEDIUM, SMALL, Stage};
 use crate::support::{embedded, run_to_end, seconds, written};
 
-/// A run on a screen without a terminal.
-struct Stage {
-    run: Run,
-    area: Rect,
-    load: Load,
-    left: Vec<Effect>,
-}
-
-impl Stage {
-    fn of(scenario: Arc<Scenario>, size: (u16, u16), theme: Theme) -> Self {
-        let run = Run::new(
-            Session::new(scenario),
-            theme,
-            Speed::REAL,
-            Origin::CommandLine,
-        );
-        let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
-        let mut stage = Self {
-            run,
-            area: Rect::new(0, 0, size.0, size.1),
-            load,
-            left: Vec::new(),
-        };
-        stage.run.measure(stage.area);
-        stage
-    }
-
-    fn new(name: &str, size: (u16, u16)) -> Self {
-        Self::of(
-            embedded(name),
-            size,
-            Theme::new(Colors::True, Charset::Unicode),
-        )
-    }
-
-    /// Lets the run get to a moment, as frames would.
-    fn at(mut self, moment: f64) -> Self {
-        let _reached = self.run.session.advance_to(seconds(moment), u64::MAX);
-        if self.run.session.is_over() {
-            self.run.model.life = Life::Over;
-        }
-        self.run.measure(self.area);
-        self
-    }
-
-    fn press(mut self, keys: &[KeyCode]) -> Self {
-        for &code in keys {
-            let key = KeyEvent::new(code, KeyModifiers::NONE);
-            if let Some(msg) = self.run.meaning(&key) {
-                self.left.extend(self.run.apply(msg, &self.load));
-            }
-            self.run.measure(self.area);
-        }
-        self
-    }
-
-    fn type_in(self, text: &str) -> Self {
-        let keys: Vec<KeyCode> = text.chars().map(KeyCode::Char).collect();
-        self.press(&keys)
-    }
-
-    fn buffer(&self) -> Buffer {
-        let mut buffer = Buffer::empty(self.area);
-        let _cursor = self.run.draw(&mut buffer);
-        buffer
-    }
-
-    fn text(&self) -> String {
-        letters(&self.buffer(), |buffer, x, y| {
-            buffer[(x, y)].symbol().to_owned()
-        })
-    }
-
-    /// A letter for the style of every cell: what a text cannot show.
-    fn styles(&self) -> String {
-        letters(&self.buffer(), |buffer, x, y| {
-            let cell = &buffer[(x, y)];
-            let letter = match cell.fg {
-                Color::Reset if cell.modifier.contains(Modifier::DIM) => '.',
-                Color::Reset if cell.modifier.contains(Modifier::BOLD) => 'B',
-                Color::Reset => ' ',
-                Color::Rgb(217, ..) => 'r',
-                Color::Rgb(207, ..) => 'y',
-                Color::Rgb(82, ..) => 'g',
-                Color::Rgb(38, ..) => 'a',
-                _ => 'c',
-            };
-            letter.to_string()
-        })
-    }
-}
-
-fn letters(buffer: &Buffer, letter: impl Fn(&Buffer, u16, u16) -> String) -> String {
-    let area = buffer.area;
-    let mut lines = Vec::new();
-    for y in area.top()..area.bottom() {
-        let line: String = (area.left()..area.right())
-            .map(|x| letter(buffer, x, y))
-            .collect();
-        lines.push(line.trim_end().to_owned());
-    }
-    lines.join("\n")
-}
-
-const SMALL: (u16, u16) = (80, 24);
-const MEDIUM: (u16, u16) = (120, 36);
-const LARGE: (u16, u16) = (200, 60);
-const ENTER: KeyCode = KeyCode::Enter;
-const ESC: KeyCode = KeyCode::Esc;
-
-fn ascii(colors: Colors) -> Theme {
-    Theme::new(colors, Charset::Ascii)
+fn ascii(colors: Colors) -> Settings {
+    Settings::new(colors, Charset::Ascii)
 }
 
 // === Pictures ===
@@ -187,8 +78,13 @@ fn trouble_is_red_and_nothing_else_is() {
 
 #[test]
 fn every_key_of_the_table_is_in_the_help() {
-    let stage = Stage::new("full-buffer", (100, 110)).type_in("?");
+    let stage = Stage::new("full-buffer", (100, 500)).type_in("?");
     let text = stage.text();
+    let text = text
+        .lines()
+        .map(|line| line.chars().skip(9).take(82).collect::<String>())
+        .collect::<String>();
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     for binding in kdrill::tui::keymap::KEYMAP
         .iter()
         .filter(|one| !one.help.is_empty())
@@ -322,8 +218,8 @@ fn names_full_of_terminal_escapes_are_shown_escaped() {
         title: "red \u{1b}[31m and \u{202e}reversed".to_owned(),
         ..Scenario::clone(&embedded("full-buffer"))
     };
-    let theme = Theme::new(Colors::True, Charset::Unicode);
-    let text = Stage::of(Arc::new(scenario), MEDIUM, theme).text();
+    let settings = Settings::new(Colors::True, Charset::Unicode);
+    let text = Stage::of(Arc::new(scenario), MEDIUM, settings).text();
     assert!(text.contains("\\x1b[31m and \\u{202e}"), "{text}");
 }
 
@@ -365,8 +261,8 @@ fn frames_follow_the_pace() {
 
 #[test]
 fn no_size_of_terminal_makes_a_screen_fail() {
-    let theme = Theme::new(Colors::True, Charset::Unicode);
-    let mut stage = Stage::of(embedded("full-buffer"), SMALL, theme).at(20.0);
+    let settings = Settings::new(Colors::True, Charset::Unicode);
+    let mut stage = Stage::of(embedded("full-buffer"), SMALL, settings).at(20.0);
     let sizes = [
         0, 1, 2, 3, 5, 8, 13, 24, 34, 40, 79, 80, 99, 100, 120, 159, 160, 200, 400,
     ];
@@ -381,7 +277,9 @@ fn no_size_of_terminal_makes_a_screen_fail() {
 
 #[test]
 fn every_pane_and_layer_can_be_drawn_at_every_small_size() {
-    for keys in ["", "e", "?", "i", ":broker ", "/x"] {
+    for keys in [
+        "", "e", "?", "i", ":broker ", "/x", "S", "T", "PF", "?/x", "eoO/x",
+    ] {
         for pane in Pane::ALL {
             let mut stage = Stage::new("full-buffer", SMALL)
                 .type_in(&pane.digit().to_string())
@@ -412,8 +310,8 @@ fn a_scenario_with_next_to_nothing_in_it_can_be_shown() {
          [cluster]\nbrokers = 1\n[[topic]]\nname = \"t\"\npartitions = 1\nreplication-factor = 1\n\
          [[producer]]\nname = \"quiet\"\n",
     );
-    let theme = Theme::new(Colors::Sixteen, Charset::Unicode);
-    let text = Stage::of(scenario, MEDIUM, theme).at(3.0).text();
+    let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
+    let text = Stage::of(scenario, MEDIUM, settings).at(3.0).text();
     assert!(text.contains("nothing to warn about"), "{text}");
 }
 
@@ -429,8 +327,8 @@ fn the_load_pane_says_how_many_partitions_it_leaves_out() {
     };
     for size in [SMALL, MEDIUM, LARGE] {
         let shown = |partitions| {
-            let theme = Theme::new(Colors::Sixteen, Charset::Unicode);
-            Stage::of(many(partitions), size, theme).at(3.0).text()
+            let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
+            Stage::of(many(partitions), size, settings).at(3.0).text()
         };
         assert!(!shown(1_000).contains("left out"), "{}", shown(1_000));
         let text = shown(2_500);
@@ -452,8 +350,8 @@ fn producers_take_turns_in_panes_of_one() {
 #[test]
 fn a_session_without_snapshots_can_be_shown_too() {
     let session = Session::with_memory(embedded("full-buffer"), Memory::ForwardsOnly);
-    let theme = ascii(Colors::Indexed);
-    let run = Run::new(session, theme, Speed::Max, Origin::CommandLine);
+    let settings = ascii(Colors::Indexed);
+    let run = Run::new(session, settings, Speed::Max, Origin::CommandLine);
     let mut buffer = Buffer::empty(Rect::new(0, 0, 80, 24));
     let _cursor = run.draw(&mut buffer);
     assert!(buffer.content.iter().all(|cell| cell.symbol().is_ascii()));

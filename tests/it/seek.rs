@@ -9,7 +9,8 @@ use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::model::{Notice, Origin};
 use kdrill::tui::msg::{Life, Msg};
 use kdrill::tui::pace::{Motion, Speed};
-use kdrill::tui::theme::{Charset, Colors, Theme};
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
 use kdrill::tui::{Load, Patience, Run};
 use proptest::prelude::*;
 use ratatui::buffer::Buffer;
@@ -161,9 +162,9 @@ pub(crate) struct Stage {
 
 impl Stage {
     pub(crate) fn of(scenario: Arc<Scenario>) -> Self {
-        let theme = Theme::new(Colors::None, Charset::Unicode);
+        let settings = Settings::new(Colors::None, Charset::Unicode);
         let session = Session::new(scenario);
-        let mut run = Run::new(session, theme, Speed::REAL, Origin::CommandLine);
+        let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
         run.patience = Patience::Whole;
         let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
         let area = Rect::new(0, 0, 120, 36);

@@ -9,12 +9,15 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
+use kdrill::home::State;
 use kdrill::scenario::{Overrides, Source, load};
 use kdrill::session::Session;
 use kdrill::tui::pace::Speed;
-use kdrill::tui::theme::{Charset, Colors, Theme};
-use kdrill::tui::{self, Options};
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::{self, Options, Start};
 use portable_pty::{Child, CommandBuilder, MasterPty, PtySize, native_pty_system};
+use tempfile::TempDir;
 
 /// Longest time that anything is waited for; reached only when a test fails.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -38,14 +41,24 @@ struct Pty {
     seen: String,
     /// The terminal's mode before anything ran in it.
     mode: String,
+    /// Stands for the folders of whoever runs the tests.
+    _home: Arc<TempDir>,
 }
 
 impl Pty {
     /// kdrill with these arguments.
     fn run(arguments: &[&str]) -> Self {
+        let home = new_home();
+        assert!(State::open(Some(home.path().join("kdrill"))).take_tour());
+        Self::run_at(&home, "xterm-256color", arguments)
+    }
+
+    /// The same for the person who lives in `home`, on a terminal of this kind.
+    fn run_at(home: &Arc<TempDir>, term: &str, arguments: &[&str]) -> Self {
         let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kdrill"));
         command.args(arguments);
-        Self::spawn(command)
+        command.env("TERM", term);
+        Self::spawn(command, Arc::clone(home))
     }
 
     /// This very test once more, as the program that holds the terminal.
@@ -54,10 +67,10 @@ impl Pty {
         let mut command = CommandBuilder::new(itself);
         command.args(["--exact", name, "--nocapture"]);
         command.env(HOLDS_TERMINAL, "1");
-        Self::spawn(command)
+        Self::spawn(command, new_home())
     }
 
-    fn spawn(mut command: CommandBuilder) -> Self {
+    fn spawn(mut command: CommandBuilder, home: Arc<TempDir>) -> Self {
         let size = PtySize {
             rows: 36,
             cols: 120,
@@ -68,7 +81,8 @@ impl Pty {
             .openpty(size)
             .expect("a pseudo-terminal");
         let mode = mode_of(pair.master.as_ref());
-        command.env("TERM", "xterm-256color");
+        command.env("XDG_CONFIG_HOME", home.path());
+        command.env("XDG_STATE_HOME", home.path());
         command.env("LC_ALL", "C.UTF-8");
         let child = pair.slave.spawn_command(command).expect("it starts");
         let mut reader = pair.master.try_clone_reader().expect("its output");
@@ -89,11 +103,12 @@ impl Pty {
             output,
             seen: String::new(),
             mode,
+            _home: home,
         }
     }
 
-    /// Waits until `text` has come since the last wait.
-    fn wait_for(&mut self, text: &str) {
+    /// Waits until `text` has come since the last wait; all that came up to there.
+    fn wait_for(&mut self, text: &str) -> String {
         while !self.seen.contains(text) {
             match self.output.recv_timeout(PATIENCE) {
                 Ok(bytes) => self.seen.push_str(&String::from_utf8_lossy(&bytes)),
@@ -104,7 +119,7 @@ impl Pty {
             }
         }
         let end = self.seen.find(text).expect("found above") + text.len();
-        self.seen.drain(..end);
+        self.seen.drain(..end).collect()
     }
 
     fn wait_for_dashboard(&mut self) {
@@ -164,6 +179,10 @@ impl Pty {
     }
 }
 
+fn new_home() -> Arc<TempDir> {
+    Arc::new(TempDir::new().expect("a folder"))
+}
+
 /// The mode of a terminal, in full.
 fn mode_of(master: &dyn MasterPty) -> String {
     format!("{:?}", master.get_termios().expect("a terminal has a mode"))
@@ -221,11 +240,14 @@ fn start_over_with_a_panic() {
     );
     let session = Session::new(Arc::new(scenario.expect("the library loads")));
     let options = Options {
-        theme: Theme::new(Colors::Sixteen, Charset::Unicode),
+        settings: Settings::new(Colors::Sixteen, Charset::Unicode),
         speed: Speed::REAL,
+        state: State::default(),
+        config_file: None,
+        exporter: None,
         load: Box::new(|_| panic!("nobody reads this scenario twice")),
     };
-    let _exit = tui::run(session, options).expect("there is a terminal");
+    let _exit = tui::show(Start::Run(Box::new(session)), options).expect("there is a terminal");
 }
 
 #[test]
@@ -292,4 +314,65 @@ fn a_scenario_that_cannot_run_never_takes_the_terminal() {
     assert_eq!(status.exit_code(), 2);
     assert!(!pty.seen.contains(ENTER_SCREEN), "{:?}", pty.seen);
     assert_eq!(mode_of(pty.master.as_ref()), pty.mode);
+}
+
+#[test]
+fn the_tour_comes_once_and_commands_and_kept_settings_come_again() {
+    let home = new_home();
+    let mut first = Pty::run_at(&home, "xterm", &["full-buffer"]);
+    first.wait_for("Tour");
+    first.press(
+        b":rate trips 4321\r:set producer trips ssl.key.password=hunter2 x\r\x15\rSjjjjl\rq",
+    );
+    first.assert_given_back(0);
+    let read = |name| std::fs::read_to_string(home.path().join("kdrill").join(name)).expect(name);
+    assert!(read("config.toml").contains("\npreset = \"producer\""));
+    assert!(
+        read("kdrill.log").contains("typed: rate trips 4321")
+            && !read("kdrill.log").contains("hunter2")
+    );
+
+    let mut second = Pty::run_at(&home, "xterm", &["full-buffer"]);
+    let frame = second.wait_for("quit");
+    assert!(
+        !frame.contains("Tour") && !frame.contains("Cluster"),
+        "{frame}"
+    );
+    second.press(b":\x1b[A");
+    second.wait_for("4321");
+    second.press(b"\x03");
+    second.assert_given_back(0);
+}
+
+#[test]
+fn the_mouse_is_the_terminals_until_it_is_asked_for_and_again_afterwards() {
+    let mut pty = Pty::run(&["full-buffer"]);
+    assert!(!pty.wait_for("Ledger").contains("\x1b[?1000h"));
+    pty.press(b"m");
+    pty.wait_for("\x1b[?1000h");
+    pty.signal("-TERM");
+    pty.wait_for("\x1b[?1000l");
+    pty.assert_given_back(143);
+}
+
+#[test]
+fn a_pane_goes_to_the_clipboard_and_the_last_frame_stays() {
+    let mut pty = Pty::run(&["full-buffer", "--leave-last-frame"]);
+    pty.wait_for_dashboard();
+    pty.press(b"yq");
+    for text in ["\x1b]52;c;", LEAVE_SCREEN, "Accumulator fill", "Ledger"] {
+        pty.wait_for(text);
+    }
+}
+
+#[test]
+fn a_dumb_terminal_gets_lines_and_takes_commands() {
+    let mut pty = Pty::run_at(&new_home(), "dumb", &["full-buffer"]);
+    pty.press(b"brokr kill 2\nbroker kill 2\ngoto +1s\nshow cluster\nquit\n");
+    let said = pty.wait_for("2 dead");
+    assert!(
+        said.contains("did you mean `broker`?") && !said.contains('\x1b'),
+        "{said}"
+    );
+    assert!(pty.child.wait().expect("it ends").success());
 }

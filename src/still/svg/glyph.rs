@@ -213,7 +213,7 @@ mod tests {
             UNICODE.axis_y,
             UNICODE.axis_y_tick,
             UNICODE.axis_x,
-            UNICODE.area,
+            "░",
         ];
         let links = [UNICODE.link_up, UNICODE.link_cut];
         let links = links

@@ -3,8 +3,10 @@
 
 use ratatui::style::Color;
 
+use crate::tui::theme::ThemeName;
+
 /// What the picture stands on.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Background {
     /// Light text on dark ground.
     #[default]
@@ -14,6 +16,22 @@ pub enum Background {
 }
 
 impl Background {
+    /// The one that a theme is made for, if it is for one only.
+    pub const fn wanted_by(theme: ThemeName) -> Option<Self> {
+        match theme {
+            ThemeName::Light => Some(Self::Light),
+            ThemeName::Dark | ThemeName::HighContrast => Some(Self::Dark),
+            ThemeName::Terminal | ThemeName::ColorBlind | ThemeName::Mono => None,
+        }
+    }
+
+    /// Text, ground, and the sixteen colours between colons, as a recording's header has them.
+    pub fn terminal_theme(self) -> [String; 3] {
+        let hex = |(red, green, blue): (u8, u8, u8)| format!("#{red:02x}{green:02x}{blue:02x}");
+        let sixteen: Vec<String> = (0..16).map(indexed).map(hex).collect();
+        [hex(self.text()), hex(self.ground()), sixteen.join(":")]
+    }
+
     /// The ground.
     pub(super) const fn ground(self) -> (u8, u8, u8) {
         match self {

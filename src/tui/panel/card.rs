@@ -44,7 +44,7 @@ const fn card(pane: Pane) -> Card {
             approximated: "Rates are over the last second. Hottest keys come from a bounded \
                 count, exact as long as few keys are hot. A cause is the likeliest one, by rules \
                 of thumb. The log cleaner takes no time.",
-            absent: "Retention; page cache; tiered storage.",
+            absent: "Page cache; tiered storage.",
         },
         Pane::Markers => Card {
             exact: "States, producer ids and epochs at the coordinator, and its last records; \
@@ -59,7 +59,7 @@ const fn card(pane: Pane) -> Card {
             approximated: "A disk is one queue with a rate; a request costs a fixed time and its \
                 bytes; loss delays the stream as TCP's resending would; the controller notices a \
                 dead broker by its session timeout.",
-            absent: "Processor and memory of a broker, TLS, quotas, other clients than shown.",
+            absent: "Processor and memory of a broker, TLS, other clients than shown.",
         },
         Pane::Warnings => Card {
             exact: "Every warning names the figures that it was made from, and the same run makes \
@@ -106,8 +106,7 @@ const QUEUE: Card = Card {
     approximated: "Main and broker threads take no time themselves. Messages in flight and \
         messages that wait for poll() are the engine's view; librdkafka's statistics show only \
         msg_cnt and msg_size.",
-    absent: "Memory beside the queue: keys, headers, the messages' own structures; \
-        transactions.",
+    absent: "Memory beside the queue: keys, headers, the messages' own structures.",
 };
 
 /// What holds of a full queue of librdkafka.

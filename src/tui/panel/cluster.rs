@@ -13,7 +13,8 @@ use crate::sim::fact::{BrokerState, LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{BrokerRole, ConnectionState, ProducerView};
-use crate::tui::layout::below;
+use crate::tui::layout::{LATENCY_LINES, below};
+use crate::tui::listing::{Listing, SortKey};
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
@@ -32,6 +33,17 @@ const NAME_CELLS: u16 = 12;
 const BROKER_CELLS: usize = 12;
 /// A link to one broker takes this many cells.
 const LINK_CELLS: u16 = 13;
+/// Its words alone take this many.
+const LINK_WORDS_CELLS: u16 = 10;
+/// Cells of the table of latencies.
+const LATENCY_CELLS: u16 = 49;
+
+const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
+    ("leaders", |row| f64::from(row.leaders)),
+    ("requests", |row| f64::from(row.requests)),
+    ("disk lag", |row| row.backlog.as_seconds()),
+    ("disk takes", |row| row.appended.unwrap_or(0.0)),
+];
 
 /// One broker.
 #[derive(Clone, Debug, PartialEq)]
@@ -91,6 +103,8 @@ pub struct Cluster<'a> {
     pub cross_rack_bytes: Option<u64>,
     /// Who is the active controller.
     pub control: Control,
+    /// The places of the brokers that are shown, in order.
+    places: Vec<usize>,
     first: u16,
 }
 
@@ -99,13 +113,18 @@ impl<'a> Cluster<'a> {
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let config = scene.config();
         let indices = (0..config.brokers.len()).map(|index| BrokerIndex(index as u16));
-        let brokers = indices
+        let brokers: Vec<BrokerRow> = indices
             .clone()
             .map(|broker| read_broker(scene, broker))
             .collect();
         let views =
             (0..config.producers.len()).map(|index| scene.view(ProducerIndex(index as u16)));
         let producers = views
+            .filter(|view| {
+                scene.shows(Pane::Cluster, || {
+                    names::producer(config, view.index).to_owned()
+                })
+            })
             .map(|view| {
                 let cells = indices
                     .clone()
@@ -120,6 +139,14 @@ impl<'a> Cluster<'a> {
         let latencies = Stage::ALL.into_iter().filter_map(of).collect();
         Self {
             theme: scene.theme(),
+            places: scene.arranged(Pane::Cluster, &brokers, &SORT_KEYS, |row| {
+                format!(
+                    "{} {} {}",
+                    row.id,
+                    row.rack.as_deref().unwrap_or(""),
+                    state(scene.theme(), row.state).0
+                )
+            }),
             brokers,
             producers,
             latencies,
@@ -129,21 +156,9 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    fn state(&self, state: BrokerState) -> (&'static str, Style) {
-        let tone = &self.theme.styles.tone;
-        match state {
-            BrokerState::Running => ("running", tone.good),
-            BrokerState::Paused => ("paused", tone.warn),
-            BrokerState::ShuttingDown => ("stopping", tone.warn),
-            BrokerState::Dead => ("dead", tone.bad),
-            BrokerState::Fenced => ("fenced", tone.bad),
-            BrokerState::Starting => ("starting", tone.warn),
-        }
-    }
-
     fn broker_cells(&self, row: &BrokerRow) -> Vec<Span<'static>> {
         let styles = self.theme.styles;
-        let (word, tone) = self.state(row.state);
+        let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
             SimSpan::ZERO => styles.text.dim,
             behind if behind > BACKLOG_BAD => styles.tone.warn,
@@ -215,14 +230,26 @@ impl<'a> Cluster<'a> {
             format!("{name}{} ", " ".repeat(pad)),
             styles.text.plain,
         )];
-        let places = usize::from(width.saturating_sub(name_cells + 1) / LINK_CELLS).max(1);
+        let room = width.saturating_sub(name_cells);
+        // Where not all brokers fit, words do without their picture.
+        let is_tight = usize::from(room / LINK_CELLS) < cells.len();
+        let places = usize::from(
+            room / if is_tight {
+                LINK_WORDS_CELLS
+            } else {
+                LINK_CELLS
+            },
+        )
+        .max(1);
         for (broker, cell) in self.brokers.iter().zip(cells).take(places) {
             let link = self.link(*cell);
             let used: usize = link.iter().map(Span::width).sum::<usize>() + broker.id.len() + 1;
             let pad = usize::from(LINK_CELLS).saturating_sub(used);
             let [line, words] = link;
-            spans.push(line);
-            spans.push(Span::styled(format!(" {}", broker.id), styles.text.strong));
+            if !is_tight {
+                spans.extend([line, Span::raw(" ")]);
+            }
+            spans.push(Span::styled(broker.id.clone(), styles.text.strong));
             spans.push(words);
             spans.push(Span::raw(" ".repeat(pad)));
         }
@@ -231,6 +258,18 @@ impl<'a> Cluster<'a> {
             spans.push(Span::styled(rest, styles.text.dim));
         }
         Line::from(spans)
+    }
+}
+
+fn state(theme: &Theme, state: BrokerState) -> (&'static str, Style) {
+    let tone = &theme.styles.tone;
+    match state {
+        BrokerState::Running => ("running", tone.good),
+        BrokerState::Paused => ("paused", tone.warn),
+        BrokerState::ShuttingDown => ("stopping", tone.warn),
+        BrokerState::Dead => ("dead", tone.bad),
+        BrokerState::Fenced => ("fenced", tone.bad),
+        BrokerState::Starting => ("starting", tone.warn),
     }
 }
 
@@ -337,8 +376,19 @@ impl Panel for Cluster<'_> {
         Line::from(spans)
     }
 
+    fn listing(&self) -> Listing {
+        Listing::table(&SORT_KEYS)
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        let latencies = self.latencies_area(area).y - area.y;
+        self.extent(area)
+            .lines
+            .max(latencies.saturating_add(LATENCY_LINES - 1))
+    }
+
     fn extent(&self, area: Rect) -> Extent {
-        list(self.brokers.len() + 1 + self.producers.len(), area.height)
+        list(self.places.len() + 1 + self.producers.len(), area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -346,8 +396,7 @@ impl Panel for Cluster<'_> {
     }
 }
 
-/// Columns of the brokers' table that fit into a width, with so many cells for a broker's name; the
-/// last one goes first.
+/// Columns of the brokers' table that fit into a width, with so many cells for a broker's name.
 fn broker_columns(width: u16, name_cells: u16) -> Vec<Column> {
     let mut columns = vec![
         Column::words("broker", name_cells),
@@ -357,8 +406,10 @@ fn broker_columns(width: u16, name_cells: u16) -> Vec<Column> {
         Column::numbers("disk lag", 9),
         Column::numbers("disk takes", 10),
     ];
-    if width < total_cells(&columns) {
-        columns.truncate(5);
+    // A disk that is behind tells more than the others.
+    if width < total_cells(&columns[..5]) {
+        columns[0] = Column::words("id", name_cells.saturating_sub(4));
+        columns[2] = Column::numbers("ldrs", 4);
     }
     columns
 }
@@ -367,8 +418,9 @@ impl Widget for &Cluster<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         let rows: Vec<Vec<Span<'_>>> = self
-            .brokers
+            .places
             .iter()
+            .map(|&place| &self.brokers[place])
             .skip(first)
             .take(usize::from(area.height))
             .map(|row| self.broker_cells(row))
@@ -382,7 +434,7 @@ impl Widget for &Cluster<'_> {
         })
             .render(area, buffer);
         let row = rows.len() + 1;
-        let skipped = first.saturating_sub(self.brokers.len());
+        let skipped = first.saturating_sub(self.places.len());
         let names = || self.producers.iter().map(|(name, _)| name.as_str());
         let longest = names().map(text::width).max();
         let name_cells = longest.unwrap_or(0).clamp(6, NAME_CELLS);
@@ -395,8 +447,7 @@ impl Widget for &Cluster<'_> {
                 self.producer_line(&text::visible(name), cells, (way, name_cells, area.width));
             text::put_line(buffer, area, row as u16, &line);
         }
-        let used = self.extent(area).lines.saturating_add(1);
-        let rest = below(area, used);
+        let rest = self.latencies_area(area);
         if rest.height > 2 {
             self.draw_latencies(rest, buffer);
         }
@@ -404,6 +455,27 @@ impl Widget for &Cluster<'_> {
 }
 
 impl Cluster<'_> {
+    /// Beside brokers and links where they leave room, else below them.
+    fn latencies_area(&self, area: Rect) -> Rect {
+        let links = LINK_CELLS
+            .saturating_mul(self.brokers.len() as u16)
+            .saturating_add(NAME_CELLS);
+        let left = links
+            .max(total_cells(&broker_columns(
+                area.width,
+                BROKER_CELLS as u16,
+            )))
+            .saturating_add(4);
+        match area.width.saturating_sub(left) {
+            width @ LATENCY_CELLS.. => Rect {
+                x: area.x + left,
+                width,
+                ..area
+            },
+            _ => below(area, self.extent(area).lines.saturating_add(1)),
+        }
+    }
+
     /// Where batches spend their time, in whatever room is left.
     fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
         const COLUMNS: [Column; 5] = [
@@ -414,10 +486,14 @@ impl Cluster<'_> {
             Column::numbers("max", 8),
         ];
         let styles = self.theme.styles;
+        // The total stays where not all stages fit.
+        let stages = usize::from(area.height - 2);
         let rows: Vec<Vec<Span<'_>>> = self
             .latencies
             .iter()
-            .map(|(stage, latency)| {
+            .enumerate()
+            .filter(|(place, (stage, _))| *place < stages || *stage == Stage::Total)
+            .map(|(_, (stage, latency))| {
                 let style = match stage {
                     Stage::Total => styles.text.strong,
                     _ => styles.text.plain,

@@ -31,6 +31,8 @@ pub struct Consumers<'a> {
     pub lines: Vec<Line<'static>>,
     /// Members that read nothing, over all groups.
     pub idle: u32,
+    /// Records behind, over all groups.
+    pub lag: u64,
     first: u16,
 }
 
@@ -42,6 +44,7 @@ impl<'a> Consumers<'a> {
             theme: scene.theme(),
             lines: lines(scene),
             idle: groups.iter().map(|group| group.idle).sum(),
+            lag: groups.iter().filter_map(GroupView::lag).sum(),
             first: scene.model.scroll[Pane::Markers.index()],
         }
     }
@@ -51,8 +54,12 @@ impl Panel for Consumers<'_> {
     fn value(&self, _room: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match self.idle {
-            0 => Line::default(),
-            idle => Line::styled(format!("{idle} idle"), styles.tone.warn),
+            0 => Span::styled(
+                format!("lag {} records", number::short(self.lag as f64)),
+                styles.frame.value,
+            )
+            .into(),
+            idle => Span::styled(format!("{idle} idle"), styles.tone.warn).into(),
         }
     }
 
@@ -63,7 +70,7 @@ impl Panel for Consumers<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         for (row, line) in (0..area.height).zip(self.lines.iter().skip(first)) {
-            text::put_line(buffer, area, row, line);
+            text::put_line_cut(buffer, area, row, line, self.theme.glyphs.ellipsis);
         }
     }
 }
@@ -80,6 +87,7 @@ fn lines(scene: &Scene<'_>) -> Vec<Line<'static>> {
         let own = members.iter().filter(|view| view.group == group.index);
         lines.extend(own.map(|view| member_line(scene, group, view)));
     }
+    lines.retain(|line| scene.shows(Pane::Markers, || line.to_string()));
     lines
 }
 

@@ -1,5 +1,5 @@
 //! What two branches of a run differ in: a figure a column, a row for each branch and one for the
-//! difference; on a small screen the differences alone, in one line.
+//! difference; on a small screen the differences alone, in one line. And a row under each pane.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -8,11 +8,14 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
+use crate::insight::judge::Outcome;
 use crate::insight::metric::{Metric, OwnFigure};
-use crate::sim::ids::ProducerIndex;
+use crate::sim::fact::BrokerState;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
-use crate::sim::view::ProducerTotals;
+use crate::sim::view::{GroupView, ProducerTotals};
 use crate::tui::number;
+use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -20,7 +23,7 @@ use crate::tui::theme::Theme;
 /// Lines of the table.
 const TABLE_LINES: u16 = 4;
 /// From this height of a terminal on there is room for the table.
-const HEIGHT_TABLE: u16 = 34;
+const HEIGHT_TABLE: u16 = 44;
 /// Cells of the rows' names.
 const LABEL_CELLS: u16 = 8;
 /// Cells of one figure.
@@ -57,6 +60,13 @@ pub struct Difference<'a> {
 impl<'a> Difference<'a> {
     /// The differences now; nothing where there is one branch only.
     pub fn read(scene: &'a Scene<'a>) -> Option<Self> {
+        Self::in_figures(scene, figures)
+    }
+
+    fn in_figures(
+        scene: &'a Scene<'a>,
+        figures: impl Fn(&Scene<'_>) -> Vec<Figure>,
+    ) -> Option<Self> {
         let focus = scene.model.fork?;
         let other = figures(&scene.other()?);
         let own = figures(scene);
@@ -133,12 +143,12 @@ impl<'a> Difference<'a> {
                 width: CELLS,
                 ..area
             };
-            let shown = |figure: Figure| figure.value.map_or("-".to_owned(), figure.show);
+
             let (change, is_changed) = self.change(place);
             let cells = [
                 (self.a[place].name.to_owned(), styles.text.heading),
-                (shown(self.a[place]), styles.text.plain),
-                (shown(self.b[place]), styles.text.plain),
+                (self.a[place].shown(), styles.text.plain),
+                (self.b[place].shown(), styles.text.plain),
                 (change, self.change_style(is_changed)),
             ];
             for (row, (words, style)) in (0..).zip(cells) {
@@ -159,44 +169,118 @@ impl Widget for &Difference<'_> {
     }
 }
 
+/// The row under a pane: its main figure in both branches, where there are two.
+pub fn row(scene: &Scene<'_>, pane: Pane, width: u16) -> Option<Line<'static>> {
+    let both = Difference::in_figures(scene, |scene| vec![of_pane(scene, pane)])?;
+    let mut line = both.line(width);
+    line.spans[0].content = "B-A".into();
+    let values = format!("  A {}, B {}", both.a[0].shown(), both.b[0].shown());
+    if line.width() + values.len() <= usize::from(width) {
+        line.push_span(Span::styled(values, scene.theme().styles.text.dim));
+    }
+    Some(line)
+}
+
+impl Figure {
+    fn count(name: &'static str, value: u64) -> Self {
+        Self {
+            name,
+            value: Some(value as f64),
+            show: |value| number::count(value as u64),
+        }
+    }
+
+    fn shown(self) -> String {
+        self.value.map_or("-".to_owned(), self.show)
+    }
+}
+
 /// What a branch has come to, the most telling first.
 fn figures(scene: &Scene<'_>) -> Vec<Figure> {
-    let simulation = scene.session.simulation();
-    let producers = (0..scene.config().producers.len()).map(|place| ProducerIndex(place as u16));
-    let totals: Vec<ProducerTotals> = producers
-        .map(|producer| simulation.producer_totals(producer))
-        .collect();
-    let sum = |of: fn(&ProducerTotals) -> u64| Some(totals.iter().map(of).sum::<u64>() as f64);
-    let producer = scene.producer();
-    let buffered = producer.map(|producer| {
-        let view = scene.view(producer);
-        match view.queue {
-            Some(queue) => queue.value_bytes as f64,
-            None => (view.buffer.total_bytes - view.buffer.available_bytes) as f64,
-        }
-    });
-    let waits = producer.and_then(|producer| {
-        scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), WAIT_SPAN)
-    });
-    let active = scene.session.insight().warnings().active().count();
-    let figure = |name, value, show| Figure { name, value, show };
-    let count: fn(f64) -> String = |value| number::count(value as u64);
     vec![
-        figure("acked", sum(|of| of.records_acked), count),
-        figure("buffered", buffered, number::bytes_f64),
-        figure("failed", sum(|of| of.records_failed), count),
-        figure("refused", sum(|of| of.records_refused), count),
-        figure("true wait", waits, number::ratio),
-        figure("sent", sum(|of| of.records_sent), count),
-        figure("warnings", Some(active as f64), count),
-        figure("appended", Some(appended(scene)), count),
+        of_pane(scene, Pane::Ledger),
+        of_pane(scene, Pane::Fill),
+        Figure::count("failed", total(scene, |of| of.records_failed)),
+        Figure::count("refused", total(scene, |of| of.records_refused)),
+        of_pane(scene, Pane::Wait),
+        Figure::count("sent", total(scene, |of| of.records_sent)),
+        of_pane(scene, Pane::Warnings),
+        of_pane(scene, Pane::Partitions),
     ]
 }
 
+/// The main figure of a pane.
+fn of_pane(scene: &Scene<'_>, pane: Pane) -> Figure {
+    let (simulation, insight) = (scene.session.simulation(), scene.session.insight());
+    match pane {
+        Pane::Fill => Figure {
+            name: "buffered",
+            show: number::bytes_f64,
+            value: scene.producer().map(|producer| {
+                let view = scene.view(producer);
+                match view.queue {
+                    Some(queue) => queue.value_bytes as f64,
+                    None => (view.buffer.total_bytes - view.buffer.available_bytes) as f64,
+                }
+            }),
+        },
+        Pane::Wait => Figure {
+            name: "true wait",
+            show: number::ratio,
+            value: scene.producer().and_then(|producer| {
+                scene.recent(Metric::own(producer, OwnFigure::TrueWaitShare), WAIT_SPAN)
+            }),
+        },
+        Pane::Partitions => Figure::count("appended", appended(scene)),
+        Pane::Markers if insight.groups().is_empty() => {
+            let views = simulation.partition_views();
+            Figure::count(
+                "behind the LSO",
+                views
+                    .iter()
+                    .map(|view| view.high_watermark.saturating_sub(view.last_stable_offset))
+                    .sum(),
+            )
+        }
+        Pane::Markers => Figure::count(
+            "lag",
+            insight.groups().iter().filter_map(GroupView::lag).sum(),
+        ),
+        Pane::Cluster => {
+            let brokers = (0..scene.config().brokers.len())
+                .map(|place| simulation.broker(BrokerIndex(place as u16)));
+            Figure::count(
+                "running",
+                brokers
+                    .filter(|view| view.state == BrokerState::Running)
+                    .count() as u64,
+            )
+        }
+        Pane::Warnings => Figure::count("warnings", insight.warnings().active().count() as u64),
+        Pane::Events => Figure::count("events", insight.log().seen()),
+        Pane::Expectations => Figure::count(
+            "held",
+            insight
+                .judgements()
+                .iter()
+                .filter(|one| one.outcome == Outcome::Held)
+                .count() as u64,
+        ),
+        Pane::Ledger => Figure::count("acked", total(scene, |of| of.records_acked)),
+    }
+}
+
+fn total(scene: &Scene<'_>, of: fn(&ProducerTotals) -> u64) -> u64 {
+    let producers = (0..scene.config().producers.len()).map(|place| ProducerIndex(place as u16));
+    producers
+        .map(|producer| of(&scene.session.simulation().producer_totals(producer)))
+        .sum()
+}
+
 /// Records in all logs.
-fn appended(scene: &Scene<'_>) -> f64 {
+fn appended(scene: &Scene<'_>) -> u64 {
     // Not those of the last sample: they would be behind what is acknowledged.
     let partitions = scene.session.simulation().partition_views();
     let records = partitions.iter().map(|partition| partition.records_in);
-    records.sum::<u64>() as f64
+    records.sum()
 }

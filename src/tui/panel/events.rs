@@ -9,7 +9,8 @@ use ratatui::widgets::Widget;
 use crate::insight::event_log::Entry;
 use crate::insight::kind::{self, Severity};
 use crate::insight::sentence::sentence;
-use crate::sim::fact::Fact;
+use crate::tui::line_edit::LineEdit;
+
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
@@ -36,8 +37,11 @@ impl<'a> Events<'a> {
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
         let log = scene.session.insight().log();
-        let filter = scene.model.filter.text().to_lowercase();
-        let kinds = scene.is_expanded() || area.width >= 90;
+        let filter = scene
+            .filter(Pane::Events)
+            .map(LineEdit::text)
+            .unwrap_or_default();
+        let kinds = scene.is_expanded() || area.width >= 140;
         let words = |entry: &Entry| {
             let said = sentence(&entry.first.fact, scene.config());
             (
@@ -47,13 +51,11 @@ impl<'a> Events<'a> {
         };
         let is_secret = scene.is_secret();
         let passes = |entry: &&Entry| {
-            if is_secret && is_telling(scene, entry) {
-                return false;
-            }
-            filter.is_empty() || {
-                let (kind, said) = words(entry);
-                kind.contains(&filter) || said.to_lowercase().contains(&filter)
-            }
+            !scene.hides(entry.first.at, &entry.first.fact)
+                && scene.shows(Pane::Events, || {
+                    let (kind, said) = words(entry);
+                    format!("{kind} {said}")
+                })
         };
         let matching = if filter.is_empty() && !is_secret {
             log.entries().len()
@@ -75,7 +77,7 @@ impl<'a> Events<'a> {
             })
             .collect();
         lines.reverse();
-        let filter = scene.model.filter.text();
+
         Self {
             theme,
             matching,
@@ -83,18 +85,6 @@ impl<'a> Events<'a> {
             filter,
             lines,
         }
-    }
-}
-
-/// Whether an entry is a fault of the timeline itself, which nobody sees outside of a simulation.
-fn is_telling(scene: &Scene<'_>, entry: &Entry) -> bool {
-    match &entry.first.fact {
-        Fact::LinkChanged { .. } => true,
-        Fact::CommandApplied(_) | Fact::CommandRefused { .. } => {
-            let mut journal = scene.session.journal().iter();
-            !journal.any(|given| given.at == entry.first.at)
-        }
-        _ => false,
     }
 }
 
@@ -141,13 +131,7 @@ impl Panel for Events<'_> {
         if self.filter.is_empty() {
             return Line::from(Span::styled(self.seen.to_string(), styles.text.dim));
         }
-        Line::from(vec![
-            Span::styled(
-                format!("/{} ", text::visible(&self.filter)),
-                styles.text.accent,
-            ),
-            Span::styled(format!("{} match", self.matching), styles.text.dim),
-        ])
+        Span::styled(format!("{} match", self.matching), styles.text.dim).into()
     }
 
     fn extent(&self, area: Rect) -> Extent {

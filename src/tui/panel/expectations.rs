@@ -29,6 +29,11 @@ impl<'a> Expectations<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let mut judgements: Vec<&Judgement> = scene.session.insight().judgements().iter().collect();
+        judgements.retain(|one| {
+            scene.shows(Pane::Expectations, || {
+                format!("{} {}", one.outcome.word(), one.name)
+            })
+        });
         judgements.sort_by_key(|judgement| judgement.outcome != Outcome::Failed);
         let first = scene.model.scroll[Pane::Expectations.index()];
         Self {
@@ -76,9 +81,13 @@ impl<'a> Expectations<'a> {
         let observed = text::visible(&judgement.observed);
         let name = text::visible(&judgement.name);
         let room = area.width.saturating_sub(used);
-        // The name comes first; what was seen gets at least a third where there is any room.
-        let third = if room >= 30 { room / 3 } else { 0 };
-        let left = room.saturating_sub(text::width(&name) + 2).max(third);
+        // The name comes first. Only what failed has it cut, for a third of what was seen.
+        let left = room.saturating_sub(text::width(&name) + 2);
+        let left = match judgement.outcome {
+            Outcome::Failed => left.max(room / 3),
+            _ if left < text::width(&observed) => 0,
+            _ => left,
+        };
         let seen = text::width(&observed).min(left);
         let name_room = room.saturating_sub(if seen > 0 { seen + 2 } else { 0 });
         let ellipsis = self.theme.glyphs.ellipsis;
@@ -128,7 +137,7 @@ impl Panel for Expectations<'_> {
 impl Widget for &Expectations<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.judgements.is_empty() {
-            let words = "this scenario expects nothing";
+            let words = "no expectations";
             text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
         }
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));

@@ -15,6 +15,7 @@ use ratatui::widgets::Widget;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::BufferView;
 use crate::tui::layout::below;
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::panel::metrics::Metrics;
@@ -23,6 +24,7 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape};
+use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
 /// What the pane shows.
@@ -38,8 +40,10 @@ pub struct Fill<'a> {
     pub outlook: Outlook,
     /// Simulated time on the chart.
     pub window: TimeWindow,
-    /// Moments of faults.
-    pub faults: &'a [SimTime],
+    /// Marks on the time axis.
+    pub marks: &'a [Mark],
+    /// Values with a line across the chart.
+    thresholds: Vec<f64>,
     /// Bytes taken from the pool over the window, two samples a cell.
     pub taken: Vec<Option<Sample>>,
     /// Bytes written into batches, likewise.
@@ -83,11 +87,19 @@ impl Panel for Fill<'_> {
         self.title_value(room)
     }
 
+    fn listing(&self) -> Listing {
+        if self.metrics.is_some() {
+            Metrics::listing()
+        } else {
+            Listing::None
+        }
+    }
+
     fn extent(&self, area: Rect) -> Extent {
         match &self.metrics {
             Some(metrics) => list(
                 metrics.lines(area.width),
-                area.height.saturating_sub(metrics_start(area)),
+                area.height.saturating_sub(metrics_start(area) + 1),
             ),
             None => whole(area),
         }
@@ -216,8 +228,8 @@ impl Widget for &Fill<'_> {
             top: (self.buffer.total_bytes as f64).max(self.top_beside),
             label: axis_label,
             layers: &layers,
-            thresholds: &[],
-            faults: self.faults,
+            thresholds: &self.thresholds,
+            marks: self.marks,
         };
         (&chart).render(rest, buffer);
     }

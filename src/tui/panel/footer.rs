@@ -14,7 +14,7 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 
 /// Lines that may cover the panes above the footer.
-const ABOVE_MAX: u16 = 4;
+const ABOVE_MAX: u16 = 6;
 
 /// The last line, and what may stand right above it.
 #[derive(Debug)]
@@ -40,6 +40,7 @@ impl Footer<'_> {
         match self.model.layer {
             Layer::Prompt => Some((" :", &self.model.prompt.line)),
             Layer::Filter => Some((" /", &self.model.filter)),
+            Layer::Search(_) => Some((" /", &self.model.search)),
             _ => None,
         }
     }
@@ -85,7 +86,9 @@ impl Footer<'_> {
         let Some(offer) = &self.model.prompt.offer else {
             return Vec::new();
         };
-        let mut spans = vec![Span::raw(" ")];
+        let mut lines = Vec::new();
+        let mut line = Line::from(" ");
+        let mut chosen_row = 0;
         for (place, word) in offer.words.iter().enumerate() {
             let chosen = offer.chosen == Some(place);
             let style = if chosen {
@@ -93,9 +96,17 @@ impl Footer<'_> {
             } else {
                 styles.text.dim
             };
-            spans.push(Span::styled(format!(" {} ", text::visible(word)), style));
+            let word = Span::styled(format!(" {} ", text::visible(word)), style);
+            if usize::from(width) < line.width() + word.width() {
+                lines.push(std::mem::replace(&mut line, Line::from(" ")));
+            }
+            line.push_span(word);
+            if chosen {
+                chosen_row = lines.len();
+            }
         }
-        vec![Line::from(spans)]
+        lines.push(line);
+        lines.split_off((chosen_row + 1).saturating_sub(ABOVE_MAX.into()))
     }
 }
 
@@ -133,8 +144,13 @@ pub fn keys_line(
     // Help and quit close the line; they must not be pushed out by the others.
     let last = bindings.iter().position(|binding| binding.footer == "help");
     let closing = last.map_or(Vec::new(), |place| bindings.split_off(place));
+    let keys = |binding: &keymap::Binding| {
+        model.map_or(binding.footer_keys.to_owned(), |model| {
+            model.settings.keymap.footer_keys(binding)
+        })
+    };
     let cells = |binding: &&keymap::Binding| {
-        text::width(binding.footer_keys) + 1 + text::width(binding.footer) + 2
+        text::width(&keys(binding)) + 1 + text::width(binding.footer) + 2
     };
     let mut room = width.saturating_sub(closing.iter().map(cells).sum());
     let mut spans = Vec::new();
@@ -145,7 +161,7 @@ pub fn keys_line(
             }
             room -= cells(binding);
         }
-        spans.push(Span::styled(binding.footer_keys, styles.text.accent));
+        spans.push(Span::styled(keys(binding), styles.text.accent));
         spans.push(Span::styled(
             format!(" {}  ", binding.footer),
             styles.text.dim,
@@ -211,7 +227,11 @@ impl Widget for &Footer<'_> {
                 line
             }
         };
-        text::put_line(buffer, area, 0, &line);
+        if self.model.notice.is_some() {
+            text::put_line_cut(buffer, area, 0, &line, self.model.theme.glyphs.ellipsis);
+        } else {
+            text::put_line(buffer, area, 0, &line);
+        }
     }
 }
 

@@ -13,10 +13,10 @@ use crate::tui::pace::{Motion, Pace};
 use crate::tui::panel::expectations::verdict;
 use crate::tui::panel::playbook;
 use crate::tui::scene::Scene;
-use crate::tui::seek;
+
 use crate::tui::text;
 use crate::tui::theme::Theme;
-use crate::tui::widget::timeline::Timeline;
+use crate::tui::widget::timeline::{Mark, Timeline};
 use crate::tui::zoom::TimeWindow;
 
 /// What the header shows.
@@ -38,10 +38,8 @@ pub struct Header<'a> {
     pub furthest: SimTime,
     /// The end of the run.
     pub end: SimTime,
-    /// Moments of faults and other commands.
-    pub faults: &'a [SimTime],
-    /// Moments at which somebody lost something.
-    pub harms: Vec<SimTime>,
+    /// Marks on the timeline.
+    pub marks: &'a [Mark],
     /// What the run does, in words.
     pub state: Line<'static>,
     /// Speed asked and reached.
@@ -65,8 +63,7 @@ impl<'a> Header<'a> {
             now: scene.now(),
             furthest: scene.session.furthest(),
             end: scene.session.end(),
-            faults: &scene.faults,
-            harms: seek::harms(scene.session),
+            marks: &scene.marks,
             state: state(scene),
             speed: speed(scene.model),
         }
@@ -173,6 +170,7 @@ fn figure(factor: f64) -> String {
 impl Widget for &Header<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
+        let line = timeline_area(area, self.end);
         let area = Rect {
             x: area.x + 1.min(area.width),
             width: area.width.saturating_sub(2),
@@ -214,26 +212,20 @@ impl Widget for &Header<'_> {
             let title = text::fit(&title, room, self.theme.glyphs.ellipsis);
             text::put(buffer, place, (0, 0), &title, styles.text.plain);
         }
-        self.draw_timeline(area, buffer);
+        self.draw_timeline(area, line, buffer);
     }
 }
 
 impl Header<'_> {
-    fn draw_timeline(&self, area: Rect, buffer: &mut Buffer) {
+    fn draw_timeline(&self, area: Rect, line: Rect, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         if area.height < 2 {
             return;
         }
         let end = self.end.to_string();
         let now = format!("{:>width$}", self.now.to_string(), width = end.len());
-        let after = text::put(buffer, area, (0, 1), &now, styles.text.strong);
+        text::put(buffer, area, (0, 1), &now, styles.text.strong);
         text::put_right(buffer, area, 1, &end, styles.text.dim);
-        let line = Rect {
-            x: area.x + (after + 1).min(area.width),
-            y: area.y + 1,
-            width: area.width.saturating_sub(after + 2 + text::width(&end)),
-            height: 1,
-        };
         let timeline = Timeline {
             theme: self.theme,
             window: TimeWindow {
@@ -242,9 +234,19 @@ impl Header<'_> {
             },
             now: self.now,
             furthest: self.furthest,
-            faults: self.faults,
-            harms: &self.harms,
+            marks: self.marks,
         };
         (&timeline).render(line, buffer);
+    }
+}
+
+/// Where the timeline of a run that lasts until `end` stands in a header: between two moments.
+pub fn timeline_area(header: Rect, end: SimTime) -> Rect {
+    let beside = text::width(&end.to_string()) + 2;
+    Rect {
+        x: header.x + beside.min(header.width),
+        y: header.y + 1,
+        width: header.width.saturating_sub(2 * beside),
+        height: 1,
     }
 }

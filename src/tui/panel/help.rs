@@ -1,53 +1,114 @@
-//! The help: every key of the one table, by where it works, and what the screen's own commands are.
+//! The help: every key of the one table, by where it works, and every command of the prompt.
+
+use std::sync::LazyLock;
 
 use ratatui::text::{Line, Span};
 
-use crate::command::screen;
+use crate::command::{self, screen};
 use crate::tui::keymap::{Context, KEYMAP};
-use crate::tui::theme::Theme;
+use crate::tui::model::Model;
+use crate::tui::rehearsing;
+use crate::tui::text;
 
-/// Where keys work, in the order of the help.
-const CONTEXTS: [Context; 7] = [
-    Context::Dashboard,
-    Context::Prompt,
-    Context::Filter,
-    Context::Text,
-    Context::Leave,
-    Context::Picker,
-    Context::Everywhere,
-];
+/// Cells of a key; what is longer has lines of its own.
+const KEY_CELLS: u16 = 11;
 
-/// All lines of the help.
-pub fn lines(theme: &Theme) -> Vec<Line<'static>> {
-    let styles = theme.styles;
+/// What is pressed or typed, and what that does.
+type Entry = (String, String);
+
+/// Walking the grammar takes too long for every frame.
+static COMMANDS: LazyLock<Vec<Entry>> = LazyLock::new(command::reference);
+
+/// The entries that have what is looked for, under their headings.
+pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for context in CONTEXTS {
+    for (heading, mut entries) in sections(model) {
+        entries.retain(|(what, help)| {
+            model
+                .search
+                .is_found_in(&format!("{heading} {what} {help}"))
+        });
+        if entries.is_empty() {
+            continue;
+        }
         if !lines.is_empty() {
             lines.push(Line::default());
         }
-        lines.push(Line::from(Span::styled(context.name(), styles.text.strong)));
-        for binding in KEYMAP
-            .iter()
-            .filter(|binding| binding.context == context && !binding.help.is_empty())
-        {
-            lines.push(Line::from(vec![
-                Span::styled(format!("  {:<11}", binding.shown), styles.text.accent),
-                Span::styled(binding.help, styles.text.plain),
-            ]));
-        }
+        lines.push(Line::styled(heading, model.theme.styles.text.strong));
+        lines.extend(
+            entries
+                .iter()
+                .flat_map(|entry| entry_lines(model, entry, width)),
+        );
     }
-    lines.push(Line::default());
-    let heading = "Typed at the prompt, for the screen (Tab shows all other commands)";
-    lines.push(Line::from(Span::styled(heading, styles.text.strong)));
-    for (usage, help) in screen::REFERENCE {
-        lines.push(Line::from(Span::styled(
-            format!("  {usage}"),
+    lines
+}
+
+fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
+    let keymap = &model.settings.keymap;
+    let keys = |context: Context| {
+        let bindings = KEYMAP.iter().filter(|line| {
+            line.context == context && !line.help.is_empty() && !keymap.keys(line).is_empty()
+        });
+        (
+            context.name(),
+            bindings
+                .map(|line| (keymap.shown(line), line.help.to_owned()))
+                .collect(),
+        )
+    };
+    let owned = |entries: &[(&str, &str)]| {
+        entries
+            .iter()
+            .map(|&(what, help)| (what.to_owned(), help.to_owned()))
+            .collect()
+    };
+    let glyphs = model.theme.glyphs;
+    let marks = [
+        (glyphs.fault, "a fault, or another command"),
+        (glyphs.alert, "a record was refused, or failed"),
+        ("!", "an alert fired"),
+        (glyphs.step, "a step of the playbook"),
+    ];
+    vec![
+        keys(Context::Dashboard),
+        ("Commands", COMMANDS.clone()),
+        ("Commands of the screen", owned(screen::REFERENCE)),
+        ("Commands in a rehearsal", owned(&rehearsing::WORDS)),
+        ("Marks on a time axis", owned(&marks)),
+        keys(Context::Prompt),
+        keys(Context::Filter),
+        keys(Context::Text),
+        keys(Context::Settings),
+        keys(Context::Leave),
+        keys(Context::Picker),
+        keys(Context::Everywhere),
+    ]
+}
+
+fn entry_lines(model: &Model, (what, help): &Entry, width: u16) -> Vec<Line<'static>> {
+    let styles = model.theme.styles;
+    let key = |words: &str| {
+        Span::styled(
+            format!("  {words:<0$}", KEY_CELLS.into()),
             styles.text.accent,
-        )));
-        lines.push(Line::from(Span::styled(
-            format!("    {help}"),
-            styles.text.plain,
-        )));
+        )
+    };
+    let mut lines = Vec::new();
+    let mut beside = what.as_str();
+    if KEY_CELLS <= text::width(what) {
+        lines.extend(
+            text::wrap(what, width.saturating_sub(2))
+                .iter()
+                .map(|part| Line::from(key(part))),
+        );
+        beside = "";
+    }
+    for words in text::wrap(help, width.saturating_sub(KEY_CELLS + 2)) {
+        lines.push(Line::from(vec![
+            key(std::mem::take(&mut beside)),
+            Span::styled(words, styles.text.plain),
+        ]));
     }
     lines
 }

@@ -10,6 +10,7 @@ use crate::insight::ledger::{Account, DuplicateCause};
 use crate::insight::names;
 use crate::sim::ids::ProducerIndex;
 use crate::tui::layout::LEDGER_LINES;
+use crate::tui::listing::{Listing, SortKey};
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
@@ -30,8 +31,19 @@ pub struct Ledger<'a> {
     pub outside: u64,
     /// Accounts by producer, where the pane has the whole screen.
     pub producers: Vec<(String, Account)>,
+    /// The places of those that are shown, in order.
+    places: Vec<usize>,
     first: u16,
 }
+
+const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
+    ("sent", |(_, of)| of.sent as f64),
+    ("under way", |(_, of)| of.under_way as f64),
+    ("failed", |(_, of)| of.tally.failed() as f64),
+    ("refused", |(_, of)| of.tally.refused as f64),
+    ("lost acked", |(_, of)| of.tally.acknowledged_lost as f64),
+    ("duplicated", |(_, of)| of.tally.duplicated as f64),
+];
 
 /// Nobody who was told of the failure knows better.
 const AMBIGUOUS: &str = "failed but in a log";
@@ -69,6 +81,9 @@ impl<'a> Ledger<'a> {
         } else {
             Vec::new()
         };
+        let places = scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
+            name.clone()
+        });
         let first = scene.model.scroll[Pane::Ledger.index()];
         let total = insight.account(simulation);
         Self {
@@ -76,6 +91,7 @@ impl<'a> Ledger<'a> {
             total,
             outside,
             producers,
+            places,
             first,
         }
     }
@@ -154,7 +170,9 @@ impl<'a> Ledger<'a> {
         }
         let mut lines = vec![first];
         // What is ambiguous is shown in a flat pane only where there is something.
-        let harm = self.harm();
+        let mut harm = self.harm();
+        // Where one line is all, it must not be full of zeros while records stand twice.
+        harm.sort_by_key(|item| item.value == 0);
         let harm = harm
             .iter()
             .filter(|item| item.name != AMBIGUOUS || item.value > 0);
@@ -250,8 +268,9 @@ impl<'a> Ledger<'a> {
             Span::styled(number::count(value), style)
         };
         let rows: Vec<Vec<Span<'_>>> = self
-            .producers
+            .places
             .iter()
+            .map(|&place| &self.producers[place])
             .skip(usize::from(self.first))
             .take(usize::from(area.height))
             .map(|(name, account)| {
@@ -293,12 +312,32 @@ impl Panel for Ledger<'_> {
         }
     }
 
+    fn listing(&self) -> Listing {
+        if self.producers.is_empty() {
+            Listing::None
+        } else {
+            Listing::table(&SORT_KEYS)
+        }
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        if !self.producers.is_empty() {
+            return self.extent(area).lines.saturating_add(LEDGER_LINES + 2);
+        }
+        // A narrow pane is better used by a column of figures.
+        if area.width < 72 {
+            area.height
+        } else {
+            self.flowing(area.width).len() as u16
+        }
+    }
+
     fn extent(&self, area: Rect) -> Extent {
         if self.producers.is_empty() {
             return crate::tui::panel::whole(area);
         }
         list(
-            self.producers.len(),
+            self.places.len(),
             area.height.saturating_sub(LEDGER_LINES + 2),
         )
     }

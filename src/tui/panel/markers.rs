@@ -26,10 +26,6 @@ use crate::tui::theme::Theme;
 
 /// What is said where nobody is transactional.
 const NONE: &str = "no producer here is transactional";
-/// What would be shown, by lines.
-const WOULD_SHOW: &str = "With a transactional.id: a lane per partition with data by producer and \
-    epoch, COMMIT and ABORT markers, last stable offset and high watermark; the coordinator's log; \
-    the time left to transaction.timeout.ms; fenced producers.";
 /// Partitions that are looked at for one frame at most.
 const PARTITIONS_MAX: usize = 200;
 /// Transactional ids that are looked at for one frame at most.
@@ -66,11 +62,13 @@ pub struct Markers<'a> {
 impl<'a> Markers<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let transactions = if scene.config().is_transactional() {
+        let mut transactions = if scene.config().is_transactional() {
             scene.session.simulation().transactions()
         } else {
             Vec::new()
         };
+        // Shorter ids first: `fares-2` comes before `fares-10`.
+        transactions.sort_by_key(|view| view.transactional_id.len());
         let hanging = if transactions.is_empty() {
             0
         } else {
@@ -89,20 +87,11 @@ impl<'a> Markers<'a> {
         }
     }
 
-    fn lines(&self, width: u16) -> Vec<Line<'static>> {
+    fn lines(&self) -> Vec<Line<'static>> {
         if !self.lines.is_empty() {
             return self.lines.clone();
         }
-        let styles = self.theme.styles;
-        let says = text::wrap(NONE, width)
-            .into_iter()
-            .map(|line| (line, styles.text.plain));
-        let would = text::wrap(WOULD_SHOW, width)
-            .into_iter()
-            .map(|line| (line, styles.text.dim));
-        says.chain(would)
-            .map(|(line, style)| Line::from(Span::styled(line, style)))
-            .collect()
+        vec![Line::styled(NONE, self.theme.styles.text.dim)]
     }
 }
 
@@ -114,7 +103,8 @@ fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec
     let simulation = scene.session.simulation();
     let partitions = simulation
         .partitions()
-        .filter(|&index| simulation.has_transactions(index));
+        .filter(|&index| simulation.has_transactions(index))
+        .filter(|&index| scene.shows(Pane::Markers, || simulation.partition_name(index)));
     let partitions: Vec<PartitionIndex> = partitions.take(PARTITIONS_MAX).collect();
     let ids = &transactions[..transactions.len().min(IDS_MAX)];
     let clients = simulation.transactional_clients();
@@ -144,7 +134,11 @@ fn in_detail(
 ) -> Vec<Line<'static>> {
     let mut of_ids = Vec::new();
     for view in ids {
-        of_ids.push(owner::head(scene, view, width));
+        let head = owner::head(scene, view, ids, width);
+        if !scene.shows(Pane::Markers, || head.to_string()) {
+            continue;
+        }
+        of_ids.push(head);
         if detail >= Detail::Owners {
             of_ids.extend(owner::owners(scene, (view, clients), width));
         }
@@ -152,7 +146,7 @@ fn in_detail(
             of_ids.extend(owner::log(scene, view, width));
         }
     }
-    if of_ids.is_empty() {
+    if ids.is_empty() {
         let words = "no transactional id has an owner yet";
         of_ids.push(Line::styled(words, scene.theme().styles.text.dim));
     }
@@ -183,7 +177,7 @@ impl Panel for Markers<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.lines(area.width).len(), area.height)
+        list(self.lines().len(), area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -193,7 +187,7 @@ impl Panel for Markers<'_> {
 
 impl Widget for &Markers<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
-        let lines = self.lines(area.width);
+        let lines = self.lines();
         let first = self.first.min(self.extent(area).scroll_max());
         let ellipsis = self.theme.glyphs.ellipsis;
         for (row, line) in (0..area.height).zip(lines.iter().skip(usize::from(first))) {

@@ -10,13 +10,18 @@ use crate::insight::{names, path};
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::Simulation;
 use crate::sim::view::RdkafkaFigure;
+use crate::tui::listing::{Listing, SortKey};
 use crate::tui::number;
+use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 
 /// Cells of one column of metrics.
 const COLUMN_CELLS: u16 = 58;
+const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(_, value, _)| {
+    value.filter(|value| !value.is_nan()).unwrap_or(-1.0)
+})];
 
 /// A client's metrics now.
 #[derive(Debug)]
@@ -38,14 +43,23 @@ impl<'a> Metrics<'a> {
                     let (value, unit) = now(simulation, metric)?;
                     let path = path::show(metric, config);
                     let name = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
-                    Some((name.to_owned(), figure(value, unit)))
+                    Some((name.to_owned(), value, unit))
                 })
                 .collect()
         });
+        let places = scene.arranged(Pane::Fill, &figures, &SORT_KEYS, |(name, ..)| name.clone());
+        let shown = places.into_iter().map(|place| &figures[place]);
         Self {
             theme: scene.theme(),
-            figures,
+            figures: shown
+                .map(|(name, value, unit)| (name.clone(), figure(*value, *unit)))
+                .collect(),
         }
+    }
+
+    /// What they can be sorted by.
+    pub fn listing() -> Listing {
+        Listing::table(&SORT_KEYS)
     }
 
     /// Columns that fit into a width.
@@ -121,6 +135,8 @@ fn figure(value: Option<f64>, unit: MetricUnit) -> String {
         MetricUnit::BytesPerSecond => number::byte_rate(value),
         MetricUnit::Ratio => format!("{value:.4}"),
         _ => {
+            // First, or 2.999 would show its rounded fraction behind the 2.
+            let value = (value * 100.0).round() / 100.0;
             let digits = if value.fract() == 0.0 || value >= 10_000.0 {
                 0
             } else {

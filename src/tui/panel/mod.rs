@@ -1,5 +1,6 @@
 //! One file per pane. A pane first reads what it shows into plain values, then draws them.
 
+pub mod caption;
 pub mod card;
 pub mod cluster;
 mod consumers;
@@ -17,7 +18,9 @@ pub mod partitions;
 pub mod playbook;
 pub mod queue;
 pub mod room;
+pub mod settings;
 pub mod sheet;
+pub mod trend;
 pub mod wait;
 pub mod warnings;
 pub mod why;
@@ -28,6 +31,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::scene::{Content, Scene};
@@ -39,6 +43,16 @@ pub trait Panel: Debug {
 
     /// How much there is, and how much of it fits.
     fn extent(&self, area: Rect) -> Extent;
+
+    /// What of it can be filtered and sorted.
+    fn listing(&self) -> Listing {
+        Listing::Lines
+    }
+
+    /// Lines that it needs of `area`; charts may have the others.
+    fn height(&self, area: Rect) -> u16 {
+        self.extent(area).lines
+    }
 
     /// Draws into the inside of the pane.
     fn draw(&self, area: Rect, buffer: &mut Buffer);

@@ -11,6 +11,7 @@ use ratatui::widgets::Widget;
 use crate::insight::reading::Spread;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::tui::listing::{Listing, SortKey};
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::panel::{Panel, list};
@@ -35,10 +36,27 @@ const QUEUE_BATCHES_MIN: u32 = 8;
 const KEYS_WIDTH_MIN: u16 = 36;
 /// From this width on, each row has a history.
 const HISTORY_WIDTH_MIN: u16 = 72;
+/// From this width on, it has totals and offsets instead; and from this one, both.
+const OFFSETS_WIDTH_MIN: u16 = 110;
+const BOTH_WIDTH_MIN: u16 = 150;
 /// From this height on, the pane says why a partition is flagged.
 const CAUSE_HEIGHT_MIN: u16 = 7;
 /// From this height on, the pane says how many partitions it leaves out.
 const UNREAD_HEIGHT_MIN: u16 = 3;
+
+const SORT_KEYS: [SortKey<Row>; 6] = [
+    ("records/s", |row| row.records.unwrap_or(0.0)),
+    ("bytes/s", |row| row.bytes.unwrap_or(0.0)),
+    ("queued", |row| row.queued_bytes as f64),
+    ("lag", |row| row.lag.unwrap_or(0) as f64),
+    ("out of sync", |row| {
+        row.replicas.saturating_sub(row.isr) as f64
+    }),
+    ("leader", |row| {
+        row.broker
+            .map_or(f64::INFINITY, |broker| f64::from(broker.0))
+    }),
+];
 
 /// One row.
 #[derive(Clone, Debug, PartialEq)]
@@ -91,6 +109,8 @@ pub struct Partitions<'a> {
     pub spread: Option<Spread>,
     /// The hottest keys of that topic.
     pub hottest: Vec<HotKey>,
+    /// The places of the rows that are shown, in order.
+    places: Vec<usize>,
     first: u16,
 }
 
@@ -121,18 +141,35 @@ fn topics(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
 /// Cells for the history of each row: what is left beside the columns and the bars.
 fn history_cells(width: u16) -> u16 {
     match width {
-        HISTORY_WIDTH_MIN..110 => width - HISTORY_WIDTH_MIN + 12,
+        HISTORY_WIDTH_MIN..OFFSETS_WIDTH_MIN => (width - HISTORY_WIDTH_MIN) / 2 + 10,
+        BOTH_WIDTH_MIN.. => width - BOTH_WIDTH_MIN + 14,
         _ => 0,
     }
 }
 
 impl Panel for Partitions<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
-        self.title_value()
+    fn value(&self, room: u16) -> Line<'static> {
+        let mut value = self.title_value();
+        if usize::from(room) < value.width() {
+            value.spans.truncate(2);
+        }
+        value
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::table(&SORT_KEYS)
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        // The heading, the hottest keys, and a cause that may come.
+        self.extent(area)
+            .lines
+            .saturating_add(3)
+            .max(CAUSE_HEIGHT_MIN)
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.rows.len(), self.visible(area.height))
+        list(self.places.len(), self.visible(area.height))
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -179,7 +216,7 @@ impl Partitions<'_> {
     /// Whether a cause and the hottest keys stand on one line, so that one more row fits.
     fn shares_line(&self, height: u16) -> bool {
         let both = self.shows_keys(height) && self.shows_cause(height);
-        both && usize::from(height) < self.rows.len() + 3
+        both && usize::from(height) < self.places.len() + 3
     }
 
     fn shows_cause(&self, height: u16) -> bool {
@@ -365,7 +402,7 @@ fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Column)> {
     if readers == Readers::Some {
         columns.push((6, Column::numbers("lag", 7)));
     }
-    if width >= 110 {
+    if width >= OFFSETS_WIDTH_MIN {
         columns.extend([
             (7, Column::numbers("records", 13)),
             (8, Column::numbers("end offset", 13)),
@@ -374,6 +411,7 @@ fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Column)> {
         ]);
     }
     let dispensable: &[usize] = match readers {
+        Readers::None if width < 37 => &[BYTES, ISR],
         Readers::None => &[BYTES],
         Readers::Some => &[BYTES, ISR, QUEUED],
     };
@@ -457,7 +495,10 @@ impl Widget for &Partitions<'_> {
         let means = self.means();
         let visible = usize::from(self.visible(area.height));
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let shown = self.rows.iter().zip(&means).skip(first).take(visible);
+        let places = &self.places[first..(first + visible).min(self.places.len())];
+        let shown = places
+            .iter()
+            .map(|&place| (&self.rows[place], &means[place]));
         let rows = self.table_rows(shown.clone(), &chosen);
         let table = Table {
             theme: self.theme,
@@ -480,7 +521,7 @@ impl Widget for &Partitions<'_> {
             ..bars
         };
         let (bars, history) = split(bars, history_cells(area.width));
-        self.draw_bars(first..first + visible, bars, buffer);
+        self.draw_bars(places, bars, buffer);
         self.draw_histories(shown.map(|(row, _)| row), history, buffer);
         self.draw_notes(area, buffer);
     }

@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 
 use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
@@ -30,8 +31,10 @@ impl Playbook {
         if let Some(rehearsal) = scene.session.rehearsal() {
             steps(scene, rehearsal, area.width, &mut lines);
             alerts(scene, rehearsal, area.width, &mut lines);
-            goals(scene, rehearsal, area.width, &mut lines);
-            value = standing(scene, rehearsal);
+            if !rehearsal.plan().victory.is_empty() {
+                goals(scene, rehearsal, area.width, &mut lines);
+                value = standing(scene, rehearsal);
+            }
         }
         Self {
             lines,
@@ -196,6 +199,10 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
 impl Panel for Playbook {
     fn value(&self, _room: u16) -> Line<'static> {
         self.value.clone()
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
     }
 
     fn extent(&self, area: Rect) -> Extent {

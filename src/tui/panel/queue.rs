@@ -11,7 +11,9 @@ use ratatui::text::{Line, Span};
 
 use crate::insight::metric::{Metric, OwnFigure};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
-use crate::sim::time::SimTime;
+use crate::tui::listing::Listing;
+use crate::tui::widget::timeline::Mark;
+
 use crate::sim::view::{QueueView, RdkafkaFigure};
 use crate::tui::layout::below;
 use crate::tui::model::Extent;
@@ -38,7 +40,9 @@ pub struct Queue<'a> {
     theme: &'a Theme,
     view: QueueView,
     window: TimeWindow,
-    faults: &'a [SimTime],
+    marks: &'a [Mark],
+    /// Values with a line across the chart.
+    thresholds: Vec<f64>,
     /// `msg_cnt` over the window, two samples a cell.
     queued: Vec<Option<Sample>>,
     /// Messages in flight, likewise.
@@ -78,7 +82,9 @@ impl<'a> Queue<'a> {
             theme: scene.theme(),
             view: queue,
             window: scene.window(),
-            faults: &scene.faults,
+            marks: &scene.marks,
+            thresholds: client(RdkafkaMetric::MsgCnt)
+                .map_or_else(Vec::new, |metric| scene.thresholds(metric)),
             queued: samples(client(RdkafkaMetric::MsgCnt)),
             in_flight: samples(own(OwnFigure::InFlightMessages)),
             reported: samples(own(OwnFigure::ReportedMessages)),
@@ -206,11 +212,19 @@ impl Panel for Queue<'_> {
         Line::from(Span::styled(words, style))
     }
 
+    fn listing(&self) -> Listing {
+        if self.metrics.is_some() {
+            Metrics::listing()
+        } else {
+            Listing::None
+        }
+    }
+
     fn extent(&self, area: Rect) -> Extent {
         match &self.metrics {
             Some(metrics) => list(
                 metrics.lines(area.width),
-                area.height.saturating_sub(metrics_start(area)),
+                area.height.saturating_sub(metrics_start(area) + 1),
             ),
             None => whole(area),
         }
@@ -279,8 +293,8 @@ impl Panel for Queue<'_> {
                 .max(self.top_beside),
             label: number::short,
             layers: &layers,
-            thresholds: &[],
-            faults: self.faults,
+            thresholds: &self.thresholds,
+            marks: self.marks,
         };
         ratatui::widgets::Widget::render(&chart, rest, buffer);
     }

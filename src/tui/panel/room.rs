@@ -11,15 +11,17 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{QueueView, ThreadState};
 use crate::tui::layout::below;
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
-use crate::tui::panel::wait::{axis_label, axis_top, thread_lines};
+use crate::tui::panel::wait::{axis_label, axis_top, thread_lines, thresholds};
 use crate::tui::panel::{Panel, list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
 /// Time over which the current value of the share is taken.
@@ -40,7 +42,9 @@ pub struct Room<'a> {
     rates: Option<[f64; 2]>,
     now: SimTime,
     window: TimeWindow,
-    faults: &'a [SimTime],
+    marks: &'a [Mark],
+    /// Values with a line across the chart.
+    thresholds: Vec<f64>,
     history: Vec<Option<Sample>>,
     /// The other branch's: both have one axis.
     beside: Vec<Option<Sample>>,
@@ -76,7 +80,8 @@ impl<'a> Room<'a> {
             }),
             now: scene.now(),
             window: scene.window(),
-            faults: &scene.faults,
+            marks: &scene.marks,
+            thresholds: share.map_or_else(Vec::new, |metric| thresholds(scene, metric)),
             history: share.map_or_else(Vec::new, |metric| scene.samples(metric, cells)),
             beside: match (share, scene.other()) {
                 (Some(metric), Some(other)) => other.samples(metric, cells),
@@ -106,11 +111,7 @@ impl<'a> Room<'a> {
 
     fn shared(&self) -> Line<'static> {
         let styles = self.theme.styles;
-        let key = if self.theme.glyphs.braille {
-            "⢕⢕"
-        } else {
-            "::"
-        };
+        let key = Shape::Area.key(self.theme, 2);
         let figure = self.share.map_or_else(|| "NaN".to_owned(), number::ratio);
         Line::from(vec![
             Span::styled(key, styles.chart.truth),
@@ -170,6 +171,14 @@ impl Panel for Room<'_> {
         ])
     }
 
+    fn listing(&self) -> Listing {
+        if self.threads.is_empty() {
+            Listing::None
+        } else {
+            Listing::Lines
+        }
+    }
+
     fn extent(&self, area: Rect) -> Extent {
         if self.threads.is_empty() {
             return whole(area);
@@ -210,8 +219,8 @@ impl Panel for Room<'_> {
             top: axis_top([&self.history, &self.beside]),
             label: axis_label,
             layers: &layers,
-            thresholds: &[],
-            faults: self.faults,
+            thresholds: &self.thresholds,
+            marks: self.marks,
         };
         (&chart).render(rest, buffer);
     }

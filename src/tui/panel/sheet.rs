@@ -3,6 +3,8 @@
 use ratatui::text::{Line, Span};
 
 use crate::tui::model::Rehearsing;
+use crate::tui::msg::Msg;
+use crate::tui::preset::Preset;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -28,11 +30,18 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     if let Some(rehearsal) = scene.session.rehearsal() {
         say(&format!("Time is up at {}.", rehearsal.deadline()));
     }
-    say(
-        "Looking costs nothing; acting takes simulated time. Type commands at ':' as you would in \
-         a shell: kafka-topics.sh, kafka-configs.sh, broker, set; '?' lists all keys, h asks for a \
-         hint, ':give-up' ends it.",
-    );
+    let [prompt, help, hint, preset] = [
+        Msg::OpenPrompt,
+        Msg::Help,
+        Msg::Hint,
+        Msg::Preset(Preset::Rehearsal),
+    ]
+    .map(|action| scene.model.settings.keymap.key_of(&action));
+    say(&format!(
+        "Looking costs nothing; acting takes simulated time. Type commands at '{prompt}' as you would \
+         in a shell: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys and \
+         commands, {preset} shows the whole playbook, '{hint}' asks for a hint, '{prompt}give-up' ends it."
+    ));
     if scene.model.rehearsing == Rehearsing::Briefing {
         lines.push(Line::default());
         let begin = Span::styled("Esc or Enter begins.", theme.styles.text.accent);
@@ -78,7 +87,7 @@ pub fn paragraphs(theme: &Theme, words: &str, width: u16) -> Vec<Line<'static>> 
 
 fn wrapped(words: &str, width: u16, style: ratatui::style::Style) -> Vec<Line<'static>> {
     let words = text::visible(words);
-    let lines = text::wrap(&words, width).into_iter();
+    let lines = text::fold(&words, width).into_iter();
     lines
         .map(|line| Line::from(Span::styled(line, style)))
         .collect()

@@ -20,6 +20,7 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
 use crate::tui::layout::below;
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
@@ -28,6 +29,7 @@ use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
+use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
 /// What the pane shows.
@@ -51,8 +53,10 @@ pub struct Wait<'a> {
     pub now: SimTime,
     /// Simulated time on the chart.
     pub window: TimeWindow,
-    /// Moments of faults.
-    pub faults: &'a [SimTime],
+    /// Marks on the time axis.
+    pub marks: &'a [Mark],
+    /// Values with a line across the chart.
+    thresholds: Vec<f64>,
     /// The metric over the window, two samples a cell.
     pub metric_history: Vec<Option<Sample>>,
     /// The truth over the window, likewise.
@@ -86,13 +90,25 @@ pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
         .flatten()
         .fold(0.0_f64, |largest, sample| largest.max(sample.max));
     match largest {
-        small if small <= 0.1 => 0.1,
+        small if small <= 0.2 => 0.2,
         middle if middle <= 0.5 => nice_top(middle),
         large if large <= 1.0 => 1.0,
         huge => nice_top(huge),
     }
 }
 
+/// Where alerts fire over a share of waiting; without any, where the pane's title warns.
+pub fn thresholds(scene: &Scene<'_>, metric: Metric) -> Vec<f64> {
+    let alerts = scene.thresholds(metric);
+    if alerts.is_empty() {
+        vec![SHARE_WARNED]
+    } else {
+        alerts
+    }
+}
+
+/// A share of waiting from which on the application is noticeably held up.
+const SHARE_WARNED: f64 = 0.1;
 /// Time over which the truth's current value is taken.
 const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
 /// A wait that is shown by itself.
@@ -141,7 +157,10 @@ impl<'a> Wait<'a> {
             }),
             now: scene.now(),
             window: scene.window(),
-            faults: &scene.faults,
+            marks: &scene.marks,
+            thresholds: producer.map_or_else(Vec::new, |producer| {
+                thresholds(scene, Metric::Producer(producer, METRIC))
+            }),
             metric_history: samples(METRIC),
             truth_history: samples(TRUTH),
             top_beside: scene.other().map_or(0.0, |other| {
@@ -181,8 +200,20 @@ fn memory_waits(view: &ProducerView) -> Vec<MemoryWait> {
 }
 
 impl Panel for Wait<'_> {
-    fn value(&self, _room: u16) -> Line<'static> {
-        self.title_value()
+    fn value(&self, room: u16) -> Line<'static> {
+        let mut value = self.title_value();
+        if usize::from(room) < value.width() {
+            value.spans.truncate(1);
+        }
+        value
+    }
+
+    fn listing(&self) -> Listing {
+        if self.threads.is_empty() {
+            Listing::None
+        } else {
+            Listing::Lines
+        }
     }
 
     fn extent(&self, area: Rect) -> Extent {
@@ -206,7 +237,7 @@ impl Wait<'_> {
         let styles = self.theme.styles;
         let figure = |value: Option<f64>| value.map_or("NaN".to_owned(), number::ratio);
         let style = match self.truth {
-            Some(truth) if truth >= 0.1 => styles.tone.warn,
+            Some(truth) if truth >= SHARE_WARNED => styles.tone.warn,
             _ => styles.frame.value,
         };
         Line::from(vec![
@@ -216,12 +247,7 @@ impl Wait<'_> {
         ])
     }
 
-    fn reading(
-        &self,
-        key: (&'static str, Style),
-        words: [&str; 2],
-        value: Option<f64>,
-    ) -> Line<'_> {
+    fn reading(&self, key: (String, Style), words: [&str; 2], value: Option<f64>) -> Line<'_> {
         let styles = self.theme.styles;
         let figure = value.map_or_else(|| "NaN ".to_owned(), number::ratio);
         Line::from(vec![
@@ -233,11 +259,11 @@ impl Wait<'_> {
     }
 
     /// Who waits now: one line. Waits that come and go are summed up, or it would flicker.
-    fn waiting(&self) -> Line<'static> {
+    fn waiting(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         let long = |wait: &&MemoryWait| self.now.since(wait.since) >= LONG_WAIT;
         let Some(first) = self.waits.first().filter(long) else {
-            return self.coming_and_going();
+            return self.coming_and_going(width);
         };
         let waited = self.now.since(first.since);
         let threads = match self.waits.len() {
@@ -249,7 +275,7 @@ impl Wait<'_> {
         } else {
             styles.tone.warn
         };
-        Line::from(vec![
+        let mut line = Line::from(vec![
             Span::styled(threads, style),
             Span::styled(" for ", styles.text.dim),
             Span::styled(
@@ -262,16 +288,28 @@ impl Wait<'_> {
                 format!(" of {}", number::span(self.max_block)),
                 styles.text.dim,
             ),
-        ])
+        ]);
+        if usize::from(width) < line.width() {
+            // How long matters more than for what.
+            line.spans.drain(1..3);
+        }
+        line
     }
 }
 
 impl Wait<'_> {
-    fn coming_and_going(&self) -> Line<'static> {
+    fn coming_and_going(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match (self.truth, self.rates) {
             (Some(truth), Some([loops, asked])) if truth > 0.0 => Line::from(vec![
-                Span::styled("waits come and go", styles.tone.warn),
+                Span::styled(
+                    if width < 48 {
+                        "waits"
+                    } else {
+                        "waits come and go"
+                    },
+                    styles.tone.warn,
+                ),
                 Span::styled(": ", styles.text.dim),
                 Span::styled(number::rate(loops), styles.text.plain),
                 Span::styled(" of ", styles.text.dim),
@@ -305,14 +343,12 @@ impl Widget for &Wait<'_> {
             }
         }
         let styles = self.theme.styles;
-        let (line_key, area_key) = if self.theme.glyphs.braille {
-            ("⠒⠢", "⢕⢕")
-        } else {
-            ("**", "::")
-        };
+        let [line_key, area_key] = [Shape::Line, Shape::Area].map(|shape| shape.key(self.theme, 2));
         let roomy = area.width >= 52;
-        let late = if roomy {
+        let late = if area.width >= 58 {
             ", a wait counts when it ends"
+        } else if roomy {
+            ", finished waits only"
         } else {
             ", late"
         };
@@ -330,7 +366,7 @@ impl Widget for &Wait<'_> {
         let truth = self.reading((area_key, styles.chart.truth), ["truth", about], self.truth);
         text::put_line(buffer, area, 0, &metric);
         text::put_line(buffer, area, 1, &truth);
-        text::put_line(buffer, area, 2, &self.waiting());
+        text::put_line(buffer, area, 2, &self.waiting(area.width));
         let rest = below(area, if area.height >= 12 { 4 } else { 3 });
         if rest.height < 3 {
             return;
@@ -353,8 +389,8 @@ impl Widget for &Wait<'_> {
             top: axis_top([&self.metric_history, &self.truth_history]).max(self.top_beside),
             label: axis_label,
             layers: &layers,
-            thresholds: &[],
-            faults: self.faults,
+            thresholds: &self.thresholds,
+            marks: self.marks,
         };
         (&chart).render(rest, buffer);
     }

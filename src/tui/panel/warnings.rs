@@ -23,6 +23,7 @@ pub struct Warnings<'a> {
     pub active: usize,
     /// Warnings that held before.
     pub past: usize,
+    is_hidden: bool,
     lines: Vec<Line<'static>>,
     first: u16,
 }
@@ -37,6 +38,7 @@ impl<'a> Warnings<'a> {
         let all = scene.session.insight().warnings().all();
         let (active, past): (Vec<&Warning>, Vec<&Warning>) = all
             .iter()
+            .filter(|warning| scene.shows(Pane::Warnings, || warning.text.clone()))
             .partition(|warning| warning.standing == Standing::Active);
         let mut lines = Vec::new();
         for warning in &active {
@@ -54,6 +56,7 @@ impl<'a> Warnings<'a> {
             theme,
             active: active.len(),
             past: past.len(),
+            is_hidden: false,
             lines,
             first,
         }
@@ -64,13 +67,14 @@ impl<'a> Warnings<'a> {
     /// What kdrill makes of the figures would tell the cause.
     fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
-        let words = "hidden until the debrief: find out by yourself what is wrong";
+        let words = "hidden until the debrief: find out by yourself";
         let lines = text::wrap(words, area.width).into_iter();
         let dim = theme.styles.text.dim;
         Self {
             theme,
             active: 0,
             past: 0,
+            is_hidden: true,
             lines: lines
                 .map(|line| Line::from(Span::styled(line, dim)))
                 .collect(),
@@ -113,6 +117,7 @@ impl Panel for Warnings<'_> {
     fn value(&self, _room: u16) -> Line<'static> {
         let styles = self.theme.styles;
         match (self.active, self.past) {
+            _ if self.is_hidden => Line::from(Span::styled("hidden", styles.text.dim)),
             (0, 0) => Line::from(Span::styled("none", styles.text.dim)),
             (0, past) => Line::from(Span::styled(format!("{past} past"), styles.text.dim)),
             (now, 0) => Line::from(Span::styled(format!("{now} now"), styles.tone.warn)),

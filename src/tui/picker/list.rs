@@ -9,7 +9,7 @@ use ratatui::widgets::{Clear, Widget};
 use super::{Picker, preview};
 use crate::scenario::library::Entry;
 use crate::sim::time::SimTime;
-use crate::tui::glyph;
+
 use crate::tui::keymap::Context;
 use crate::tui::layout::{self, centered};
 use crate::tui::number;
@@ -19,9 +19,9 @@ use crate::tui::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
 
 /// The list's share of the width, in percent, where a preview stands beside it.
-const LIST_PERCENT: u32 = 46;
-/// Cells for a length of time at the end of a line.
-const LENGTH_CELLS: u16 = 7;
+const LIST_PERCENT: u32 = 58;
+/// Cells for a level and a length of time at the end of a line.
+const LENGTH_CELLS: u16 = 10;
 
 /// Draws the list; returns where the cursor belongs.
 pub fn draw(buffer: &mut Buffer, picker: &Picker) -> Option<Position> {
@@ -42,9 +42,7 @@ pub fn draw(buffer: &mut Buffer, picker: &Picker) -> Option<Position> {
         }
         None
     };
-    if !picker.theme.glyphs.braille {
-        glyph::asciify(buffer);
-    }
+    picker.theme.finish(buffer);
     cursor
 }
 
@@ -63,7 +61,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
     let typed = text::visible(&picker.filter.text()).into_owned();
     text::put(buffer, room, (after, 1), &typed, styles.text.accent);
     if picker.filter.is_empty() {
-        let hint = "type a few letters";
+        let hint = "a word of a name or a question, or a level such as beginner";
         text::put(buffer, room, (after + 1, 1), hint, styles.text.dim);
     }
     let body = Rect {
@@ -175,7 +173,12 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
         );
     }
     let name = Line::from(Span::styled("Scenarios", theme.styles.frame.title_focused));
-    let count = format!("{} of {}", matching.len(), picker.entries.len());
+    let count = format!(
+        "{} level, length   {} of {}",
+        theme.glyphs.step,
+        matching.len(),
+        picker.entries.len()
+    );
     let value = Line::from(Span::styled(count, theme.styles.text.dim));
     (&Title { theme, name, value }).render(outline, buffer);
 }
@@ -194,7 +197,14 @@ fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: (&Row<'_>, bool
             };
             let mark = if chosen { theme.glyphs.selected } else { " " };
             text::put(buffer, line, (0, 0), mark, styles.text.accent);
-            let length = number::moment(SimTime::ZERO + entry.duration);
+            let level = theme
+                .glyphs
+                .step
+                .repeat(entry.level.map_or(0, |level| level as usize + 1));
+            let length = format!(
+                "{level:<3} {:>5}",
+                number::moment(SimTime::ZERO + entry.duration)
+            );
             let left = Rect {
                 width: line.width.saturating_sub(LENGTH_CELLS),
                 ..line

@@ -7,7 +7,7 @@ use ratatui::widgets::Widget;
 
 use super::Picker;
 use crate::command;
-use crate::scenario::{Level, Scenario};
+use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 use crate::tui::number;
 use crate::tui::text;
@@ -26,19 +26,13 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     let styles = theme.styles;
     let title = text::visible(&scenario.title).into_owned();
     let length = number::moment(SimTime::ZERO + scenario.config.duration);
-    let level = match scenario.level {
-        Some(Level::Beginner) => "beginner, ",
-        Some(Level::Intermediate) => "intermediate, ",
-        Some(Level::Advanced) => "advanced, ",
-        None => "",
-    };
+    let level = scenario
+        .level
+        .map_or_else(String::new, |level| format!("{}, ", level.word()));
     (&Title {
         theme,
         name: Line::from(Span::styled(title, styles.frame.title)),
-        value: Line::from(Span::styled(
-            format!("{level}{length} simulated"),
-            styles.text.dim,
-        )),
+        value: Line::from(Span::styled(format!("{level}{length}"), styles.text.dim)),
     })
         .render(outline, buffer);
     let inside = inside(outline);
@@ -56,12 +50,17 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
         }
         lines.push(Line::default());
     };
-    // The first sentence is the question; what follows is a first answer.
-    let (question, answer) = match scenario.question.split_once('?') {
-        Some((question, answer)) => (format!("{question}?"), answer.trim()),
-        None => (scenario.question.clone(), ""),
-    };
-    paragraph(&question, styles.text.strong);
+    paragraph(scenario.asks(), styles.text.strong);
+    // Answer, timeline and text would give away what is to be found out.
+    if let Some(plan) = scenario.plan.as_ref().filter(|_| scenario.is_blind()) {
+        paragraph(&plan.briefing.replace('\n', " "), styles.text.plain);
+        paragraph(
+            "A blind rehearsal: the debrief tells the cause.",
+            styles.text.dim,
+        );
+        return lines;
+    }
+    let answer = scenario.question[scenario.asks().len()..].trim();
     for words in [answer, scenario.description.as_str()] {
         if !words.is_empty() {
             paragraph(&words.replace('\n', " "), styles.text.plain);

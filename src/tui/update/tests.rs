@@ -4,17 +4,19 @@ use std::time::Duration;
 
 use super::*;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::line_edit::Edit;
 use crate::tui::model::{Extent, RunFacts};
-use crate::tui::msg::{Completion, Trouble};
-use crate::tui::theme::{Charset, Colors, Theme};
+use crate::tui::msg::{Completion, Scroll, Trouble};
+use crate::tui::settings::Settings;
+use crate::tui::theme::{Charset, Colors};
 
 fn model() -> Model {
     let facts = RunFacts {
         length: SimSpan::from_seconds(190),
         producers: 3,
     };
-    let theme = Theme::new(Colors::None, Charset::Unicode);
-    Model::new(theme, facts, Origin::CommandLine)
+    let settings = Settings::new(Colors::None, Charset::Unicode);
+    Model::new(settings, facts, Origin::CommandLine)
 }
 
 fn tell(model: &mut Model, messages: impl IntoIterator<Item = Msg>) -> Vec<Effect> {
@@ -138,7 +140,7 @@ fn a_command_that_fails_stays_to_be_mended_and_one_that_works_is_confirmed() {
     assert_eq!(model.notice, None);
     let printed = "Topic: events\n\tPartition: 0\n".to_owned();
     tell(&mut model, [Msg::Answered(Ok(printed.clone()))]);
-    assert_eq!(model.layer, Layer::Output(printed, 0));
+    assert_eq!(model.layer, Layer::Sheet(Sheet::Output(printed)));
 }
 
 #[test]

@@ -66,12 +66,15 @@ fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
     };
     let mut sum = 0_u64;
     let mut end = 0;
+    let mut to_come = parts.iter().filter(|part| part.value > 0).count() as u16;
     parts
         .iter()
         .map(|part| {
             sum = sum.saturating_add(part.value);
             let least = if part.value > 0 { end + 1 } else { end };
-            let start = std::mem::replace(&mut end, place(sum).max(least).min(width));
+            to_come -= u16::from(part.value > 0);
+            let wanted = place(sum).min(width.saturating_sub(to_come));
+            let start = std::mem::replace(&mut end, wanted.max(least).min(width));
             end - start
         })
         .collect()
@@ -131,6 +134,7 @@ mod tests {
     #[test]
     fn a_small_part_is_still_seen() {
         assert_eq!(shares(&parts(&[1, 0, 999]), 1000, 10), [1, 0, 9]);
+        assert_eq!(shares(&parts(&[990, 1, 9]), 1000, 10), [8, 1, 1]);
     }
 
     #[test]
@@ -139,6 +143,6 @@ mod tests {
             let cells: u16 = shares(&parts(&[7, 1, 1, 3]), 5, width).iter().sum();
             assert!(cells <= width);
         }
-        assert_eq!(shares(&parts(&[u64::MAX, u64::MAX]), 0, 9), [9, 0]);
+        assert_eq!(shares(&parts(&[u64::MAX, u64::MAX]), 0, 9), [8, 1]);
     }
 }

@@ -6,11 +6,14 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
-use crate::sim::time::SimTime;
 use crate::tui::text;
-use crate::tui::theme::Theme;
+use crate::tui::theme::{Marker, Theme};
 use crate::tui::widget::raster::{self, DOTS_Y, Raster};
+use crate::tui::widget::timeline::{Mark, MarkKind};
 use crate::tui::zoom::TimeWindow;
+
+/// Cells of a plot for each line through it, at least.
+const FAULT_LINE_CELLS: usize = 12;
 
 /// What one column of dots shows: the smallest, mean and largest value of its time.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -65,6 +68,34 @@ pub enum Shape {
     Solid,
 }
 
+impl Shape {
+    /// What stands for it in a legend, `cells` wide.
+    pub fn key(self, theme: &Theme, cells: usize) -> String {
+        let bits = match self {
+            Self::Line => 0x36,
+            Self::Area => 0x95,
+            Self::Solid => 0xff,
+        };
+        self.glyph(theme.marker, bits).to_string().repeat(cells)
+    }
+
+    /// A cell of it with these dots.
+    fn glyph(self, marker: Marker, bits: u8) -> char {
+        match (marker, self) {
+            (Marker::Braille, _) => raster::braille(bits),
+            (Marker::Block, Self::Line) => raster::block(bits),
+            (Marker::Block, Self::Area) => '░',
+            (Marker::Block, Self::Solid) => '▒',
+            (Marker::Dot, Self::Line) => '•',
+            (Marker::Dot, Self::Area) => '·',
+            (Marker::Dot, Self::Solid) => '▪',
+            (Marker::Ascii, Self::Line) => raster::ascii(bits),
+            (Marker::Ascii, Self::Area) => ':',
+            (Marker::Ascii, Self::Solid) => '#',
+        }
+    }
+}
+
 /// One row of values over the window.
 #[derive(Clone, Debug)]
 pub struct Layer {
@@ -91,8 +122,8 @@ pub struct Chart<'a> {
     pub layers: &'a [Layer],
     /// Values with a horizontal line.
     pub thresholds: &'a [f64],
-    /// Moments with a vertical line.
-    pub faults: &'a [SimTime],
+    /// Marks on the time axis; faults have a vertical line, too.
+    pub marks: &'a [Mark],
 }
 
 /// The plot while layers are drawn on it.
@@ -115,7 +146,10 @@ pub fn plot_columns(area: Rect, label_width: u16) -> u16 {
 impl Chart<'_> {
     /// Width of the widest label of the vertical axis.
     pub fn label_width(top: f64, label: fn(f64) -> String) -> u16 {
-        text::width(&label(top)).max(text::width(&label(0.0)))
+        [top, top / 2.0, 0.0]
+            .map(|value| text::width(&label(value)))
+            .into_iter()
+            .fold(0, u16::max)
     }
 }
 
@@ -165,14 +199,30 @@ impl Chart<'_> {
                     .set_symbol(self.theme.glyphs.threshold)
                     .set_style(self.theme.styles.chart.threshold);
             }
+            let label = format!(" {}", (self.label)(value));
+            text::put_right(
+                buffer,
+                plot,
+                from_top as u16,
+                &label,
+                self.theme.styles.chart.threshold,
+            );
         }
     }
 
     fn draw_faults(&self, plot: Rect, buffer: &mut Buffer) {
-        for &at in self.faults {
-            let Some(column) = self.window.column(at, plot.width) else {
-                continue;
-            };
+        let faults = self
+            .marks
+            .iter()
+            .filter(|mark| mark.kind == MarkKind::Fault);
+        let columns: Vec<u16> = faults
+            .filter_map(|mark| self.window.column(mark.at, plot.width))
+            .collect();
+        // Many lines would be a fence before the figures; the axis still has their marks.
+        if usize::from(plot.width) < columns.len() * FAULT_LINE_CELLS {
+            return;
+        }
+        for column in columns {
             for y in plot.y..plot.bottom() {
                 buffer[(plot.x + column, y)]
                     .set_symbol(self.theme.glyphs.fault_line)
@@ -198,7 +248,9 @@ impl Chart<'_> {
                     dots.set_run(column, low, high);
                 }
                 Shape::Area | Shape::Solid if sample.mean <= 0.0 => {}
-                Shape::Area if self.theme.glyphs.braille => hatch(&mut dots, column, mean),
+                Shape::Area if self.theme.marker == Marker::Braille => {
+                    hatch(&mut dots, column, mean);
+                }
                 Shape::Area | Shape::Solid => dots.set_run(column, 0, mean),
             }
             before = Some(mean);
@@ -221,12 +273,7 @@ impl Chart<'_> {
                 } else {
                     own
                 };
-                let c = match (self.theme.glyphs.braille, layer.shape) {
-                    (true, _) => raster::braille(bits),
-                    (false, Shape::Area) => ':',
-                    (false, Shape::Solid) => '#',
-                    (false, Shape::Line) => raster::ascii(bits),
-                };
+                let c = layer.shape.glyph(self.theme.marker, bits);
                 let cell = &mut buffer[(plot.x + x, plot.y + y)];
                 cell.reset();
                 cell.set_char(c).set_style(layer.style);
@@ -245,7 +292,13 @@ impl Chart<'_> {
         for row in 0..plot.height {
             let share = match row {
                 0 => 1.0,
-                row if row == middle && plot.height >= 5 && plot.height % 2 == 1 => 0.5,
+                row if row == middle
+                    && plot.height >= 5
+                    && (plot.height % 2 == 1 || plot.height >= 10) =>
+                {
+                    0.5
+                }
+                row if row + 1 == plot.height && plot.height >= 3 => 0.0,
                 _ => continue,
             };
             let label = (self.label)(self.top * share);
@@ -270,16 +323,15 @@ impl Chart<'_> {
         for x in plot.x..plot.right() {
             buffer[(x, y)].set_symbol(glyphs.axis_x).set_style(style);
         }
-        let faults: Vec<u16> = self
-            .faults
-            .iter()
-            .filter_map(|&at| self.window.column(at, plot.width))
-            .collect();
-        for &column in &faults {
-            let cell = &mut buffer[(plot.x + column, y)];
-            cell.reset();
-            cell.set_symbol(glyphs.fault)
-                .set_style(self.theme.styles.chart.fault);
+        let mut marked = Vec::new();
+        for mark in self.marks.iter().filter(|mark| mark.kind != MarkKind::Harm) {
+            if let Some(column) = self.window.column(mark.at, plot.width) {
+                let (glyph, style) = mark.kind.look(self.theme);
+                let cell = &mut buffer[(plot.x + column, y)];
+                cell.reset();
+                cell.set_symbol(glyph).set_style(style);
+                marked.push(column);
+            }
         }
         let room = Rect {
             y,
@@ -293,11 +345,11 @@ impl Chart<'_> {
                 continue;
             };
             let cells = text::width(&label);
-            let aside = column + u16::from(faults.contains(&column));
+            let aside = column + u16::from(marked.contains(&column));
             let start = aside.min(plot.width.saturating_sub(cells));
-            let taken = faults
+            let taken = marked
                 .iter()
-                .any(|fault| (start..start + cells).contains(fault));
+                .any(|mark| (start..start + cells).contains(mark));
             if start >= free && cells <= plot.width && !taken {
                 free = text::put(buffer, room, (start, 0), &label, style) + 1;
             }

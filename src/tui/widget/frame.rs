@@ -139,11 +139,12 @@ pub fn inside(outline: Rect) -> Rect {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tui::settings::Settings;
     use crate::tui::theme::{Charset, Colors};
 
     #[test]
     fn neighbours_share_a_line_and_join_properly() {
-        let theme = Theme::new(Colors::None, Charset::Unicode);
+        let theme = Settings::new(Colors::None, Charset::Unicode).looks();
         let panes = [
             Rect::new(0, 0, 4, 3),
             Rect::new(3, 0, 4, 3),

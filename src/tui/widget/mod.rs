@@ -2,8 +2,10 @@
 
 pub mod bar;
 pub mod chart;
+pub mod digits;
 pub mod frame;
 pub mod legend;
 pub mod raster;
+pub mod sparkline;
 pub mod table;
 pub mod timeline;

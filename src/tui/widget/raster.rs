@@ -87,6 +87,16 @@ pub const fn ascii(bits: u8) -> char {
     }
 }
 
+/// How a line looks in half blocks, likewise.
+pub const fn block(bits: u8) -> char {
+    match (bits & UPPER != 0, bits & !UPPER != 0) {
+        (true, true) => '█',
+        (true, false) => '▀',
+        (false, true) => '▄',
+        (false, false) => ' ',
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

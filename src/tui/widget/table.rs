@@ -49,7 +49,7 @@ impl Column {
     }
 }
 
-/// A table; rows that do not fit are left out, columns are cut at the right edge.
+/// A table; rows and columns of numbers that do not fit are left out.
 #[derive(Debug)]
 pub struct Table<'a> {
     /// Looks.
@@ -66,7 +66,8 @@ impl Widget for &Table<'_> {
         let mut x = 0;
         for (index, column) in self.columns.iter().enumerate() {
             let cells = column.cells.min(area.width.saturating_sub(x));
-            if cells == 0 {
+            // Half a number would be read as a whole one.
+            if cells == 0 || (cells < column.cells && column.align == Align::Right) {
                 break;
             }
             let room = Rect {

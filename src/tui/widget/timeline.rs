@@ -3,11 +3,46 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
 use crate::sim::time::SimTime;
 use crate::tui::theme::Theme;
 use crate::tui::zoom::TimeWindow;
+
+/// A moment on a time axis.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Mark {
+    /// When.
+    pub at: SimTime,
+    /// What.
+    pub kind: MarkKind,
+}
+
+/// What a mark stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MarkKind {
+    /// A fault, or another command.
+    Fault,
+    /// Somebody lost something: a refusal, a failed batch.
+    Harm,
+    /// An alert fired.
+    Page,
+    /// A step of the playbook opened.
+    Step,
+}
+
+impl MarkKind {
+    /// Its glyph and style.
+    pub const fn look(self, theme: &Theme) -> (&'static str, Style) {
+        match self {
+            Self::Fault => (theme.glyphs.fault, theme.styles.chart.fault),
+            Self::Harm => (theme.glyphs.alert, theme.styles.tone.warn),
+            Self::Page => ("!", theme.styles.tone.bad),
+            Self::Step => (theme.glyphs.step, theme.styles.text.accent),
+        }
+    }
+}
 
 /// A timeline.
 #[derive(Debug)]
@@ -20,10 +55,8 @@ pub struct Timeline<'a> {
     pub now: SimTime,
     /// The furthest moment that the run has been at.
     pub furthest: SimTime,
-    /// Moments of faults and other commands, past and to come.
-    pub faults: &'a [SimTime],
-    /// Moments at which somebody lost something.
-    pub harms: &'a [SimTime],
+    /// Marks, past and to come.
+    pub marks: &'a [Mark],
 }
 
 impl Widget for &Timeline<'_> {
@@ -48,11 +81,8 @@ impl Widget for &Timeline<'_> {
                 .set_symbol(glyph)
                 .set_style(style);
         }
-        let harms = self.harms.iter();
-        let harms = harms.map(|at| (at, glyphs.alert, styles.tone.warn));
-        let faults = self.faults.iter();
-        let faults = faults.map(|at| (at, glyphs.fault, styles.chart.fault));
-        for (&at, glyph, style) in harms.chain(faults) {
+        for &Mark { at, kind } in self.marks {
+            let (glyph, style) = kind.look(self.theme);
             if let Some(x) = self.window.column(at, area.width) {
                 let cell = &mut buffer[(area.x + x, area.y)];
                 cell.reset();

@@ -49,7 +49,15 @@ impl<'a> Fill<'a> {
                 outlook(scene, producer, &buffer)
             }),
             window: scene.window(),
-            faults: &scene.faults,
+            marks: &scene.marks,
+            thresholds: producer.map_or_else(Vec::new, |producer| {
+                let available = Metric::client(producer, ProducerMetric::BufferAvailableBytes);
+                scene
+                    .thresholds(available)
+                    .iter()
+                    .map(|left| total - left)
+                    .collect()
+            }),
             taken: available
                 .into_iter()
                 .map(|one| one.map(|one| one.taken_from(total)))

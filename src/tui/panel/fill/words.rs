@@ -5,6 +5,8 @@ use ratatui::text::{Line, Span};
 use super::{Fill, Outlook};
 use crate::sim::time::SimSpan;
 use crate::tui::number;
+use crate::tui::text;
+use crate::tui::widget::chart::Shape;
 use crate::tui::widget::legend::legend;
 
 /// From this width on, words are spelled out.
@@ -75,13 +77,17 @@ impl Fill<'_> {
             items.push(self.counted(self.buffer.records, "record", "records"));
         }
         if let Some(age) = self.buffer.oldest_batch_age {
-            items.push(vec![self.plain(number::span(age)), self.dim(" old")]);
+            items.insert(1, vec![self.plain(number::span(age)), self.dim(" old")]);
         }
         if let Some(threads) = threads {
             items.insert(0, vec![threads]);
         }
         let mut line = Line::default();
         for (place, item) in items.into_iter().enumerate() {
+            let cells: usize = item.iter().map(Span::width).sum();
+            if usize::from(width) < line.width() + usize::from(text::width(&dot)) + cells {
+                break;
+            }
             if place > 0 {
                 line.push_span(self.dim(dot.as_str()));
             }
@@ -93,11 +99,7 @@ impl Fill<'_> {
     /// Both sums, each with what it foretells.
     fn sums(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
-        let (area, thread) = if self.theme.glyphs.braille {
-            ("⢕", "⠒")
-        } else {
-            (":", "*")
-        };
+        let [area, thread] = [Shape::Area, Shape::Line].map(|shape| shape.key(self.theme, 1));
         let (batches, bytes) = if width >= ROOMY {
             (" batches ", " bytes ")
         } else {

@@ -135,7 +135,7 @@ fn cells_of(token: &Token) -> usize {
 }
 
 fn token(theme: &Theme, run: &Run, label: Label) -> Token {
-    let Theme { styles, glyphs } = theme;
+    let Theme { styles, glyphs, .. } = theme;
     let with = |text: String, producer: ProducerIdAndEpoch| match label {
         Label::Owner => text + &owner(producer),
         Label::Epoch => format!("{text}/{}", producer.1),
@@ -186,7 +186,7 @@ fn row(
     tokens: &[Token],
     view: &PartitionView,
 ) -> Line<'static> {
-    let Theme { styles, glyphs } = theme;
+    let Theme { styles, glyphs, .. } = theme;
     let is_cut = tokens
         .first()
         .is_some_and(|first| first.offset > view.log_start_offset);
@@ -258,7 +258,7 @@ fn ruler(theme: &Theme, column: u16, tokens: &[Token], view: &PartitionView) -> 
 
 /// An offset, behind carets where the last stable offset or the high watermark stands.
 fn label_at(theme: &Theme, offset: u64, view: &PartitionView) -> (String, Style) {
-    let Theme { styles, glyphs } = theme;
+    let Theme { styles, glyphs, .. } = theme;
     let is_stable = offset == view.last_stable_offset;
     let is_watermark = offset == view.high_watermark;
     let caret = match (is_stable, is_watermark) {

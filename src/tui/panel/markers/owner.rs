@@ -19,13 +19,25 @@ const AGE_WIDTH_MIN: u16 = 56;
 /// From this share of the limit on, an age is a warning.
 const AGE_WARN_PERCENT: u64 = 75;
 
-/// `fares  Ongoing  4001/2  broker 2  ▇▇▇···· 12.0 of 60 s`.
-pub fn head(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Line<'static> {
+/// `fares  Ongoing  4001/2  broker 2  ▇▇▇···· 12.0 of 60 s`, in columns with the others of `all`.
+pub fn head(
+    scene: &Scene<'_>,
+    view: &TransactionView,
+    all: &[TransactionView],
+    width: u16,
+) -> Line<'static> {
     let styles = scene.theme().styles;
     let name = text::visible(&view.transactional_id).into_owned();
+    let widest = |cells: fn(&TransactionView) -> usize| all.iter().map(cells).max().unwrap_or(0);
+    let name_cells = widest(|one| one.transactional_id.len()).min(usize::from(width / 3));
+    let state = format!(
+        "{:<1$}",
+        view.state.name(),
+        widest(|one| one.state.name().len())
+    );
     let mut spans = vec![
-        Span::styled(format!("{name}  "), styles.text.strong),
-        Span::styled(view.state.name(), style_of(scene.theme(), view.state)),
+        Span::styled(format!("{name:<name_cells$}  "), styles.text.strong),
+        Span::styled(state, style_of(scene.theme(), view.state)),
         Span::styled(format!("  {}", owner(view.producer)), styles.text.plain),
     ];
     if let Some(coordinator) = view.coordinator {
@@ -47,7 +59,7 @@ fn age(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Vec<Span<'stati
     let Some(started) = view.started else {
         return Vec::new();
     };
-    let Theme { styles, glyphs } = scene.theme();
+    let Theme { styles, glyphs, .. } = scene.theme();
     let age = scene.now().since(started);
     let limit_ms = view.timeout_ms.max(1);
     let percent = age.as_millis().saturating_mul(100) / limit_ms;
@@ -83,7 +95,7 @@ pub fn owners(
     if sorted.len() < 2 {
         return None;
     }
-    let Theme { styles, glyphs } = scene.theme();
+    let Theme { styles, glyphs, .. } = scene.theme();
     let mut spans = vec![Span::styled("  owner  ", styles.text.dim)];
     sorted.sort_by_key(|client| std::cmp::Reverse(client.owns));
     for (place, client) in sorted.iter().enumerate() {
@@ -114,7 +126,7 @@ pub fn owners(
 
 /// The last records of this id in `__transaction_state`, as many as fit, the newest last.
 pub fn log(scene: &Scene<'_>, view: &TransactionView, width: u16) -> Option<Line<'static>> {
-    let Theme { styles, glyphs } = scene.theme();
+    let Theme { styles, glyphs, .. } = scene.theme();
     let head = Span::styled("  log  ", styles.text.dim);
     let mut room = usize::from(width).saturating_sub(head.width());
     let mut steps = Vec::new();

@@ -1,7 +1,5 @@
 //! Beside the rows: each one's share of its topic, and its history.
 
-use std::ops::Range;
-
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -13,6 +11,7 @@ use crate::tui::layout::below;
 use crate::tui::number;
 use crate::tui::text;
 use crate::tui::widget::bar::Gauge;
+use crate::tui::widget::sparkline::Sparkline;
 
 const HEADING: &str = "share";
 /// Cells of a share's figure, where there is room for it.
@@ -46,14 +45,14 @@ fn shares(rows: &[Row]) -> Vec<Option<Share>> {
 
 impl Partitions<'_> {
     /// The share of its topic of each of the rows at these places.
-    pub(super) fn draw_bars(&self, places: Range<usize>, area: Rect, buffer: &mut Buffer) {
+    pub(super) fn draw_bars(&self, places: &[usize], area: Rect, buffer: &mut Buffer) {
         if area.width < 4 {
             return;
         }
         let figures = if area.width >= 14 { FIGURE_CELLS } else { 0 };
         let styles = self.theme.styles;
-        let all = topics(&self.rows).flat_map(shares);
-        let shown: Vec<_> = all.skip(places.start).take(places.len()).collect();
+        let all: Vec<_> = topics(&self.rows).flat_map(shares).collect();
+        let shown: Vec<_> = places.iter().map(|&place| all[place]).collect();
         let largest = shown.iter().flatten().map(|share| share.of_topic);
         let largest = largest.fold(0.0, f64::max);
         if HEADING.len() <= usize::from(area.width) {
@@ -116,15 +115,19 @@ impl Partitions<'_> {
             styles.text.heading,
         );
         for (y, row) in (area.y + 1..area.bottom()).zip(rows) {
-            for (x, value) in (area.x..area.right()).zip(&row.history) {
-                let Some(value) = value else { continue };
-                let level = (value / largest * 8.0).ceil().clamp(0.0, 8.0) as usize;
-                if let Some(glyph) = level.checked_sub(1) {
-                    buffer[(x, y)]
-                        .set_symbol(self.theme.glyphs.levels[glyph])
-                        .set_style(styles.buffer.ready);
-                }
-            }
+            let sparkline = Sparkline {
+                theme: self.theme,
+                values: &row.history,
+                top: largest,
+            };
+            sparkline.render(
+                Rect {
+                    y,
+                    height: 1,
+                    ..area
+                },
+                buffer,
+            );
         }
     }
 }

@@ -2,13 +2,13 @@
 
 use ratatui::layout::Rect;
 
-use super::{HotKey, Partitions, QUEUE_BATCHES_MIN, Row, history_cells};
+use super::{HotKey, Partitions, QUEUE_BATCHES_MIN, Row, SORT_KEYS, history_cells};
 use crate::insight::metric::{Metric, PartitionFigure};
 use crate::insight::names;
 use crate::insight::reading::{Spread, lags, of_topic};
-use crate::insight::series::Bucket;
+
 use crate::insight::skew::{self, Cause, Finding};
-use crate::sim::ids::{PartitionIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::pane::Pane;
 use crate::tui::panel::list;
@@ -31,18 +31,21 @@ impl<'a> Partitions<'a> {
             .take(ROWS_MAX)
             .map(|view| read_row(scene, view, lags.get(&view.index).copied()))
             .collect();
-        let extent = list(rows.len(), area.height);
+        let places = scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
+        let extent = list(places.len(), area.height);
         let first = usize::from(scene.model.scroll_of(Pane::Partitions, extent));
         let cells = history_cells(area.width);
-        let shown = rows.iter_mut().zip(&views).skip(first);
-        for (row, view) in shown.take(usize::from(area.height)) {
-            row.history = read_history(scene, view.index, cells);
+        for &place in places.iter().skip(first).take(usize::from(area.height)) {
+            let metric =
+                Metric::Partition(views[place].index.name(), PartitionFigure::RecordsInRate);
+            rows[place].history = scene.means(metric, cells);
         }
         let spread = least_even(&views);
         let topic = spread.map(|spread| spread.fullest.name().topic);
         let cause = topic
             .and_then(|topic| why_records(scene, of_topic(&views, topic)))
-            .or_else(|| why_queue(scene, &rows));
+            .or_else(|| why_queue(scene, &rows))
+            .filter(|_| !scene.is_secret());
         let hottest = topic.map_or(Vec::new(), |topic| hottest(scene, topic));
         let unread = views.len() - rows.len();
         let first = scene.model.scroll[Pane::Partitions.index()];
@@ -53,6 +56,7 @@ impl<'a> Partitions<'a> {
             cause,
             spread,
             hottest,
+            places,
             first,
         }
     }
@@ -79,16 +83,6 @@ fn read_row(scene: &Scene<'_>, view: &PartitionView, lag: Option<u64>) -> Row {
         lag,
         history: Vec::new(),
     }
-}
-
-fn read_history(scene: &Scene<'_>, partition: PartitionIndex, cells: u16) -> Vec<Option<f64>> {
-    let metric = Metric::Partition(partition.name(), PartitionFigure::RecordsInRate);
-    let Some(series) = scene.session.insight().series(metric).filter(|_| cells > 0) else {
-        return Vec::new();
-    };
-    let window = scene.window();
-    let columns = series.columns(window.from, window.to, usize::from(cells));
-    columns.iter().map(Bucket::mean).collect()
 }
 
 /// The spread of the least even topic, by what came in since the start.

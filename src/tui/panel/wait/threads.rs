@@ -8,6 +8,7 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ThreadState, ThreadView};
 use crate::tui::number;
+use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 
@@ -21,6 +22,7 @@ pub(in crate::tui::panel) fn lines(
         .iter()
         .enumerate()
         .map(|(number, thread)| line(scene, (producer, number), thread))
+        .filter(|line| scene.shows(Pane::Wait, || line.to_string()))
         .collect()
 }
 

@@ -1,0 +1,136 @@
+//! Cues: the moments of a run that somebody would point at. They are a presenter's pauses and
+//! captions, a recording's markers, and lines of the plain screen.
+
+use std::collections::BTreeSet;
+
+use crate::insight::judge::Outcome;
+use crate::insight::sentence::sentence;
+use crate::rehearsal::plan::{AlertRule, StepRule};
+use crate::sim::fact::Fact;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::scene::Scene;
+
+/// Cues that follow each other within this time are one pause: a dead broker moves many leaders.
+const BURST: SimSpan = SimSpan::from_seconds(1);
+
+/// A moment worth pointing at.
+#[derive(Clone, Copy, Debug)]
+pub struct Cue<'a> {
+    /// When.
+    pub at: SimTime,
+    /// What happened.
+    pub what: What<'a>,
+    id: Id,
+}
+
+/// What happened at a cue.
+#[derive(Clone, Copy, Debug)]
+pub enum What<'a> {
+    /// A fault, or what came of it.
+    Fact(&'a Fact),
+    /// An alert began to fire.
+    Fired(&'a AlertRule),
+    /// It stopped.
+    Resolved(&'a AlertRule),
+    /// A step of the playbook opened.
+    Step(&'a StepRule),
+    /// The expectation of this name was decided.
+    Judged(&'a str, Outcome),
+}
+
+/// Which cue it is: its kind, and its place among those.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Id {
+    Fact(usize),
+    Fired(usize),
+    Resolved(usize),
+    Step(usize),
+    Judged(usize),
+}
+
+impl Cue<'_> {
+    /// It in a sentence.
+    pub fn words(&self, scene: &Scene<'_>) -> String {
+        match self.what {
+            What::Fact(fact) => sentence(fact, scene.config()),
+            What::Fired(rule) => format!("alert {} fires: {}", rule.name, rule.say),
+            What::Resolved(rule) => format!("alert {} is resolved", rule.name),
+            What::Step(rule) => rule.say.clone(),
+            What::Judged(name, outcome) => format!("{name}: {}", outcome.word()),
+        }
+    }
+
+    fn is_hidden(&self, scene: &Scene<'_>) -> bool {
+        match self.what {
+            What::Fact(fact) => scene.hides(self.at, fact),
+            What::Judged(..) => scene.is_secret(),
+            _ => false,
+        }
+    }
+}
+
+/// Faults, alerts and steps so far that may be told, in order.
+pub fn so_far<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
+    let mut cues = all(scene);
+    cues.retain(|cue| !cue.is_hidden(scene));
+    cues
+}
+
+/// The first cue after `from` that a presenter pauses at.
+pub fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
+    let mut before: Option<SimTime> = None;
+    so_far(scene).into_iter().find(|cue| {
+        let is_first = before
+            .replace(cue.at)
+            .is_none_or(|at| BURST <= cue.at.since(at));
+        from < cue.at && (is_first || matches!(cue.what, What::Step(_)))
+    })
+}
+
+fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
+    let mut cues = Vec::new();
+    let mut add = |at: Option<SimTime>, what, id| cues.extend(at.map(|at| Cue { at, what, id }));
+    for (place, mark) in scene.session.insight().log().markers().iter().enumerate() {
+        add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(place));
+    }
+    if let Some(rehearsal) = scene.session.rehearsal() {
+        let plan = rehearsal.plan();
+        for (place, page) in rehearsal.pages().iter().enumerate() {
+            let rule = &plan.alerts[page.alert];
+            add(Some(page.fired), What::Fired(rule), Id::Fired(place));
+            add(page.resolved, What::Resolved(rule), Id::Resolved(place));
+        }
+        for (place, rule) in plan.steps.iter().enumerate() {
+            add(
+                rehearsal.step(place).opened,
+                What::Step(rule),
+                Id::Step(place),
+            );
+        }
+    }
+    cues.sort_by_key(|cue| (cue.at, cue.id));
+    cues
+}
+
+/// Tells every cue once, decided expectations among them; and again after going back.
+#[derive(Debug, Default)]
+pub struct News {
+    told: BTreeSet<Id>,
+}
+
+impl News {
+    /// The cues since the last call.
+    pub fn take<'a>(&mut self, scene: &Scene<'a>) -> Vec<Cue<'a>> {
+        let mut cues = all(scene);
+        let judgements = scene.session.insight().judgements().iter().enumerate();
+        let decided = judgements.filter(|(_, one)| one.outcome != Outcome::Pending);
+        cues.extend(decided.map(|(place, one)| Cue {
+            at: scene.now(),
+            what: What::Judged(&one.name, one.outcome),
+            id: Id::Judged(place),
+        }));
+        let told = std::mem::replace(&mut self.told, cues.iter().map(|cue| cue.id).collect());
+        cues.retain(|cue| !told.contains(&cue.id) && !cue.is_hidden(scene));
+        cues
+    }
+}

@@ -1,0 +1,154 @@
+//! What lies over the dashboard in a box: a sheet, or the settings.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Clear, Widget};
+
+use crate::tui::layout::centered;
+use crate::tui::model::{Extent, Layer, Sheet};
+use crate::tui::panel::{self, card, help, settings, sheet, why};
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::theme::Theme;
+use crate::tui::widget::frame::{Grid, Title, inside};
+
+/// Cells of a line of sentences at most. What a tool prints may be as wide as the screen.
+const LINE_CELLS: u16 = 80;
+/// Cells of the box beside its text.
+const AROUND_CELLS: u16 = 4;
+
+/// A box with lines in it.
+pub(super) struct Overlay {
+    title: String,
+    lines: Vec<Line<'static>>,
+    first: u16,
+    outline: Rect,
+}
+
+impl Overlay {
+    /// What lies on top of this body, if anything does.
+    pub(super) fn read(scene: &Scene<'_>, body: Rect) -> Option<Self> {
+        let model = scene.model;
+        let room = body.width.saturating_sub(AROUND_CELLS);
+        let (title, lines) = match &model.layer {
+            Layer::Sheet(sheet) | Layer::Search(sheet) => searched(scene, sheet, room),
+            Layer::Settings(selected) => ("Settings".to_owned(), settings::lines(model, *selected)),
+            Layer::None | Layer::Prompt | Layer::Filter | Layer::Leave => return None,
+        };
+        let widest = lines.iter().map(Line::width).max().unwrap_or(0);
+        let width = (widest.min(room.into()) as u16).max(LINE_CELLS) + AROUND_CELLS;
+        let height = u16::try_from(lines.len() + 2).unwrap_or(u16::MAX);
+        Some(Self {
+            title,
+            lines,
+            first: model.sheet_scroll,
+            outline: centered(body, width, height),
+        })
+    }
+
+    /// How much there is, and how much of it fits.
+    pub(super) fn extent(&self) -> Extent {
+        panel::list(self.lines.len(), inside(self.outline).height)
+    }
+
+    /// All of its lines.
+    pub(super) fn text(&self) -> String {
+        self.lines
+            .iter()
+            .map(|line| line.to_string() + "\n")
+            .collect()
+    }
+
+    pub(super) fn draw(&self, theme: &Theme, buffer: &mut Buffer) {
+        let (outline, extent) = (self.outline, self.extent());
+        Clear.render(outline, buffer);
+        let grid = Grid {
+            theme,
+            panes: &[outline],
+            focused: Some(outline),
+        };
+        grid.render(outline, buffer);
+        let first = self.first.min(extent.scroll_max());
+        let more = match extent.scroll_max() {
+            0 => String::new(),
+            _ => format!(
+                "{} to {} of {}",
+                first + 1,
+                first + extent.visible,
+                extent.lines
+            ),
+        };
+        let name = Span::styled(&self.title, theme.styles.frame.title_focused).into();
+        let value = Span::styled(more, theme.styles.text.dim).into();
+        (&Title { theme, name, value }).render(outline, buffer);
+        for (row, line) in (0..extent.visible).zip(&self.lines[usize::from(first)..]) {
+            text::put_line(buffer, inside(outline), row, line);
+        }
+    }
+}
+
+/// Title and lines of a sheet, as far as they have what is looked for.
+fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+    let (title, mut lines) = whole(scene, sheet, room);
+    let search = &scene.model.search;
+    if search.is_empty() {
+        return (title, lines);
+    }
+    // The help searches entries, which have several lines.
+    if *sheet != Sheet::Help {
+        lines.retain(|line| search.is_found_in(&line.to_string()));
+    }
+    if lines.is_empty() {
+        lines.push(Line::styled(
+            "nothing here has these words",
+            scene.theme().styles.text.dim,
+        ));
+    }
+    (format!("{title} /{}", text::visible(&search.text())), lines)
+}
+
+fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
+    let (theme, width) = (scene.theme(), room.min(LINE_CELLS));
+    let content = scene.content(scene.model.focus);
+    match sheet {
+        Sheet::Help => (
+            "Keys and commands".to_owned(),
+            help::lines(scene.model, width),
+        ),
+        Sheet::Card => (
+            format!("Fidelity of: {}", content.name()),
+            card::lines(theme, &content, width),
+        ),
+        Sheet::Why(chains) => (
+            format!("Why: {}", content.name()),
+            why::lines(theme, chains, width),
+        ),
+        Sheet::Problems(words) => (
+            "The scenario could not be read again".to_owned(),
+            printed(words, room),
+        ),
+        Sheet::Output(words) => ("Printed".to_owned(), printed(words, room)),
+        Sheet::Briefing => ("Briefing".to_owned(), sheet::briefing(scene, width)),
+        Sheet::Debrief => ("Debrief".to_owned(), sheet::debrief(scene, width)),
+        Sheet::Hint(words) => ("Hint".to_owned(), sheet::paragraphs(theme, words, width)),
+    }
+}
+
+/// What a tool printed: the columns of a table stand below each other where there is room for all
+/// of them.
+fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
+    let with_gaps = |gap: &str| {
+        let lines = words.lines().map(|line| line.replace('\t', gap));
+        let lines = lines.map(|line| text::visible(line.trim_end()).into_owned());
+        lines.collect::<Vec<String>>()
+    };
+    let fits = |lines: &Vec<String>| lines.iter().all(|line| text::width(line) <= width);
+    let whole = ["  ", " "].map(with_gaps).into_iter().find(fits);
+    let lines = whole.unwrap_or_else(|| with_gaps("  "));
+    lines
+        .iter()
+        .flat_map(|line| text::fold(line, width))
+        .map(Line::from)
+        .collect()
+}

@@ -1,0 +1,181 @@
+//! One place of the dashboard: its title, its pane, charts in the room that the pane leaves, and
+//! below them what the other branch differs in.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use crate::insight::names;
+use crate::tui::layout::{Slot, below};
+use crate::tui::listing::Direction;
+use crate::tui::model::Extent;
+use crate::tui::pane::Pane;
+use crate::tui::panel::{self, Panel, difference, trend};
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::widget::frame::{Title, inside};
+
+/// Draws a place whose lines are drawn.
+pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
+    let pane = slot.shown(scene.model.shared);
+    let area = content_area(scene, slot);
+    let panel = panel::read(scene, pane, area);
+    (&title(scene, slot, panel.as_ref())).render(slot.outline, buffer);
+    let height = panel.height(area);
+    if trend::draw(scene, pane, below(area, height.saturating_add(1)), buffer) == 0 {
+        panel.draw(area, buffer);
+    } else {
+        panel.draw(Rect { height, ..area }, buffer);
+    }
+    if let Some(row) = difference::row(scene, pane, area.width) {
+        text::put_line(buffer, inside(slot.outline), area.height, &row);
+    }
+}
+
+/// The inside of a place, without the row for the other branch where it can spare one.
+pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
+    let mut area = inside(slot.outline);
+    area.height -= u16::from(scene.model.fork.is_some() && area.height > 1);
+    area
+}
+
+fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
+    let pane = slot.shown(scene.model.shared);
+    let inside = content_area(scene, slot);
+    let mut name = if slot.panes.len() > 1 {
+        tabs(scene, slot, pane)
+    } else {
+        name(scene, pane, panel.extent(inside))
+    };
+    name.push_span(Span::styled(
+        arrangement(scene, pane, panel),
+        scene.theme().styles.text.accent,
+    ));
+    let mut room = value_room(slot.outline, &name);
+    let words = producer_words(scene, pane);
+    let fits = |words: &&String| {
+        let left = room.saturating_sub(text::width(words) + 1);
+        panel.value(left).width() <= usize::from(left)
+    };
+    // Among several producers, which one it is matters more than the value.
+    let is_one_of_several = scene.config().producers.len() > 1;
+    let last_resort = words.last().filter(|_| is_one_of_several);
+    if let Some(words) = words.iter().find(fits).or(last_resort) {
+        let style = scene.theme().styles.text.dim;
+        name.push_span(Span::styled(format!(" {words}"), style));
+        room = room.saturating_sub(text::width(words) + 1);
+    }
+    let value = panel.value(room);
+    Title {
+        theme: scene.theme(),
+        name,
+        value,
+    }
+}
+
+/// ` /orders by lag↓`: how the rows are filtered and sorted.
+fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
+    let (order, glyphs) = (scene.model.orders[pane.index()], scene.theme().glyphs);
+    let arrow = match order.direction {
+        Direction::Falling => glyphs.more_below,
+        Direction::Rising => glyphs.more_above,
+    };
+    let filter = scene
+        .filter(pane)
+        .map(|line| format!(" /{}", text::visible(&line.text())));
+    let sorted = order.column.and_then(|column| {
+        Some(format!(
+            " by {}{arrow}",
+            panel.listing().columns().get(column)?
+        ))
+    });
+    filter.into_iter().chain(sorted).collect()
+}
+
+/// `1 Accumulator fill trips`
+fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
+    let styles = scene.theme().styles;
+    let style = if scene.model.is_focused(pane) {
+        styles.frame.title_focused
+    } else {
+        styles.frame.title
+    };
+    let mut spans = vec![
+        Span::styled(format!("{} ", pane.digit()), styles.text.accent),
+        Span::styled(scene.content(pane).name(), style),
+    ];
+    if scene.model.is_focused(pane) && extent.scroll_max() > 0 {
+        spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
+    }
+    Line::from(spans)
+}
+
+/// Cells that a title leaves for the value.
+fn value_room(outline: Rect, name: &Line<'_>) -> u16 {
+    const AROUND: u16 = 8;
+    let used = u16::try_from(name.width()).unwrap_or(u16::MAX);
+    outline.width.saturating_sub(used.saturating_add(AROUND))
+}
+
+/// The producer that a pane is about, in full and then short: what fits beside the value is taken.
+fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
+    let Some(producer) = scene.producer().filter(|_| pane.is_of_one_producer()) else {
+        return Vec::new();
+    };
+    let name = names::producer(scene.config(), producer);
+    [scene.producer_words(producer).as_str(), name]
+        .into_iter()
+        .map(|words| text::visible(words).into_owned())
+        .collect()
+}
+
+/// Which way there is more, for the focused pane.
+fn scrolled(scene: &Scene<'_>, pane: Pane, extent: Extent) -> String {
+    let glyphs = scene.theme().glyphs;
+    let place = scene.model.scroll_of(pane, extent);
+    let (back, on) = (place > 0, place < extent.scroll_max());
+    let (above, below) = if pane == Pane::Events {
+        (on, back)
+    } else {
+        (back, on)
+    };
+    let above = if above { glyphs.more_above } else { "" };
+    let below = if below { glyphs.more_below } else { "" };
+    format!(" {above}{below}")
+}
+
+/// `5 Cluster 6 Warn 7 Events …`, the one that shows in full.
+fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
+    let styles = scene.theme().styles;
+    let room = slot.outline.width.saturating_sub(6);
+    let spelled: u16 = slot
+        .panes
+        .iter()
+        .map(|pane| text::width(scene.short_name(*pane)) + 3)
+        .sum();
+    let mut spans = Vec::new();
+    for &pane in slot.panes {
+        let focused = scene.model.is_focused(pane);
+        spans.push(Span::styled(
+            format!("{}", pane.digit()),
+            styles.text.accent,
+        ));
+        if pane == shown {
+            let style = if focused {
+                styles.frame.title_focused
+            } else {
+                styles.frame.title
+            };
+            spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
+        } else if spelled <= room {
+            spans.push(Span::styled(
+                format!(" {}", scene.short_name(pane)),
+                styles.text.dim,
+            ));
+        }
+        spans.push(Span::raw(" "));
+    }
+    spans.pop();
+    Line::from(spans)
+}

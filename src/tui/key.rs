@@ -1,0 +1,115 @@
+//! A key, and its name in configuration files, key scripts, the footer and the help.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+
+/// Keys that are no character; of two names the first is shown.
+const NAMES: [(&str, KeyCode); 20] = [
+    ("Space", KeyCode::Char(' ')),
+    ("Enter", KeyCode::Enter),
+    ("Return", KeyCode::Enter),
+    ("Esc", KeyCode::Esc),
+    ("Escape", KeyCode::Esc),
+    ("Tab", KeyCode::Tab),
+    ("Shift+Tab", KeyCode::BackTab),
+    ("BackTab", KeyCode::BackTab),
+    ("Backspace", KeyCode::Backspace),
+    ("Delete", KeyCode::Delete),
+    ("Left", KeyCode::Left),
+    ("Right", KeyCode::Right),
+    ("Up", KeyCode::Up),
+    ("Down", KeyCode::Down),
+    ("Home", KeyCode::Home),
+    ("End", KeyCode::End),
+    ("PgUp", KeyCode::PageUp),
+    ("PageUp", KeyCode::PageUp),
+    ("PgDn", KeyCode::PageDown),
+    ("PageDown", KeyCode::PageDown),
+];
+const MODIFIERS: [(&str, KeyModifiers); 2] = [
+    ("Ctrl+", KeyModifiers::CONTROL),
+    ("Alt+", KeyModifiers::ALT),
+];
+
+/// One key of a binding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Key {
+    /// The key.
+    pub code: KeyCode,
+    /// With Ctrl, Alt, or neither; Shift is part of a character.
+    pub modifiers: KeyModifiers,
+}
+
+impl From<&KeyEvent> for Key {
+    /// Shift is part of a character, and terminals disagree about it elsewhere.
+    fn from(event: &KeyEvent) -> Self {
+        let wanted = KeyModifiers::CONTROL | KeyModifiers::ALT;
+        let modifiers = event.modifiers & wanted;
+        let code = match event.code {
+            KeyCode::Char(c) if modifiers.contains(KeyModifiers::CONTROL) => {
+                KeyCode::Char(c.to_ascii_lowercase())
+            }
+            KeyCode::Tab if event.modifiers.contains(KeyModifiers::SHIFT) => KeyCode::BackTab,
+            code => code,
+        };
+        Self { code, modifiers }
+    }
+}
+
+impl From<Key> for KeyEvent {
+    fn from(key: Key) -> Self {
+        Self::new(key.code, key.modifiers)
+    }
+}
+
+impl FromStr for Key {
+    type Err = String;
+
+    /// A character, `Space`, `Enter`, `F5`, `Ctrl+R`, `Alt+x`.
+    fn from_str(name: &str) -> Result<Self, String> {
+        let (mut modifiers, mut rest) = (KeyModifiers::NONE, name);
+        for (prefix, modifier) in MODIFIERS {
+            if let Some((head, tail)) = rest.split_at_checked(prefix.len())
+                && head.eq_ignore_ascii_case(prefix)
+            {
+                (modifiers, rest) = (modifiers | modifier, tail);
+            }
+        }
+        let code =
+            code(rest).ok_or_else(|| format!("there is no key `{}`", name.escape_debug()))?;
+        Ok(Self::from(&KeyEvent::new(code, modifiers)))
+    }
+}
+
+fn code(name: &str) -> Option<KeyCode> {
+    if let Ok(only) = name.parse::<char>() {
+        return (!only.is_control()).then_some(KeyCode::Char(only));
+    }
+    if let Some((_, code)) = NAMES
+        .iter()
+        .find(|(known, _)| known.eq_ignore_ascii_case(name))
+    {
+        return Some(*code);
+    }
+    let number = name.strip_prefix(['f', 'F'])?.parse().ok()?;
+    (1..=12).contains(&number).then_some(KeyCode::F(number))
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (prefix, modifier) in MODIFIERS {
+            if self.modifiers.contains(modifier) {
+                f.write_str(prefix)?;
+            }
+        }
+        match (NAMES.iter().find(|(_, code)| *code == self.code), self.code) {
+            (Some((name, _)), _) => f.write_str(name),
+            (None, KeyCode::Char(c)) if self.modifiers.contains(KeyModifiers::CONTROL) => {
+                write!(f, "{}", c.to_ascii_uppercase())
+            }
+            (None, code) => write!(f, "{code}"),
+        }
+    }
+}

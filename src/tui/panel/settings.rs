@@ -1,0 +1,40 @@
+//! The settings: each with all of its values, and what the selected one is for.
+
+use clap::ValueEnum;
+use ratatui::text::{Line, Span};
+
+use crate::tui::model::Model;
+use crate::tui::settings::{Setting, word};
+
+/// All lines of the dialog.
+pub fn lines(model: &Model, selected: Setting) -> Vec<Line<'static>> {
+    let styles = model.theme.styles.text;
+    let mut lines = Vec::new();
+    for &setting in Setting::value_variants() {
+        let (mark, style) = if setting == selected {
+            (model.theme.glyphs.selected, styles.selected)
+        } else {
+            (" ", styles.plain)
+        };
+        let mut line = Line::from(Span::styled(
+            format!("{mark} {:<16}", word(&setting)),
+            style,
+        ));
+        let now = model.settings.get(setting);
+        line.extend(setting.values().into_iter().map(|value| {
+            if value == now {
+                Span::styled(format!(" [{value}]"), styles.strong)
+            } else {
+                Span::styled(format!(" {value}"), styles.dim)
+            }
+        }));
+        lines.push(line);
+    }
+    let more = "Keys, presets and styles are changed in a file: kdrill config init";
+    lines.extend([
+        Line::default(),
+        Line::from(selected.help()),
+        Line::styled(more, styles.dim),
+    ]);
+    lines
+}

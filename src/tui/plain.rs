@@ -1,0 +1,277 @@
+//! The plain face: one line for each change of state, and no box, colour or moving cursor. It is
+//! for screen readers, dumb terminals and logs.
+//!
+//! It drives the same [`Run`] as the dashboard; a typed line goes through the same prompt.
+
+mod changes;
+
+use std::io::{self, Write};
+use std::sync::mpsc::{Receiver, RecvTimeoutError};
+use std::time::Duration;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use tokio::time::Instant;
+
+use crate::session::Session;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::input::FRAME;
+use crate::tui::model::{Layer, Notice, Origin, Rehearsing};
+use crate::tui::msg::{Effect, Msg, Trouble};
+use crate::tui::pace::{Motion, Speed};
+use crate::tui::pane::Pane;
+use crate::tui::run::{Patience, Run};
+use crate::tui::settings::{Switch, meant, words};
+use crate::tui::shell::{Exit, Options, Outcome};
+use crate::tui::theme::Charset;
+use crate::tui::{draw, panel, text};
+
+use changes::Changes;
+
+/// Simulated time between two looks at what changed: the same at every speed, and so are the lines.
+const LOOK: SimSpan = SimSpan::from_millis(100);
+/// What sheets and panes are laid out for.
+const PAGE: Rect = Rect::new(0, 0, 160, 200);
+/// Lines of a pane that leave no room for its chart.
+const ABOVE_CHART: u16 = 5;
+/// What stands for the dashboard's keys.
+const USAGE: &str = "Enter pauses or goes on. Type status, show PANE, why [PANE], next-producer, faster, slower, flip, help [WORD], quit, or any command.";
+
+/// Tells a run to `out`. With a `keyboard`, until somebody leaves; without, until it is over.
+pub fn tell(
+    session: Session,
+    options: &Options,
+    keyboard: Option<&Receiver<String>>,
+    out: &mut dyn Write,
+) -> io::Result<Outcome> {
+    let mut teller = Teller {
+        run: options.open(session, Origin::CommandLine),
+        options,
+        out,
+        changes: Changes::default(),
+    };
+    teller.begin(keyboard.is_some())?;
+    // Where nobody types, time is waited for on a channel that stays silent.
+    let (_never_sends, silent) = std::sync::mpsc::channel();
+    while keyboard.is_some() || teller.run.is_moving() {
+        let hurries = teller.run.is_moving() && teller.run.model.pace.speed == Speed::Max;
+        let began = Instant::now();
+        match keyboard
+            .unwrap_or(&silent)
+            .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
+        {
+            Ok(line) if matches!(line.trim(), "quit" | "q") => break,
+            Err(RecvTimeoutError::Disconnected) => break,
+            Ok(line) => teller.obey(line.trim())?,
+            Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
+        }
+        if keyboard.is_none() {
+            teller.run.model.pace.motion = Motion::Running;
+        }
+        options.publish(&teller.run);
+    }
+    options.close(&teller.run);
+    Ok(Outcome {
+        exit: Exit::Quit,
+        run: Some(teller.run),
+        last_frame: None,
+    })
+}
+
+struct Teller<'a> {
+    run: Box<Run>,
+    options: &'a Options,
+    out: &'a mut dyn Write,
+    changes: Changes,
+}
+
+impl Teller<'_> {
+    fn begin(&mut self, is_listened_to: bool) -> io::Result<()> {
+        self.run.patience = Patience::Whole;
+        self.run.model.change(|settings| {
+            settings.charset = Some(Charset::Ascii);
+            if !is_listened_to {
+                settings.presenter = Switch::Off;
+            }
+        });
+        let scenario = self.run.session.scenario();
+        let (name, seed, end) = (
+            text::visible(&scenario.name),
+            scenario.config.seed,
+            self.run.session.end(),
+        );
+        writeln!(self.out, "{name}, seed {seed}, runs until {end}")?;
+        self.answer()?;
+        if is_listened_to {
+            writeln!(self.out, "{USAGE}")?;
+            // A briefing is read before time begins.
+            if self.run.model.rehearsing == Rehearsing::UnderWay {
+                self.obey("")?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets so much real time pass, a look at a time.
+    fn pass(&mut self, elapsed: Duration) -> io::Result<()> {
+        let now = self.run.session.now();
+        let target = self
+            .run
+            .model
+            .pace
+            .target(now, elapsed)
+            .min(now + LOOK.times(100));
+        while self.run.is_moving() && self.run.session.now() < target {
+            let looks = self.run.session.now().as_nanos() / LOOK.as_nanos();
+            let look = SimTime::ZERO + LOOK.times(looks + 1);
+            self.run.horizon = look.min(target);
+            self.apply(Msg::Frame(elapsed));
+            if self.run.session.now() == look || !self.run.is_moving() {
+                for line in self.changes.take(&self.run.scene()) {
+                    writeln!(self.out, "{line}")?;
+                }
+                self.answer()?;
+            }
+            if self.run.session.is_over() {
+                self.status()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn obey(&mut self, line: &str) -> io::Result<()> {
+        let line = line.trim_start_matches(':');
+        match line.split_whitespace().collect::<Vec<_>>()[..] {
+            [] => return self.pace(Msg::TogglePause),
+            ["faster"] => return self.pace(Msg::Faster),
+            ["slower"] => return self.pace(Msg::Slower),
+            ["status"] => return self.status(),
+            ["help" | "?"] => return writeln!(self.out, "{USAGE} `help command` lists those."),
+            ["flip"] => self.apply(Msg::Flip),
+            ["next-producer"] => {
+                self.apply(Msg::ProducerNext);
+                return self.show(Pane::Fill);
+            }
+            ["why"] => self.apply(Msg::AskWhy),
+            [verb @ ("why" | "show"), ref name @ ..] => {
+                let Some(pane) = meant(&name.join(" ")) else {
+                    return writeln!(
+                        self.out,
+                        "error: the panes are {}",
+                        words::<Pane>().join(", ")
+                    );
+                };
+                self.apply(Msg::Focus(pane));
+                if verb == "show" {
+                    return self.show(pane);
+                }
+                self.apply(Msg::AskWhy);
+            }
+            _ => {
+                let before = self.run.session.now();
+                for msg in [Msg::OpenPrompt, Msg::Paste(line.to_owned()), Msg::Accept] {
+                    self.apply(msg);
+                }
+                // What was jumped over is not told.
+                if self.run.session.now() != before {
+                    self.changes.take(&self.run.scene());
+                }
+            }
+        }
+        self.answer()
+    }
+
+    fn apply(&mut self, msg: Msg) {
+        for effect in self.run.apply(msg, &self.options.load) {
+            if let Effect::Remember(line) = effect {
+                self.options.remember(&self.run, &line);
+            }
+        }
+    }
+
+    fn pace(&mut self, msg: Msg) -> io::Result<()> {
+        self.apply(msg);
+        let (now, speed) = (self.run.session.now(), self.run.model.pace.speed.name());
+        let state = if self.run.is_moving() {
+            "running"
+        } else {
+            "paused"
+        };
+        writeln!(self.out, "{now} {state}, speed {speed}")
+    }
+
+    /// Says what the dashboard would show in its footer or lay on top, and closes it.
+    fn answer(&mut self) -> io::Result<()> {
+        let model = &mut self.run.model;
+        match model
+            .prompt
+            .trouble
+            .take()
+            .map(Notice::Failed)
+            .or(model.notice.take())
+        {
+            Some(Notice::Done(words)) => writeln!(self.out, "{}", text::visible(&words))?,
+            Some(Notice::Failed(Trouble { text: wrong, hint })) => {
+                let hint = hint.map_or_else(String::new, |hint| format!("; {hint}"));
+                writeln!(
+                    self.out,
+                    "error: {}",
+                    text::visible(&(wrong + &hint).replace('\n', " "))
+                )?;
+            }
+            None => {}
+        }
+        if self.run.model.layer != Layer::None {
+            let sheet = draw::overlay_text(&self.run.scene(), PAGE);
+            write!(self.out, "{}", sheet.unwrap_or_default())?;
+            self.apply(Msg::Close);
+        }
+        Ok(())
+    }
+
+    /// The title of every pane.
+    fn status(&mut self) -> io::Result<()> {
+        Pane::ALL.into_iter().try_for_each(|pane| self.title(pane))
+    }
+
+    fn title(&mut self, pane: Pane) -> io::Result<()> {
+        let scene = self.run.scene();
+        let value = panel::read(&scene, pane, PAGE).value(PAGE.width);
+        let producer = scene.producer().filter(|_| pane.is_of_one_producer());
+        let of = producer.map_or_else(String::new, |one| {
+            format!(" of {}", scene.producer_words(one))
+        });
+        writeln!(
+            self.out,
+            "{} {}{of}: {value}",
+            scene.now(),
+            scene.content(pane).name()
+        )
+    }
+
+    /// The words and figures of a pane.
+    fn show(&mut self, pane: Pane) -> io::Result<()> {
+        self.title(pane)?;
+        let area = if pane.is_of_one_producer() {
+            Rect {
+                height: ABOVE_CHART,
+                ..PAGE
+            }
+        } else {
+            PAGE
+        };
+        let (scene, mut buffer) = (self.run.scene(), Buffer::empty(area));
+        panel::read(&scene, pane, area).draw(area, &mut buffer);
+        for line in text::of_buffer(&buffer).lines() {
+            let is_bar = |word: &&str| 1 < word.len() && !word.contains(char::is_alphanumeric);
+            let words: Vec<&str> = line
+                .split_whitespace()
+                .filter(|word| !is_bar(word))
+                .collect();
+            if !words.is_empty() {
+                writeln!(self.out, "{}", words.join(" "))?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,89 @@
+//! What changed since the last look, in lines: events, warnings, alerts, steps, expectations.
+
+use crate::insight::kind::{Severity, severity};
+use crate::insight::sentence::sentence;
+use crate::insight::warning::Standing;
+use crate::sim::time::SimTime;
+use crate::tui::cue::{News, What};
+use crate::tui::scene::Scene;
+use crate::tui::text;
+
+/// Events of one look at most: nobody listens to a storm of retries.
+const EVENTS_MAX: usize = 20;
+
+/// What was told so far.
+#[derive(Debug, Default)]
+pub(super) struct Changes {
+    news: News,
+    facts: u64,
+    warnings: Vec<Standing>,
+}
+
+impl Changes {
+    /// The lines since the last call, each with its moment.
+    pub(super) fn take(&mut self, scene: &Scene<'_>) -> Vec<String> {
+        let mut changes = self.events(scene);
+        changes.extend(self.warnings(scene));
+        for cue in self.news.take(scene) {
+            let kind = match cue.what {
+                What::Fact(_) => continue,
+                What::Fired(_) | What::Resolved(_) => "",
+                What::Step(_) => "step: ",
+                What::Judged(..) => "expectation: ",
+            };
+            changes.push((cue.at, format!("{kind}{}", cue.words(scene))));
+        }
+        changes
+            .iter()
+            .map(|(at, words)| format!("{at} {}", text::visible(words)))
+            .collect()
+    }
+
+    /// New lines of the event log above the everyday; what only repeats a line is no change.
+    fn events(&mut self, scene: &Scene<'_>) -> Vec<(SimTime, String)> {
+        let log = scene.session.insight().log();
+        let told = std::mem::replace(&mut self.facts, log.seen());
+        let mut before = log.seen();
+        let fresh = log.entries().rev().take_while(|entry| {
+            before -= entry.count;
+            told <= before
+        });
+        let fresh: Vec<_> = fresh
+            .map(|entry| &entry.first)
+            .filter(|one| severity(&one.fact) != Severity::Info && !scene.hides(one.at, &one.fact))
+            .collect();
+        let oldest = fresh.iter().rev().take(EVENTS_MAX);
+        let mut lines: Vec<_> = oldest
+            .map(|one| (one.at, sentence(&one.fact, scene.config())))
+            .collect();
+        if EVENTS_MAX < fresh.len() {
+            lines.push((
+                scene.now(),
+                format!("and {} more events", fresh.len() - EVENTS_MAX),
+            ));
+        }
+        lines
+    }
+
+    fn warnings(&mut self, scene: &Scene<'_>) -> Vec<(SimTime, String)> {
+        let all = scene.session.insight().warnings().all();
+        let before = std::mem::replace(
+            &mut self.warnings,
+            all.iter().map(|one| one.standing).collect(),
+        );
+        let changed = all
+            .iter()
+            .enumerate()
+            .filter(|(place, one)| before.get(*place) != Some(&one.standing) && !scene.is_secret());
+        changed
+            .map(|(_, one)| {
+                let kind = if one.standing == Standing::Active {
+                    "warning"
+                } else {
+                    "no longer"
+                };
+                (scene.now(), format!("{kind}: {}", one.text))
+            })
+            .collect()
+    }
+}

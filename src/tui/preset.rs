@@ -1,0 +1,85 @@
+//! Presets: a few panes with much room each, for one question.
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+
+use crate::tui::pane::Pane;
+
+/// Which panes are shown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub enum Preset {
+    /// All panes.
+    Overview,
+    /// Buffer, waiting, and what becomes of records.
+    Producer,
+    /// Load, skew and lag.
+    Partitions,
+    /// Markers, owners and readers.
+    Transactions,
+    /// Brokers, links and leaders.
+    Cluster,
+    /// Playbook and alerts, beside what one looks at when paged.
+    Rehearsal,
+}
+
+/// The panes of each preset, as rows from the top. One without rows shows all panes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Layouts(BTreeMap<Preset, Vec<Vec<Pane>>>);
+
+impl Default for Layouts {
+    fn default() -> Self {
+        use Pane::{
+            Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings,
+        };
+        Self(BTreeMap::from([
+            (
+                Preset::Producer,
+                vec![vec![Fill, Wait], vec![Ledger], vec![Warnings, Events]],
+            ),
+            (
+                Preset::Partitions,
+                vec![vec![Partitions], vec![Markers, Warnings]],
+            ),
+            (
+                Preset::Transactions,
+                vec![vec![Markers], vec![Events], vec![Partitions, Warnings]],
+            ),
+            (
+                Preset::Cluster,
+                vec![vec![Cluster], vec![Partitions, Events]],
+            ),
+            (
+                Preset::Rehearsal,
+                vec![vec![Expectations, Cluster], vec![Partitions, Events]],
+            ),
+        ]))
+    }
+}
+
+impl Layouts {
+    /// The rows of a preset: at least one, and none of them empty.
+    pub fn rows(&self, preset: Preset) -> Option<&[Vec<Pane>]> {
+        self.0.get(&preset).map(Vec::as_slice)
+    }
+
+    /// Its panes, in the order in which Tab goes through them.
+    pub fn panes(&self, preset: Preset) -> Vec<Pane> {
+        self.rows(preset)
+            .map_or_else(|| Pane::ALL.to_vec(), <[_]>::concat)
+    }
+
+    /// Gives a preset other rows, or says why they are none.
+    pub fn set(&mut self, preset: Preset, rows: Vec<Vec<Pane>>) -> Result<(), &'static str> {
+        if rows.is_empty() || rows.iter().any(Vec::is_empty) {
+            return Err("a preset needs a pane in every row");
+        }
+        let mut panes = rows.concat();
+        panes.sort_unstable();
+        if panes.windows(2).any(|pair| pair[0] == pair[1]) {
+            return Err("a pane can stand only once in a preset");
+        }
+        self.0.insert(preset, rows);
+        Ok(())
+    }
+}

@@ -1,0 +1,194 @@
+//! How somebody likes the screen. One list of [`Setting`]s serves the dialog in the app, the
+//! configuration file, its template and its schema.
+
+pub mod describe;
+pub mod file;
+
+use clap::ValueEnum;
+use ratatui::style::Style;
+
+use crate::tui::keymap::Keymap;
+use crate::tui::preset::{Layouts, Preset};
+use crate::tui::theme::{Charset, Colors, Marker, Theme, ThemeName};
+
+/// The value that leaves a setting to the terminal.
+const AUTO: &str = "auto";
+
+/// How somebody likes the screen.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Settings {
+    /// The choice of colours.
+    pub theme: ThemeName,
+    /// How many colours are used; `None` is as many as the terminal has.
+    pub colors: Option<Colors>,
+    /// Which characters are used; `None` is those of the locale.
+    pub charset: Option<Charset>,
+    /// What charts are drawn with.
+    pub marker: Marker,
+    /// Which panes are shown.
+    pub preset: Preset,
+    /// Whether the mouse is listened to.
+    pub mouse: Switch,
+    /// Captions, a big clock, a pause at each mark.
+    pub presenter: Switch,
+    /// Whether the last frame stays in the terminal.
+    pub leave_last_frame: Switch,
+    /// Keys.
+    pub keymap: Keymap,
+    /// The panes of each preset.
+    pub layouts: Layouts,
+    /// Styles in place of the theme's, by name.
+    pub styles: Vec<(&'static str, Style)>,
+    terminal: (Colors, Charset),
+}
+
+/// On or off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Switch {
+    /// Off.
+    Off,
+    /// On.
+    On,
+}
+
+/// A setting that is one of a few words. What is said of each here is its help.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Setting {
+    /// The choice of colours.
+    Theme,
+    /// How many colours are used; auto asks the terminal.
+    Colors,
+    /// Which characters are used; auto asks the locale.
+    Charset,
+    /// What charts are drawn with.
+    Marker,
+    /// Which panes are shown.
+    Preset,
+    /// Click a pane, turn the wheel, drag the timeline; Shift selects text.
+    Mouse,
+    /// Captions, a big clock, and a pause at each mark.
+    Presenter,
+    /// The last frame stays in the terminal when kdrill is left.
+    LeaveLastFrame,
+}
+
+impl Settings {
+    /// The defaults, on a terminal that can do so much.
+    pub fn new(colors: Colors, charset: Charset) -> Self {
+        Self {
+            theme: ThemeName::Terminal,
+            colors: None,
+            charset: None,
+            marker: Marker::Braille,
+            preset: Preset::Overview,
+            mouse: Switch::Off,
+            presenter: Switch::Off,
+            leave_last_frame: Switch::Off,
+            keymap: Keymap::default(),
+            layouts: Layouts::default(),
+            styles: Vec::new(),
+            terminal: (colors, charset),
+        }
+    }
+
+    /// The looks that they come to.
+    pub fn looks(&self) -> Theme {
+        let (colors, charset) = self.terminal;
+        let styles = self
+            .theme
+            .styles(self.colors.unwrap_or(colors), &self.styles);
+        Theme::new(&styles, self.charset.unwrap_or(charset), self.marker)
+    }
+
+    /// The value of a setting: one of its [`Setting::values`].
+    pub fn get(&self, setting: Setting) -> String {
+        match setting {
+            Setting::Theme => word(&self.theme),
+            Setting::Colors => self.colors.as_ref().map_or(AUTO.to_owned(), word),
+            Setting::Charset => self.charset.as_ref().map_or(AUTO.to_owned(), word),
+            Setting::Marker => word(&self.marker),
+            Setting::Preset => word(&self.preset),
+            Setting::Mouse => word(&self.mouse),
+            Setting::Presenter => word(&self.presenter),
+            Setting::LeaveLastFrame => word(&self.leave_last_frame),
+        }
+    }
+
+    /// Changes a setting; `None` where it has no such value.
+    pub fn set(&mut self, setting: Setting, value: &str) -> Option<()> {
+        match setting {
+            Setting::Theme => self.theme = meant(value)?,
+            Setting::Colors if value == AUTO => self.colors = None,
+            Setting::Colors => self.colors = Some(meant(value)?),
+            Setting::Charset if value == AUTO => self.charset = None,
+            Setting::Charset => self.charset = Some(meant(value)?),
+            Setting::Marker => self.marker = meant(value)?,
+            Setting::Preset => self.preset = meant(value)?,
+            Setting::Mouse => self.mouse = meant(value)?,
+            Setting::Presenter => self.presenter = meant(value)?,
+            Setting::LeaveLastFrame => self.leave_last_frame = meant(value)?,
+        }
+        Some(())
+    }
+
+    /// Gives a setting the value so many places on, or back.
+    pub fn turn(&mut self, setting: Setting, places: isize) {
+        if let Some(value) = round(&setting.values(), &self.get(setting), places) {
+            self.set(setting, value);
+        }
+    }
+}
+
+impl Default for Settings {
+    /// Where no terminal is asked: files look the same on every machine.
+    fn default() -> Self {
+        Self::new(Colors::True, Charset::Unicode)
+    }
+}
+
+impl Setting {
+    /// What it can be.
+    pub fn values(self) -> Vec<String> {
+        let or_auto = |words: Vec<String>| [vec![AUTO.to_owned()], words].concat();
+        match self {
+            Self::Theme => words::<ThemeName>(),
+            Self::Colors => or_auto(words::<Colors>()),
+            Self::Charset => or_auto(words::<Charset>()),
+            Self::Marker => words::<Marker>(),
+            Self::Preset => words::<Preset>(),
+            Self::Mouse | Self::Presenter | Self::LeaveLastFrame => words::<Switch>(),
+        }
+    }
+
+    /// What it is for, in a line.
+    pub fn help(self) -> String {
+        let help = self
+            .to_possible_value()
+            .and_then(|value| value.get_help().map(ToString::to_string));
+        help.unwrap_or_default()
+    }
+}
+
+/// A value as it is written on the command line and in the file.
+pub fn word<T: ValueEnum>(value: &T) -> String {
+    value
+        .to_possible_value()
+        .map_or_else(String::new, |value| value.get_name().to_owned())
+}
+
+/// All values of a type, written so.
+pub fn words<T: ValueEnum>() -> Vec<String> {
+    T::value_variants().iter().map(word).collect()
+}
+
+/// The value that a word stands for.
+pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
+    T::from_str(word, false).ok()
+}
+
+/// What stands so many places after `from` in a ring; the first where `from` is not in it.
+pub(crate) fn round<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
+    let place = ring.iter().position(|one| one == from);
+    let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;
+    ring.get(place.map_or(0, next))
+}

@@ -1,0 +1,144 @@
+//! What both faces, the dashboard and plain lines, take from their surroundings and give back.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use ratatui::buffer::Buffer;
+
+use crate::home::State;
+use crate::report::serve::Exporter;
+use crate::session::Session;
+use crate::tui::model::{Notice, Origin};
+use crate::tui::msg::Trouble;
+use crate::tui::pace::Speed;
+use crate::tui::prompt::Prompt;
+use crate::tui::run::{Load, Run};
+use crate::tui::settings::{Setting, Settings, file, word};
+
+/// How the screen looks and runs.
+pub struct Options {
+    /// How the person likes it.
+    pub settings: Settings,
+    /// The speed at the start.
+    pub speed: Speed,
+    /// Where scenarios come from: for starting over, and for the list.
+    pub load: Load,
+    /// History, log, and whether the tour was seen.
+    pub state: State,
+    /// Where settings are kept, if anywhere.
+    pub config_file: Option<PathBuf>,
+    /// Who answers scrapes, if anybody.
+    pub exporter: Option<Exporter>,
+}
+
+/// What is shown first.
+#[derive(Debug)]
+pub enum Start {
+    /// The list of scenarios.
+    Picker,
+    /// A run.
+    Run(Box<Session>),
+    /// Two runs beside each other.
+    Pair(Box<[Session; 2]>),
+}
+
+/// What is left when the screen is.
+#[derive(Debug)]
+pub struct Outcome {
+    /// Why it was left.
+    pub exit: Exit,
+    /// The run that was shown then.
+    pub run: Option<Box<Run>>,
+    /// Its last frame, where that is to stay in the terminal.
+    pub last_frame: Option<Buffer>,
+}
+
+/// Why the screen was left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Exit {
+    /// A person left.
+    Quit,
+    /// A signal asked for it.
+    Signal(i32),
+}
+
+impl Exit {
+    /// The exit code of the process: 0, or 128 and the signal.
+    pub fn code(self) -> u8 {
+        match self {
+            Self::Quit => 0,
+            Self::Signal(signal) => u8::try_from(128 + signal).unwrap_or(255),
+        }
+    }
+}
+
+impl Options {
+    /// Puts a session before the person.
+    pub(super) fn open(&self, session: Session, origin: Origin) -> Box<Run> {
+        let scenario = session.scenario();
+        self.state.log(&format!(
+            "kdrill {} runs {} with seed {}",
+            env!("CARGO_PKG_VERSION"),
+            scenario.name,
+            scenario.config.seed
+        ));
+        let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
+        run.model.prompt = Prompt::after(self.state.history());
+        if let Some(exporter) = &self.exporter {
+            run.model.notice = Some(Notice::Done(format!("metrics are at {}", exporter.url())));
+        }
+        Box::new(run)
+    }
+
+    /// A frame of the run is shown.
+    pub(super) fn publish(&self, run: &Run) {
+        if let Some(exporter) = &self.exporter {
+            exporter.publish(&run.session);
+        }
+    }
+
+    /// A line was typed at the prompt.
+    pub(super) fn remember(&self, run: &Run, line: &str) {
+        if may_be_secret(line) {
+            return;
+        }
+        self.state.remember(line);
+        self.state
+            .log(&format!("{} typed: {line}", run.session.now()));
+    }
+
+    /// Writes a setting into the configuration file, and says so.
+    pub(super) fn keep(&self, run: &mut Run, setting: Setting) {
+        let failed = |text| Notice::Failed(Trouble { text, hint: None });
+        run.model.notice = Some(match &self.config_file {
+            None => failed("there is no place for it: set HOME or XDG_CONFIG_HOME".to_owned()),
+            Some(path) => match file::keep(path, setting, &run.model.settings) {
+                Ok(()) => Notice::Done(format!("{} is kept in {}", word(&setting), path.display())),
+                Err(cause) => failed(format!("could not write {}: {cause}", path.display())),
+            },
+        });
+    }
+
+    /// The person leaves a run.
+    pub(super) fn close(&self, run: &Run) {
+        let (now, digest) = (run.session.now(), run.session.digest());
+        self.state.log(&format!("{now} left, digest {digest:016x}"));
+    }
+}
+
+/// Whether a line may hold a credential, which no file shall.
+fn may_be_secret(line: &str) -> bool {
+    let line = line.to_lowercase();
+    ["password", "secret", "sasl.", "ssl."]
+        .iter()
+        .any(|word| line.contains(word))
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("settings", &self.settings)
+            .field("speed", &self.speed)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,75 @@
+//! The tour: five captions over a first run, each beside the pane that it speaks of.
+
+use crate::tui::keymap::ACTIONS;
+use crate::tui::model::{Model, Notice};
+use crate::tui::msg::Msg;
+use crate::tui::pane::Pane;
+
+/// A name of [`ACTIONS`] in braces stands for its key.
+const CAPTIONS: [(Pane, &str); 5] = [
+    (
+        Pane::Fill,
+        "This is a Kafka producer in simulated time. Pane 1 is its buffer: when that is full, the application is held up. {pause} pauses, {slower} and {faster} change the speed.",
+    ),
+    (
+        Pane::Wait,
+        "Pane 2 shows how much the application waits: the area is the truth, a line is what your dashboard would report. {why} asks why, in any pane.",
+    ),
+    (
+        Pane::Partitions,
+        "Digits and {focus-next} choose a pane, {expand} expands it, {sort} sorts and {filter} filters its rows. {preset-producer} to {preset-rehearsal} are presets with fewer and larger panes.",
+    ),
+    (
+        Pane::Cluster,
+        "Break something: press {command} and type `broker kill 1`. Tab completes, and Kafka's own tools answer there, such as `kafka-topics.sh --describe`.",
+    ),
+    (
+        Pane::Events,
+        "Nothing is final: {mark-before} and {mark-after} jump through time, {fork} splits the run to try two things, {save} saves it. {help} lists everything, {settings} has the themes.",
+    ),
+];
+
+/// Shows the first caption.
+pub(super) fn begin(model: &mut Model) {
+    show(model, 0);
+}
+
+/// Shows the next one, if there is a tour.
+pub(super) fn go_on(model: &mut Model) {
+    if let Some(place) = model.tour {
+        show(model, place + 1);
+    }
+}
+
+/// Ends the tour.
+pub(super) fn end(model: &mut Model) {
+    model.tour = None;
+    let key = model.settings.keymap.key_of(&Msg::Tour);
+    model.notice = Some(Notice::Done(format!("{key} shows the tour again")));
+}
+
+/// How far the tour is, and what it says now.
+pub(super) fn caption(model: &Model) -> Option<(String, String)> {
+    let place = model.tour?;
+    let (_, words) = CAPTIONS.get(place)?;
+    let keymap = &model.settings.keymap;
+    let words = ACTIONS
+        .iter()
+        .fold((*words).to_owned(), |words, (name, action)| {
+            words.replace(
+                &format!("{{{name}}}"),
+                &format!("`{}`", keymap.key_of(action)),
+            )
+        });
+    Some((format!("Tour {}/{}", place + 1, CAPTIONS.len()), words))
+}
+
+fn show(model: &mut Model, place: usize) {
+    match CAPTIONS.get(place) {
+        Some((pane, _)) => {
+            model.tour = Some(place);
+            model.focus_on(*pane);
+        }
+        None => end(model),
+    }
+}

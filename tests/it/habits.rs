@@ -1,0 +1,190 @@
+//! What hands expect of a terminal program: search, sort, mouse, clipboard, a tour.
+
+use std::time::Duration;
+
+use crossterm::event::MouseEventKind::{Down, Drag, ScrollDown};
+use crossterm::event::{KeyCode, KeyModifiers, MouseButton::Left, MouseEvent, MouseEventKind};
+use kdrill::tui::Patience;
+use kdrill::tui::mouse::Grip;
+use kdrill::tui::msg::{Effect, Msg};
+use kdrill::tui::pace::Speed;
+use kdrill::tui::pane::Pane;
+
+use crate::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};
+use crate::support::seconds;
+
+fn first_partition(stage: &Stage) -> String {
+    let text = stage.text();
+    text.split_whitespace()
+        .find(|word| word.starts_with("events-"))
+        .expect("a row")
+        .to_owned()
+}
+
+#[test]
+fn sorting_brings_the_hottest_partition_to_the_top_or_the_coldest() {
+    let stage = Stage::new("hot-key", MEDIUM)
+        .at(20.0)
+        .type_in("3eo")
+        .shows("by records/s↓");
+    assert_eq!(first_partition(&stage), "events-7");
+    assert_eq!(first_partition(&stage.type_in("O")), "events-4");
+}
+
+#[test]
+fn a_filtered_partition_is_still_measured_against_all_others() {
+    Stage::new("hot-key", MEDIUM)
+        .at(20.0)
+        .type_in("3e/-7")
+        .lacks("events-6")
+        .shows("▲2,105");
+}
+
+#[test]
+fn a_clients_metrics_are_filtered_by_name() {
+    Stage::new("full-buffer", MEDIUM)
+        .at(2.0)
+        .type_in("e")
+        .shows("batch-size-avg")
+        .type_in("/queue avg")
+        .shows("record-queue-time-avg")
+        .lacks("batch-size-avg");
+}
+
+#[test]
+fn the_help_is_searched_for_keys_and_commands_alike() {
+    let stage = Stage::new("zombie", MEDIUM)
+        .type_in("?/pause")
+        .shows("pause, or go on")
+        .shows("broker pause")
+        .lacks("slower");
+    stage.press(&[ESC]).shows("slower");
+    Stage::new("zombie", MEDIUM)
+        .type_in(":help election")
+        .press(&[ENTER])
+        .shows("kafka-leader-election.sh")
+        .lacks("slower");
+}
+
+#[test]
+fn what_a_tool_printed_is_searched_and_copied() {
+    let stage = Stage::new("hot-key", MEDIUM)
+        .type_in(":kafka-topics.sh --describe")
+        .press(&[ENTER])
+        .type_in("/partition: 11")
+        .press(&[ENTER])
+        .type_in("y");
+    let Some(Effect::Clipboard(text)) = stage.left.last() else {
+        panic!("{:?}", stage.left)
+    };
+    assert!(
+        text.contains("Partition: 11") && !text.contains("Partition: 10"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_focused_pane_is_copied_with_its_title() {
+    let stage = Stage::new("full-buffer", MEDIUM).at(2.0).type_in("5y");
+    let [Effect::Clipboard(text)] = &stage.left[..] else {
+        panic!("{:?}", stage.left)
+    };
+    insta::assert_snapshot!(text);
+}
+
+#[test]
+fn the_tour_has_five_captions_which_fit_the_smallest_screen() {
+    let mut stage = Stage::new("full-buffer", SMALL).type_in("T");
+    for (place, last_word) in (1..).zip(["speed.", "pane.", "panes.", "--describe.", "themes."]) {
+        stage = stage
+            .shows(&format!("Tour {place}/5"))
+            .shows(last_word)
+            .lacks("{")
+            .press(&[ENTER]);
+    }
+    stage.shows("T shows the tour again");
+}
+
+#[test]
+fn a_setting_takes_effect_while_it_is_changed() {
+    let stage = Stage::new("full-buffer", SMALL)
+        .type_in("Sjj")
+        .press(&[KeyCode::Left])
+        .shows("[ascii]")
+        .shows("color-blind mono");
+    assert!(stage.text().is_ascii());
+}
+
+#[test]
+fn a_presenter_pauses_at_each_mark_at_any_speed() {
+    let mut stage = Stage::new("full-buffer", MEDIUM).type_in("P");
+    (stage.run.model.pace.speed, stage.run.patience) = (Speed::Max, Patience::Whole);
+    for mark in [7.6, 60.0] {
+        stage
+            .run
+            .apply(Msg::Frame(Duration::from_millis(50)), &stage.load);
+        assert_eq!(stage.run.session.now(), seconds(mark));
+        stage = stage.shows("Space goes on").type_in(" ");
+    }
+}
+
+#[test]
+fn after_its_debrief_a_rehearsal_is_split_and_its_result_stays() {
+    let stage = Stage::new("slow-acks", MEDIUM)
+        .at(5.0)
+        .type_in("F")
+        .shows("after its debrief");
+    let stage = stage
+        .type_in(":give-up")
+        .press(&[ENTER, ESC, KeyCode::Home])
+        .type_in("F")
+        .shows("branch B");
+    assert_eq!(stage.run.debrief.expect("decided").verdict, "lost");
+}
+
+fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> Stage {
+    let (mut stage, mut grip) = (Stage::new("hot-key", SMALL), Grip::Free);
+    stage.run.patience = Patience::Whole;
+    for &(kind, column, row) in events {
+        for msg in grip.meaning(
+            MouseEvent {
+                kind,
+                column,
+                row,
+                modifiers,
+            },
+            &stage.run.scene(),
+        ) {
+            stage.run.apply(msg, &stage.load);
+            stage.run.measure(stage.area);
+        }
+    }
+    stage
+}
+
+#[test]
+fn a_click_focuses_a_pane_unless_shift_selects_text() {
+    let focus = |modifiers| pointed(modifiers, &[(Down(Left), 60, 5)]).run.model.focus;
+    assert_eq!(focus(KeyModifiers::NONE), Pane::Wait);
+    assert_eq!(focus(KeyModifiers::SHIFT), Pane::Fill);
+}
+
+#[test]
+fn the_wheel_scrolls_what_is_under_the_pointer() {
+    let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 5, 15); 2]);
+    assert_eq!(first_partition(&stage), "events-2");
+}
+
+#[test]
+fn the_present_follows_a_drag_that_began_on_the_timeline() {
+    let dragged_from = |row| {
+        pointed(
+            KeyModifiers::NONE,
+            &[(Down(Left), 20, row), (Drag(Left), 79, 9)],
+        )
+        .run
+        .session
+    };
+    assert!(dragged_from(1).is_over());
+    assert_eq!(dragged_from(5).now(), seconds(0.0));
+}

@@ -1,0 +1,174 @@
+//! The configuration file, and what the command line says about itself.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use clap::CommandFactory;
+use crossterm::event::KeyCode;
+use kdrill::cli::Cli;
+use kdrill::tui::settings::{Setting, Settings, describe, file};
+use kdrill::tui::theme::ThemeName;
+use proptest::prelude::*;
+use ratatui::style::Style;
+
+use crate::stage::{MEDIUM, Stage};
+use crate::support::embedded;
+
+fn read(text: &str) -> Result<Settings, String> {
+    file::parse("config.toml", text, Settings::default())
+}
+
+fn stage(text: &str) -> Stage {
+    Stage::of(
+        embedded("full-buffer"),
+        MEDIUM,
+        read(text).expect("a sound file"),
+    )
+}
+
+/// Exit code and standard output for the person whose configuration is in `home`.
+fn kdrill(home: &Path, words: &str) -> (Option<i32>, String) {
+    let output = Command::new(env!("CARGO_BIN_EXE_kdrill"))
+        .args(words.split(' '))
+        .env("XDG_CONFIG_HOME", home)
+        .current_dir(home)
+        .output()
+        .expect("it runs");
+    (
+        output.status.code(),
+        String::from_utf8_lossy(&output.stdout).into_owned(),
+    )
+}
+
+#[test]
+fn the_commented_file_says_the_defaults_and_all_of_its_examples_are_sound() {
+    let template = describe::template();
+    assert_eq!(read(&template), Ok(Settings::default()));
+    let examples: Vec<&str> = template
+        .lines()
+        .map(|line| {
+            line.strip_prefix("# ")
+                .filter(|rest| rest.contains(" = "))
+                .unwrap_or(line)
+        })
+        .collect();
+    assert_eq!(
+        read(&examples.join("\n")).unwrap().layouts,
+        Settings::default().layouts
+    );
+}
+
+#[test]
+fn every_problem_has_its_caret() {
+    let text = "theme = 'ligth'\nmose = true\n[keys]\npause = 's'\nwhy = 'Hyper'\nfork = '1'\n[presets]\ncluster = ['fill lod']\nproducer = []\n[styles]\ntone.bad = 'bold blod'\n";
+    insta::assert_snapshot!(read(text).unwrap_err());
+}
+
+proptest! {
+    #[test]
+    fn no_text_makes_the_reader_fail(
+        text in r#"(theme|\[keys\]|\[\[presets\]\]|pause|styles\.|[=\[\]{}'"\n\r é日\x1b\\1]){0,20}"#
+    ) {
+        prop_assert!(!read(&text).err().unwrap_or_default().contains('\x1b'));
+    }
+}
+
+#[test]
+fn a_key_that_is_bound_anew_works_and_is_the_one_that_is_shown() {
+    let stage = stage("[keys]\npause = 'p'\nfaster = 'Ctrl+F'")
+        .shows("p pause")
+        .shows("< Ctrl+F speed");
+    stage
+        .type_in(" ")
+        .lacks("paused")
+        .type_in("p")
+        .shows("paused")
+        .type_in("T")
+        .shows("p pauses");
+}
+
+#[test]
+fn two_actions_may_swap_their_keys() {
+    stage("[keys]\nwhy = 'i'\nfidelity = 'w'")
+        .type_in("w")
+        .shows("Fidelity of");
+}
+
+#[test]
+fn a_preset_has_the_panes_that_the_file_gives_it() {
+    stage("[presets]\ncluster = ['wait ledger']")
+        .press(&[KeyCode::F(4)])
+        .shows("9 Ledger")
+        .lacks("5 Cluster");
+}
+
+#[test]
+fn a_style_is_changed_by_its_meaning() {
+    let looks = read("[styles]\ntone.bad = 'bold white on red'")
+        .unwrap()
+        .looks();
+    assert_eq!(looks.styles.tone.bad, Style::new().bold().white().on_red());
+}
+
+#[test]
+fn keeping_a_setting_leaves_the_rest_of_the_file_as_it_was() {
+    let folder = tempfile::tempdir().unwrap();
+    let (path, text) = (
+        folder.path().join("config.toml"),
+        "# Mine\ntheme  = \"dark\" # at night\n[keys]\nwhy = 'W'\n",
+    );
+    fs::write(&path, text).unwrap();
+    let mut settings = Settings::default();
+    settings.theme = ThemeName::Light;
+    file::keep(&path, Setting::Theme, &settings).unwrap();
+    assert_eq!(
+        fs::read_to_string(path).unwrap(),
+        text.replace("dark", "light")
+    );
+}
+
+#[test]
+fn init_writes_a_file_once_and_stills_take_it_only_when_it_is_named() {
+    let home = tempfile::tempdir().unwrap();
+    let kdrill = |words| kdrill(home.path(), words);
+    assert_eq!(
+        (kdrill("config init").0, kdrill("config check").0),
+        (Some(0), Some(0))
+    );
+    fs::write(kdrill("config path").1.trim(), "charset = 'ascii'").unwrap();
+    assert_eq!(kdrill("config init").0, Some(2));
+    assert!(kdrill("shot zombie").1.contains('╭'));
+    assert!(
+        kdrill("shot zombie --config kdrill/config.toml")
+            .1
+            .contains("+ 1 Accumulator")
+    );
+}
+
+#[test]
+fn every_flag_is_in_the_help_the_manual_and_the_completions() {
+    let home = tempfile::tempdir().unwrap();
+    kdrill(home.path(), "man .");
+    let completions = kdrill(home.path(), "completions fish").1;
+    for command in Cli::command().get_subcommands() {
+        let name = command.get_name();
+        let help = kdrill(home.path(), &format!("{name} --help")).1;
+        let page = fs::read_to_string(home.path().join(format!("kdrill-{name}.1")))
+            .unwrap()
+            .replace('\\', "");
+        for flag in command.get_arguments().filter_map(clap::Arg::get_long) {
+            let completes = |line: &str| {
+                line.contains(&format!("subcommand {name}\""))
+                    && line.contains(&format!("-l {flag} "))
+            };
+            assert!(completions.lines().any(completes), "{name} {flag}");
+            assert!(
+                [&help, &page]
+                    .iter()
+                    .all(|text| text.contains(&format!("--{flag}"))),
+                "{name} {flag}"
+            );
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! A run on a screen without a terminal, for stories about what people see and press.
+
+use std::sync::Arc;
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use kdrill::scenario::Scenario;
+use kdrill::session::Session;
+use kdrill::tui::model::Origin;
+use kdrill::tui::msg::{Effect, Life};
+use kdrill::tui::pace::Speed;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
+use kdrill::tui::{Load, Run};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::{Color, Modifier};
+
+use crate::support::{embedded, seconds};
+
+/// A run on a screen without a terminal.
+pub struct Stage {
+    pub run: Run,
+    pub area: Rect,
+    pub load: Load,
+    pub left: Vec<Effect>,
+}
+
+impl Stage {
+    pub fn of(scenario: Arc<Scenario>, size: (u16, u16), settings: Settings) -> Self {
+        let run = Run::new(
+            Session::new(scenario),
+            settings,
+            Speed::REAL,
+            Origin::CommandLine,
+        );
+        let load: Load = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
+        let mut stage = Self {
+            run,
+            area: Rect::new(0, 0, size.0, size.1),
+            load,
+            left: Vec::new(),
+        };
+        stage.run.measure(stage.area);
+        stage
+    }
+
+    pub fn new(name: &str, size: (u16, u16)) -> Self {
+        Self::of(
+            embedded(name),
+            size,
+            Settings::new(Colors::True, Charset::Unicode),
+        )
+    }
+
+    /// Lets the run get to a moment, as frames would.
+    pub fn at(mut self, moment: f64) -> Self {
+        let _reached = self.run.session.advance_to(seconds(moment), u64::MAX);
+        if self.run.session.is_over() {
+            self.run.model.life = Life::Over;
+        }
+        self.run.measure(self.area);
+        self
+    }
+
+    pub fn press(mut self, keys: &[KeyCode]) -> Self {
+        for &code in keys {
+            let key = KeyEvent::new(code, KeyModifiers::NONE);
+            if let Some(msg) = self.run.meaning(&key) {
+                self.left.extend(self.run.apply(msg, &self.load));
+            }
+            self.run.measure(self.area);
+        }
+        self
+    }
+
+    pub fn type_in(self, text: &str) -> Self {
+        let keys: Vec<KeyCode> = text.chars().map(KeyCode::Char).collect();
+        self.press(&keys)
+    }
+
+    pub fn buffer(&self) -> Buffer {
+        let mut buffer = Buffer::empty(self.area);
+        let _cursor = self.run.draw(&mut buffer);
+        buffer
+    }
+
+    pub fn text(&self) -> String {
+        letters(&self.buffer(), |buffer, x, y| {
+            buffer[(x, y)].symbol().to_owned()
+        })
+    }
+
+    #[track_caller]
+    pub fn shows(self, words: &str) -> Self {
+        assert!(
+            self.text().contains(words),
+            "no {words:?} in\n{}",
+            self.text()
+        );
+        self
+    }
+
+    #[track_caller]
+    pub fn lacks(self, words: &str) -> Self {
+        assert!(
+            !self.text().contains(words),
+            "{words:?} in\n{}",
+            self.text()
+        );
+        self
+    }
+
+    /// A letter for the style of every cell: what a text cannot show.
+    pub fn styles(&self) -> String {
+        letters(&self.buffer(), |buffer, x, y| {
+            let cell = &buffer[(x, y)];
+            let letter = match cell.fg {
+                Color::Reset if cell.modifier.contains(Modifier::DIM) => '.',
+                Color::Reset if cell.modifier.contains(Modifier::BOLD) => 'B',
+                Color::Reset => ' ',
+                Color::Rgb(217, ..) => 'r',
+                Color::Rgb(207, ..) => 'y',
+                Color::Rgb(82, ..) => 'g',
+                Color::Rgb(38, ..) => 'a',
+                _ => 'c',
+            };
+            letter.to_string()
+        })
+    }
+}
+
+fn letters(buffer: &Buffer, letter: impl Fn(&Buffer, u16, u16) -> String) -> String {
+    let area = buffer.area;
+    let mut lines = Vec::new();
+    for y in area.top()..area.bottom() {
+        let line: String = (area.left()..area.right())
+            .map(|x| letter(buffer, x, y))
+            .collect();
+        lines.push(line.trim_end().to_owned());
+    }
+    lines.join("\n")
+}
+
+pub const SMALL: (u16, u16) = (80, 24);
+pub const MEDIUM: (u16, u16) = (120, 36);
+pub const LARGE: (u16, u16) = (200, 60);
+pub const ENTER: KeyCode = KeyCode::Enter;
+pub const ESC: KeyCode = KeyCode::Esc;
