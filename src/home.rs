@@ -104,6 +104,15 @@ impl State {
         let _logged = opened.and_then(|mut file| file.write_all(line.as_bytes()));
     }
 
+    /// From now on a panic leaves its message in the log, too.
+    pub fn log_panics(&self) {
+        let (state, before) = (self.clone(), std::panic::take_hook());
+        std::panic::set_hook(Box::new(move |info| {
+            state.log(&info.to_string());
+            before(info);
+        }));
+    }
+
     fn file(&self, name: &str) -> Option<PathBuf> {
         Some(self.folder.as_ref()?.join(name))
     }

@@ -99,7 +99,7 @@ fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>) -> ExitCod
         Ok(outcome) => outcome,
         Err(exit) => return exit.into(),
     };
-    let Some(debrief) = outcome.run.and_then(|run| run.debrief) else {
+    let Some(debrief) = outcome.run.and_then(|run| run.model.debrief) else {
         complain("the rehearsal was left before it was won or lost");
         return outcome.exit.code().into();
     };

@@ -1,6 +1,6 @@
 //! From the command line to the screen: which face, with which settings, and what stays afterwards.
 
-use std::io::{self, ErrorKind, IsTerminal};
+use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
@@ -9,6 +9,7 @@ use kdrill::cli::{RunArgs, ScreenArgs};
 use kdrill::headless::{Exit, catalog, complain, select};
 use kdrill::home::{self, State};
 use kdrill::report::Report;
+use kdrill::report::output::Destination;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{Origin, Overrides, Paint, Scenario, Source, load};
 use kdrill::session::Session;
@@ -77,11 +78,17 @@ pub fn show(
         config_file: screen.looks.config.clone().or_else(home::config_file),
         exporter,
     };
+    options.state.log_panics();
     let outcome = match start {
         Start::Run(session) if is_plain(screen) => {
             let keyboard = has_terminal().then(typed_lines);
-            plain::tell(*session, &options, keyboard.as_ref(), &mut io::stdout())
-                .map_err(|error| unwritten(&error))?
+            plain::tell(
+                *session,
+                &options,
+                keyboard.as_ref(),
+                &mut Destination::stdout().stream(),
+            )
+            .map_err(|error| unwritten(&error))?
         }
         start => tui::show(start, options)
             .map_err(|error| wrong_usage(format!("error: the screen cannot be used: {error}")))?,
@@ -92,11 +99,7 @@ pub fn show(
     Ok(outcome)
 }
 
-/// A reader that went away has read enough.
 fn unwritten(error: &io::Error) -> Exit {
-    if error.kind() == ErrorKind::BrokenPipe {
-        return Exit::Held;
-    }
     complain(&format!("error: could not write standard output: {error}"));
     Exit::Unwritten
 }

@@ -95,34 +95,37 @@ pub(super) enum Verb {
         record: Option<u32>,
     },
     /// Kafka's own tool: see, create and delete topics, or give one more partitions
-    #[command(name = "kafka-topics.sh")]
+    #[command(name = "kafka-topics.sh", alias = "kafka-topics")]
     KafkaTopics(KafkaTopics),
     /// Kafka's own tool: elect leaders, preferred ones or whoever is alive
-    #[command(name = "kafka-leader-election.sh")]
+    #[command(name = "kafka-leader-election.sh", alias = "kafka-leader-election")]
     KafkaLeaderElection(KafkaLeaderElection),
     /// Kafka's own tool: move partitions to other brokers
-    #[command(name = "kafka-reassign-partitions.sh")]
+    #[command(
+        name = "kafka-reassign-partitions.sh",
+        alias = "kafka-reassign-partitions"
+    )]
     KafkaReassignPartitions(KafkaReassignPartitions),
     /// Kafka's own tool: quotas of clients, configurations of topics and brokers
-    #[command(name = "kafka-configs.sh")]
+    #[command(name = "kafka-configs.sh", alias = "kafka-configs")]
     KafkaConfigs(KafkaConfigs),
     /// Kafka's own tool: see transactions, find those that hang, and end them
-    #[command(name = "kafka-transactions.sh")]
+    #[command(name = "kafka-transactions.sh", alias = "kafka-transactions")]
     KafkaTransactions(KafkaTransactions),
     /// Kafka's own tool: offsets, lag and members of consumer groups, and moving their offsets
-    #[command(name = "kafka-consumer-groups.sh")]
+    #[command(name = "kafka-consumer-groups.sh", alias = "kafka-consumer-groups")]
     KafkaConsumerGroups(KafkaConsumerGroups),
     /// Kafka's own tool: the first and last offsets of partitions
-    #[command(name = "kafka-get-offsets.sh")]
+    #[command(name = "kafka-get-offsets.sh", alias = "kafka-get-offsets")]
     KafkaGetOffsets(KafkaGetOffsets),
     /// Kafka's own tool: the batches, records and markers in a replica's files
-    #[command(name = "kafka-dump-log.sh")]
+    #[command(name = "kafka-dump-log.sh", alias = "kafka-dump-log")]
     KafkaDumpLog(KafkaDumpLog),
     /// Kafka's own tool: who controls the cluster, and who lags behind
-    #[command(name = "kafka-metadata-quorum.sh")]
+    #[command(name = "kafka-metadata-quorum.sh", alias = "kafka-metadata-quorum")]
     KafkaMetadataQuorum(KafkaMetadataQuorum),
     /// Kafka's own tool: the feature levels of the cluster
-    #[command(name = "kafka-features.sh")]
+    #[command(name = "kafka-features.sh", alias = "kafka-features")]
     KafkaFeatures(KafkaFeatures),
 }
 

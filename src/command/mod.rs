@@ -22,6 +22,7 @@ mod names;
 mod new_topics;
 mod offsets;
 mod parse;
+pub mod pipe;
 mod problem;
 mod proposal;
 mod quorum;

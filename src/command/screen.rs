@@ -31,6 +31,10 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "help [WORD…]",
         "keys and commands, or those that have these words",
     ),
+    (
+        "COMMAND | grep [-i] [-v] TEXT",
+        "only those lines of what it prints",
+    ),
 ];
 
 /// The words that commands of the screen begin with.

@@ -18,6 +18,9 @@ use super::{
     election, groups_printed, inspect, new_topics, offsets, proposal, reassign, transactions,
 };
 
+/// What `KafkaAdminClient` says when no broker answers; here at once, there after a minute.
+const NO_NODE: &str = "Timed out waiting for a node assignment.";
+
 /// The tool refused what the `line` asks for.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
     CommandProblem::new(
@@ -34,6 +37,9 @@ pub fn outcome(
     simulation: &Simulation,
 ) -> Option<Result<String, CommandProblem>> {
     let said = match command {
+        _ if finds_no_broker(line, simulation) => Err(format!(
+            "org.apache.kafka.common.errors.TimeoutException: {NO_NODE}"
+        )),
         Command::ElectLeaders {
             election,
             partition,
@@ -60,6 +66,16 @@ pub fn outcome(
     };
     let whole = 0..line.trim_end().len();
     Some(said.map_err(|text| CommandProblem::new(text.trim_end(), whole)))
+}
+
+/// Whether a line calls a tool that needs a broker, and none answers. A dump reads files.
+fn finds_no_broker(line: &str, simulation: &Simulation) -> bool {
+    let line = line.trim_start();
+    let needs_one = line.starts_with("kafka-")
+        && !line.starts_with("kafka-dump-log")
+        && !line.contains("--bootstrap-controller");
+    let mut brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    needs_one && !brokers.any(|broker| simulation.broker(broker).is_serving)
 }
 
 /// What the tool prints.

@@ -16,9 +16,10 @@ use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue::News;
+use crate::tui::keymap::Context;
 use crate::tui::model::{Layer, Origin, Sheet};
 use crate::tui::msg::{Effect, Life, Msg};
-use crate::tui::settings::Switch;
+
 use crate::tui::text;
 use crate::tui::{Load, Patience, Run};
 
@@ -177,15 +178,13 @@ impl Director {
             return;
         }
         self.tell(Msg::Frame(elapsed));
-        let model = &self.run.model;
-        let is_at_mark = model.settings.presenter == Switch::On
-            && !self.run.is_moving()
-            && model.life == Life::Going
-            && model.layer != Layer::Sheet(Sheet::Debrief);
-        if is_at_mark {
-            self.aside
-                .actions
-                .extend([Action::Wait(READING), Action::Tell(Msg::TogglePause)]);
+        // Only a presenter's mark or a debrief stops a run by itself, and nobody is there to go on.
+        if !self.run.is_moving() && self.run.model.life == Life::Going {
+            self.aside.actions.push_back(Action::Wait(READING));
+            if self.run.model.layer == Layer::Sheet(Sheet::Debrief) {
+                self.aside.actions.push_back(Action::Read);
+            }
+            self.aside.actions.push_back(Action::Tell(Msg::TogglePause));
         }
     }
 
@@ -223,7 +222,10 @@ impl Director {
     /// Does what is to be done until it has to wait.
     fn act(&mut self, at_micros: u64) {
         loop {
-            if self.aside.actions.is_empty() {
+            // A script that is in the middle of a line ends it first.
+            let types = Context::of(&self.run.model.layer).types()
+                && !matches!(self.script.actions.front(), None | Some(Action::At(_)));
+            if self.aside.actions.is_empty() && !types {
                 self.take_journal();
             }
             let track = if self.aside.actions.is_empty() {
@@ -239,9 +241,10 @@ impl Director {
                 Some(Action::Press(key)) => self.press(&key),
                 Some(Action::Tell(msg)) => self.tell(msg),
                 Some(Action::Say(words)) => self.run.model.caption = Some(words),
-                Some(Action::Read) if self.run.model.layer != Layer::None => track
-                    .actions
-                    .extend([Action::Wait(READING), Action::Tell(Msg::Close)]),
+                Some(Action::Read) if self.run.model.layer != Layer::None => {
+                    track.actions.push_front(Action::Tell(Msg::Close));
+                    track.actions.push_front(Action::Wait(READING));
+                }
                 Some(Action::At(_) | Action::Wait(_) | Action::Read) => {}
             }
         }

@@ -225,6 +225,17 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
     if !changed.is_empty() {
         append(&mut text, format_args!("\n[scenario]\n{changed}"));
     }
+    let end = SimTime::ZERO + scenario.config.duration;
+    if scenario
+        .plan
+        .as_ref()
+        .is_some_and(|plan| plan.deadline > Some(end))
+    {
+        append(
+            &mut text,
+            format_args!("\n[rehearsal]\ndeadline = \"{}\"\n", moment(end)),
+        );
+    }
     if !timeline.typed.is_empty() || overrides.until.is_some() || !drawn.is_empty() {
         text.push_str(&timeline.all());
     }

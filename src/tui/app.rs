@@ -38,7 +38,7 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
     runtime.block_on(async {
         // Signals must find their handlers before there is a terminal to give back.
         let inputs = Inputs::open()?;
-        let screen = Screen::enter(options.state.clone())?;
+        let screen = Screen::enter()?;
         App {
             screen,
             stage,

@@ -92,7 +92,7 @@ fn branched(run: &Run, focus: Option<Branch>, words: String) -> Msg {
             Life::Going
         },
         length: session.end().since(SimTime::ZERO),
-        producers: session.scenario().config.producers.len(),
+        producers: session.simulation().config().producers.len(),
         words,
     })
 }

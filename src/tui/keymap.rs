@@ -93,6 +93,7 @@ pub enum When {
     Closable,
     /// In a run that was started from the list.
     FromPicker,
+
     /// While the run is one.
     Whole,
     /// While the run is split into two branches.

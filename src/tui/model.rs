@@ -7,6 +7,7 @@ use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
 use crate::insight::why::Chain;
+use crate::rehearsal::debrief::Debrief;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::line_edit::LineEdit;
 use crate::tui::listing::{Listing, Order};
@@ -81,6 +82,8 @@ pub struct Model {
     pub origin: Origin,
     /// How far a rehearsal is, where the run is one.
     pub rehearsing: Rehearsing,
+    /// What the rehearsal came to when it was decided; going back afterwards does not change it.
+    pub debrief: Option<Debrief>,
 }
 
 /// How far a rehearsal is.
@@ -244,6 +247,7 @@ impl Model {
             notice: None,
             origin,
             rehearsing: Rehearsing::Not,
+            debrief: None,
         }
     }
 

@@ -16,6 +16,8 @@ pub use list::draw;
 
 /// Scenarios that a page key goes over.
 const PAGE: usize = 10;
+/// Where a newcomer begins.
+const FIRST: &str = "full-buffer";
 
 /// The state of the list.
 #[derive(Clone, Debug)]
@@ -51,7 +53,9 @@ pub enum Choice {
 impl Picker {
     /// The list over the whole library.
     pub fn new(theme: Theme) -> Self {
-        Self::over(library::list(), theme)
+        let mut picker = Self::over(library::list(), theme);
+        picker.select(FIRST);
+        picker
     }
 
     /// The list over these scenarios.

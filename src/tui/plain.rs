@@ -14,13 +14,13 @@ use ratatui::layout::Rect;
 use tokio::time::Instant;
 
 use crate::session::Session;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 use crate::tui::input::FRAME;
 use crate::tui::model::{Layer, Notice, Origin, Rehearsing};
 use crate::tui::msg::{Effect, Msg, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::pane::Pane;
-use crate::tui::run::{Patience, Run};
+use crate::tui::run::{Patience, Run, next_step};
 use crate::tui::settings::{Switch, meant, words};
 use crate::tui::shell::{Exit, Options, Outcome};
 use crate::tui::theme::Charset;
@@ -28,8 +28,8 @@ use crate::tui::{draw, panel, text};
 
 use changes::Changes;
 
-/// Simulated time between two looks at what changed: the same at every speed, and so are the lines.
-const LOOK: SimSpan = SimSpan::from_millis(100);
+/// Simulated time that passes at most before the keyboard is looked at again.
+const STRIDE: SimSpan = SimSpan::from_seconds(10);
 /// What sheets and panes are laid out for.
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
 /// Lines of a pane that leave no room for its chart.
@@ -60,7 +60,7 @@ pub fn tell(
             .unwrap_or(&silent)
             .recv_timeout(if hurries { Duration::ZERO } else { FRAME })
         {
-            Ok(line) if matches!(line.trim(), "quit" | "q") => break,
+            Ok(line) if matches!(line.trim(), "quit" | "q" | ":quit" | ":q") => break,
             Err(RecvTimeoutError::Disconnected) => break,
             Ok(line) => teller.obey(line.trim())?,
             Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
@@ -101,29 +101,40 @@ impl Teller<'_> {
             self.run.session.end(),
         );
         writeln!(self.out, "{name}, seed {seed}, runs until {end}")?;
+        // Not the dashboard's sheet: that names keys.
+        if let Some(rehearsal) = self
+            .run
+            .session
+            .rehearsal()
+            .filter(|_| self.run.model.rehearsing == Rehearsing::Briefing)
+        {
+            for line in rehearsal.plan().briefing.lines() {
+                writeln!(self.out, "{}", text::visible(line))?;
+            }
+            writeln!(self.out, "Time is up at {}.", rehearsal.deadline())?;
+            self.apply(Msg::Close);
+        }
         self.answer()?;
         if is_listened_to {
             writeln!(self.out, "{USAGE}")?;
             // A briefing is read before time begins.
             if self.run.model.rehearsing == Rehearsing::UnderWay {
+                writeln!(
+                    self.out,
+                    "On call, type also ack, hint, show playbook, or give-up."
+                )?;
                 self.obey("")?;
             }
         }
         Ok(())
     }
 
-    /// Lets so much real time pass, a look at a time.
+    /// Lets so much real time pass, looking at the same moments at every speed.
     fn pass(&mut self, elapsed: Duration) -> io::Result<()> {
         let now = self.run.session.now();
-        let target = self
-            .run
-            .model
-            .pace
-            .target(now, elapsed)
-            .min(now + LOOK.times(100));
+        let target = self.run.model.pace.target(now, elapsed).min(now + STRIDE);
         while self.run.is_moving() && self.run.session.now() < target {
-            let looks = self.run.session.now().as_nanos() / LOOK.as_nanos();
-            let look = SimTime::ZERO + LOOK.times(looks + 1);
+            let look = next_step(self.run.session.now());
             self.run.horizon = look.min(target);
             self.apply(Msg::Frame(elapsed));
             if self.run.session.now() == look || !self.run.is_moving() {
@@ -142,17 +153,18 @@ impl Teller<'_> {
     fn obey(&mut self, line: &str) -> io::Result<()> {
         let line = line.trim_start_matches(':');
         match line.split_whitespace().collect::<Vec<_>>()[..] {
-            [] => return self.pace(Msg::TogglePause),
+            ["pause"] if !self.run.is_moving() => {}
+            [] | ["pause"] => return self.pace(Msg::TogglePause),
             ["faster"] => return self.pace(Msg::Faster),
             ["slower"] => return self.pace(Msg::Slower),
             ["status"] => return self.status(),
-            ["help" | "?"] => return writeln!(self.out, "{USAGE} `help command` lists those."),
+            ["help" | "?"] => return writeln!(self.out, "{USAGE} `help commands` lists those."),
             ["flip"] => self.apply(Msg::Flip),
             ["next-producer"] => {
                 self.apply(Msg::ProducerNext);
                 return self.show(Pane::Fill);
             }
-            ["why"] => self.apply(Msg::AskWhy),
+            ["why"] => return self.obey("why warnings"),
             [verb @ ("why" | "show"), ref name @ ..] => {
                 let Some(pane) = meant(&name.join(" ")) else {
                     return writeln!(

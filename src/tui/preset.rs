@@ -39,7 +39,7 @@ impl Default for Layouts {
             ),
             (
                 Preset::Partitions,
-                vec![vec![Partitions], vec![Markers, Warnings]],
+                vec![vec![Partitions], vec![Markers, Warnings, Cluster]],
             ),
             (
                 Preset::Transactions,

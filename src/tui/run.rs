@@ -11,9 +11,9 @@ use ratatui::layout::{Position, Rect};
 use tokio::time::Instant;
 
 use crate::command::screen::{self, Branch, ScreenCommand};
-use crate::command::{self, CommandProblem};
+use crate::command::{self, CommandProblem, pipe};
 use crate::insight::why::why;
-use crate::rehearsal::debrief::Debrief;
+
 use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::Progress;
@@ -27,12 +27,10 @@ use crate::tui::msg::{Advanced, Completion, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::rehearsing;
 use crate::tui::scene::{Scene, ask_for_series, is_secret};
-use crate::tui::seek::{self, Target, Wait};
+use crate::tui::seek::{self, EVENTS_SLICE, Target, Wait};
 use crate::tui::settings::{Settings, Switch};
 use crate::tui::update::update;
 
-/// Things that may happen in the engine before the clock is looked at again.
-const EVENTS_SLICE: u64 = 2_000;
 /// Simulated time between two looks at what there is to be sampled, where nobody sees it pass.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
@@ -65,8 +63,6 @@ pub struct Run {
     pub patience: Patience,
     /// Frames stop at this moment, for a script that acts exactly there.
     pub horizon: SimTime,
-    /// What the rehearsal came to when it was decided; going back afterwards does not change it.
-    pub debrief: Option<Debrief>,
 }
 
 impl Run {
@@ -86,7 +82,6 @@ impl Run {
             other: None,
             patience: Patience::default(),
             horizon: SimTime::NEVER,
-            debrief: None,
         }
     }
 
@@ -199,7 +194,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
     // What comes back asks for nothing more.
     let _none = update(&mut run.model, outcome);
     if let Some(decided) = rehearsing::decided(run) {
-        run.debrief = run.session.debrief();
+        run.model.debrief = run.session.debrief();
         let _none = update(&mut run.model, decided);
     }
     left
@@ -229,7 +224,7 @@ fn command(run: &mut Run, line: &str) -> Msg {
         Some(Ok(ScreenCommand::Help(words))) => Msg::HelpOn(words),
         Some(Ok(ScreenCommand::Drop(branch))) => fork::drop_branch(run, branch),
         Some(Err(problem)) => Msg::Answered(Err(trouble(problem))),
-        None => Msg::Answered(run.session.command(line).map_err(|problem| {
+        None => Msg::Answered(give(run, line).map_err(|problem| {
             match screen::meant(line, run.session.names()) {
                 Some(verb) => Trouble {
                     hint: Some(format!("did you mean `{verb}`?")),
@@ -239,6 +234,17 @@ fn command(run: &mut Run, line: &str) -> Msg {
             }
         })),
     }
+}
+
+/// Hands a line to the session; what that says, through the line's `| grep`.
+fn give(run: &mut Run, line: &str) -> Result<String, CommandProblem> {
+    let (line, greps) = pipe::split(line)?;
+    let said = run.session.command(line)?;
+    // What it does at once is seen at once, in a paused run too.
+    moved(run, |session| {
+        let _reached = session.advance_to(session.now(), u64::MAX);
+    });
+    Ok(greps.iter().fold(said, |said, grep| grep.filter(&said)))
 }
 
 /// Writes the run as a scenario.
@@ -316,7 +322,7 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
 }
 
 /// The next multiple of [`UNSEEN_STEP`], so that a pause at a round moment is exactly there.
-fn next_step(now: SimTime) -> SimTime {
+pub(super) fn next_step(now: SimTime) -> SimTime {
     SimTime::ZERO + UNSEEN_STEP.times(now.as_nanos() / UNSEEN_STEP.as_nanos() + 1)
 }
 

@@ -209,8 +209,9 @@ impl<'a> Scene<'a> {
         self.is_secret()
             && match fact {
                 Fact::LinkChanged { .. } => true,
-                Fact::CommandApplied(_) | Fact::CommandRefused { .. } => {
-                    !self.session.journal().iter().any(|typed| typed.at == at)
+                Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
+                    let mut journal = self.session.journal().iter();
+                    !journal.any(|typed| typed.at == at && typed.command == **command)
                 }
                 _ => false,
             }

@@ -19,7 +19,7 @@ use crate::tui::widget::timeline::{Mark, MarkKind};
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);
 /// Things that may happen in the engine before the clock is looked at again.
-const EVENTS_SLICE: u64 = 2_000;
+pub(super) const EVENTS_SLICE: u64 = 2_000;
 
 /// Where to go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,7 +96,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
     let now = session.now();
     let marks = || marks.iter().map(|mark| mark.at);
     let none = |side: &str| Trouble {
-        text: format!("there is no mark {side} this moment"),
+        text: format!("there is no mark {side} this moment, as far as the run has been"),
         hint: None,
     };
     match target {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use ratatui::buffer::Buffer;
 
 use crate::home::State;
+use crate::kafka::config::is_secret;
 use crate::report::serve::Exporter;
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};
@@ -128,10 +129,7 @@ impl Options {
 
 /// Whether a line may hold a credential, which no file shall.
 fn may_be_secret(line: &str) -> bool {
-    let line = line.to_lowercase();
-    ["password", "secret", "sasl.", "ssl."]
-        .iter()
-        .any(|word| line.contains(word))
+    line.split([' ', '=', ',', '\'', '"']).any(is_secret)
 }
 
 impl fmt::Debug for Options {

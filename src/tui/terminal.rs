@@ -2,8 +2,10 @@
 //! ends with the terminal as it was: cooked mode, main screen, visible cursor.
 
 use std::io::{self, Stdout, Write};
+use std::mem::ManuallyDrop;
 use std::panic;
 use std::sync::Once;
+use std::thread;
 
 use crossterm::clipboard::CopyToClipboard;
 use crossterm::event::{DisableBracketedPaste, EnableBracketedPaste};
@@ -17,7 +19,6 @@ use ratatui::backend::CrosstermBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use crate::home::State;
 use crate::tui::settings::Switch;
 
 /// Buttons, drags, and places beyond column 223. Not crossterm's capture: that reports every move.
@@ -27,19 +28,20 @@ const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1002l\x1b[?1000l";
 /// The screen in use; dropping it gives the terminal back.
 #[derive(Debug)]
 pub struct Screen {
-    terminal: Terminal<CrosstermBackend<Stdout>>,
+    /// Never dropped: it would complain to a terminal that hung up, and panic over that.
+    terminal: ManuallyDrop<Terminal<CrosstermBackend<Stdout>>>,
     mouse: Switch,
 }
 
 impl Screen {
     /// Takes the terminal: raw mode, alternate screen, hidden cursor.
-    pub fn enter(state: State) -> io::Result<Self> {
-        restore_on_panic(state);
+    pub fn enter() -> io::Result<Self> {
+        restore_on_panic();
         take()?;
         // From here on, failing must give it back.
         match Terminal::new(CrosstermBackend::new(io::stdout())) {
             Ok(terminal) => Ok(Self {
-                terminal,
+                terminal: ManuallyDrop::new(terminal),
                 mouse: Switch::Off,
             }),
             Err(error) => {
@@ -145,14 +147,17 @@ fn give_back() {
     let _cooked = disable_raw_mode();
 }
 
-/// Lets a panic give the terminal back before it prints its message, and leave it in the log.
-fn restore_on_panic(state: State) {
+/// Lets a panic give the terminal back before it prints its message. That of another thread
+/// does not end the screen.
+fn restore_on_panic() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
+        let screens = thread::current().id();
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
-            give_back();
-            state.log(&info.to_string());
+            if thread::current().id() == screens {
+                give_back();
+            }
             before(info);
         }));
     });

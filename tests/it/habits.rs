@@ -139,7 +139,7 @@ fn after_its_debrief_a_rehearsal_is_split_and_its_result_stays() {
         .press(&[ENTER, ESC, KeyCode::Home])
         .type_in("F")
         .shows("branch B");
-    assert_eq!(stage.run.debrief.expect("decided").verdict, "lost");
+    stage.type_in("b").shows("Lost");
 }
 
 fn pointed(modifiers: KeyModifiers, events: &[(MouseEventKind, u16, u16)]) -> Stage {
@@ -187,4 +187,43 @@ fn the_present_follows_a_drag_that_began_on_the_timeline() {
     };
     assert!(dragged_from(1).is_over());
     assert_eq!(dragged_from(5).now(), seconds(0.0));
+}
+
+#[test]
+fn a_command_at_the_very_moment_of_a_hidden_fault_does_not_uncover_it() {
+    Stage::new("slow-acks", MEDIUM)
+        .at(20.0)
+        .type_in(":rate shop 1999")
+        .press(&[ENTER])
+        .at(21.0)
+        .type_in("7e")
+        .shows("1999")
+        .lacks("disk");
+}
+
+#[test]
+fn a_command_in_a_paused_run_is_seen_at_once() {
+    Stage::new("hot-key", MEDIUM)
+        .at(1.0)
+        .type_in(" :broker kill 2")
+        .press(&[ENTER])
+        .shows("2 of 3 run");
+}
+
+#[test]
+fn a_tool_is_called_without_its_ending_and_through_grep() {
+    Stage::new("hot-key", MEDIUM)
+        .type_in(":kafka-topics --describe | grep 'Leader: 2'")
+        .press(&[ENTER])
+        .shows("Leader: 2")
+        .lacks("Leader: 1");
+}
+
+#[test]
+fn without_a_broker_a_tool_gets_no_answer() {
+    Stage::new("dark-brokers", MEDIUM)
+        .at(60.0)
+        .type_in(":kafka-topics.sh --list")
+        .press(&[ENTER])
+        .shows("Timed out waiting for a node assignment");
 }

@@ -324,3 +324,16 @@ fn an_incident_whose_numbers_were_drawn_is_saved_with_them() {
         assert!(saved.is_ok(), "{}: {saved:?}", entry.name);
     }
 }
+
+#[test]
+fn a_rehearsal_that_ends_before_its_deadline_is_saved() {
+    let folder = tempfile::tempdir().unwrap();
+    let short = Overrides {
+        until: Some(SimSpan::from_seconds(60)),
+        ..Overrides::default()
+    };
+    let scenario = scenario::load(Source::Embedded("slow-acks".to_owned()), &short).unwrap();
+    Session::new(Arc::new(scenario))
+        .save(Some(&folder.path().join("saved")))
+        .unwrap();
+}

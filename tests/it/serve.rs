@@ -153,3 +153,13 @@ fn a_signal_ends_the_run_and_leaves_no_half_file() {
         assert_eq!(folder.path().read_dir().unwrap().count(), 0);
     }
 }
+
+#[test]
+fn a_producer_that_is_cloned_at_the_prompt_is_scraped() {
+    let mut session = run_to(embedded("hot-key"), seconds(1.0));
+    session.command("producer clone tenants").unwrap();
+    let _reached = session.advance_to(seconds(2.0), u64::MAX);
+    let exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).unwrap();
+    exporter.publish(&session);
+    assert!(scrape(exporter.address()).contains("tenants-clone"));
+}

@@ -45,6 +45,7 @@ impl Case<'_> {
         effects.extend(under.map(|view| Effect::TooFewInSync(view.index)));
         let producers = self.insight.producers().iter();
         effects.extend(producers.flat_map(|view| self.of_producer(view.index)));
+        effects.extend(self.of_warned_groups());
         effects
     }
 

@@ -5,6 +5,7 @@ use crate::insight::metric::{GroupFigure, Metric};
 use crate::insight::names;
 use crate::insight::sentence::count;
 use crate::insight::series::Series;
+use crate::insight::warning::Subject;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
@@ -32,7 +33,19 @@ impl Case<'_> {
                 .filter(|group| self.stuck_at(*group).is_some())
                 .map(Effect::GroupBehind),
         );
+        effects.extend(self.of_warned_groups());
         effects
+    }
+
+    /// Groups that a warning is about: some lag is there between any two commits.
+    pub(super) fn of_warned_groups(self) -> Vec<Effect> {
+        let warnings = self.insight.warnings().active();
+        warnings
+            .filter_map(|warning| match warning.subject {
+                Subject::Group(group) => Some(Effect::GroupBehind(group)),
+                _ => None,
+            })
+            .collect()
     }
 
     /// The partition whose last stable offset keeps a group of committed readers.

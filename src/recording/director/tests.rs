@@ -6,7 +6,7 @@ use super::*;
 use crate::recording::{Asciicast, Script};
 use crate::scenario::Overrides;
 use crate::tui::pace::Speed;
-use crate::tui::settings::Settings;
+use crate::tui::settings::{Settings, Switch};
 
 const SIZE: (u16, u16) = (100, 30);
 
@@ -212,4 +212,17 @@ fn the_journal_of_another_scenario_is_refused() {
     };
     let problem = crate::recording::load(&request).unwrap_err();
     assert!(problem.starts_with("error: 'zombie' is no saved run of 'dead-leader'"));
+}
+
+#[test]
+fn a_recording_shows_the_debrief_and_goes_on() {
+    let request = Request {
+        scenario: "slow-acks".into(),
+        from: SimSpan::from_seconds(108),
+        to: Some(SimSpan::from_seconds(113)),
+        ..request("")
+    };
+    let screens = screens(&mut director(&request));
+    assert!(screens.iter().any(|screen| screen.contains("Debrief")));
+    assert!(screens.last().unwrap().contains("113.000s"));
 }

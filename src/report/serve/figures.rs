@@ -28,7 +28,7 @@ pub(super) struct Figures {
 impl Figures {
     /// Copies the numbers.
     pub(super) fn of(session: &Session) -> Self {
-        let (insight, config) = (session.insight(), &session.scenario().config);
+        let (insight, config) = (session.insight(), session.simulation().shared_config());
         let sampled = insight.sampler().all().map(|(metric, _)| metric);
         let mut unsampled = inventory::all(config)
             .filter(|&metric| is_monitored(metric) && insight.series(metric).is_none());

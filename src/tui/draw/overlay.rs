@@ -33,7 +33,10 @@ impl Overlay {
         let room = body.width.saturating_sub(AROUND_CELLS);
         let (title, lines) = match &model.layer {
             Layer::Sheet(sheet) | Layer::Search(sheet) => searched(scene, sheet, room),
-            Layer::Settings(selected) => ("Settings".to_owned(), settings::lines(model, *selected)),
+            Layer::Settings(selected) => (
+                "Settings".to_owned(),
+                settings::lines(model, *selected, room),
+            ),
             Layer::None | Layer::Prompt | Layer::Filter | Layer::Leave => return None,
         };
         let widest = lines.iter().map(Line::width).max().unwrap_or(0);

@@ -140,6 +140,7 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Always   [char(']')] "]" Msg::Seek(Target::MarkAfter), "to the next mark", "";
     Dashboard Whole    [char('F')] "F" Msg::Fork,
         "split the run here into two branches, which go on side by side", "fork";
+    Dashboard Forked   [char('F')] "F" Msg::Fork, "", "";
     Dashboard Always   [char('s')] "s" Msg::Save,
         "save the run, with all that was typed in it, as a scenario", "save";
     Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "read the scenario again and start over",

@@ -278,7 +278,11 @@ fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
     BrokerRow {
         id: names::broker(scene.config(), broker),
         rack: scene.config().brokers[broker.index()].rack.clone(),
-        state: view.state,
+        // That it has to be started matters more than that the controller has noticed.
+        state: match view.state {
+            BrokerState::Fenced if !view.is_serving => BrokerState::Dead,
+            state => state,
+        },
         leaders: view.leaders,
         requests: view.requests,
         backlog: view.disk_backlog,

@@ -41,7 +41,7 @@ impl<'a> Events<'a> {
             .filter(Pane::Events)
             .map(LineEdit::text)
             .unwrap_or_default();
-        let kinds = scene.is_expanded() || area.width >= 140;
+        let kinds = area.width >= if scene.is_expanded() { 100 } else { 140 };
         let words = |entry: &Entry| {
             let said = sentence(&entry.first.fact, scene.config());
             (

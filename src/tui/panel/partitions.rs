@@ -523,6 +523,15 @@ impl Widget for &Partitions<'_> {
         let (bars, history) = split(bars, history_cells(area.width));
         self.draw_bars(places, bars, buffer);
         self.draw_histories(shown.map(|(row, _)| row), history, buffer);
+        if self.places.is_empty() {
+            text::put(
+                buffer,
+                area,
+                (0, 1),
+                "no partition",
+                self.theme.styles.text.dim,
+            );
+        }
         self.draw_notes(area, buffer);
     }
 }

@@ -7,7 +7,7 @@ use crate::tui::model::Model;
 use crate::tui::settings::{Setting, word};
 
 /// All lines of the dialog.
-pub fn lines(model: &Model, selected: Setting) -> Vec<Line<'static>> {
+pub fn lines(model: &Model, selected: Setting, width: u16) -> Vec<Line<'static>> {
     let styles = model.theme.styles.text;
     let mut lines = Vec::new();
     for &setting in Setting::value_variants() {
@@ -28,6 +28,11 @@ pub fn lines(model: &Model, selected: Setting) -> Vec<Line<'static>> {
                 Span::styled(format!(" {value}"), styles.dim)
             }
         }));
+        if usize::from(width) < line.width() {
+            // No room for the others: the value itself must be seen.
+            line.spans.truncate(1);
+            line.push_span(Span::styled(format!(" [{now}]"), styles.strong));
+        }
         lines.push(line);
     }
     let more = "Keys, presets and styles are changed in a file: kdrill config init";

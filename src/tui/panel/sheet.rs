@@ -52,7 +52,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 
 /// What the rehearsal came to.
 pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
-    let Some(debrief) = scene.session.debrief() else {
+    let Some(debrief) = &scene.model.debrief else {
         return Vec::new();
     };
     let styles = scene.theme().styles;

@@ -94,9 +94,10 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
 /// Places for up to so many trends: below each other rather than beside, since time needs width.
 fn places(area: Rect, wanted: u16) -> Vec<Rect> {
     let rows_max = (area.height / HEIGHT_STACKED).max(1);
-    let columns = wanted
-        .div_ceil(rows_max)
-        .clamp(1, (area.width + GAP) / (WIDTH_MIN + GAP));
+    let columns_max = (area.width + GAP) / (WIDTH_MIN + GAP);
+    let columns_min = wanted.div_ceil(rows_max).clamp(1, columns_max);
+    let without_hole = (columns_min..=columns_max).find(|&columns| wanted.is_multiple_of(columns));
+    let columns = without_hole.unwrap_or(columns_min);
     let rows = wanted.div_ceil(columns).clamp(1, rows_max);
     if area.height < HEIGHT_MIN || 2 * rows * columns < wanted {
         return area.rows().take(wanted.into()).collect();

@@ -66,7 +66,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
             paragraph(&words.replace('\n', " "), styles.text.plain);
         }
     }
-    lines.extend(made_of(theme, scenario));
+    lines.extend(made_of(theme, scenario, width));
     lines.push(Line::default());
     for line in scenario
         .text
@@ -86,7 +86,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
 }
 
 /// Sizes, level, and what happens at which moment.
-fn made_of(theme: &Theme, scenario: &Scenario) -> Vec<Line<'static>> {
+fn made_of(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let config = &scenario.config;
     let partitions: usize = config
@@ -102,7 +102,10 @@ fn made_of(theme: &Theme, scenario: &Scenario) -> Vec<Line<'static>> {
         count(scenario.expectations.len(), "expectation"),
     ];
     let facts = facts.join(&format!(" {} ", theme.glyphs.dot));
-    let mut lines = vec![Line::from(Span::styled(facts, styles.text.plain))];
+    let mut lines: Vec<_> = text::wrap(&facts, width)
+        .into_iter()
+        .map(Line::from)
+        .collect();
     let names = scenario.names();
     for (at, command) in config.timeline.iter().take(COMMANDS_MAX) {
         let line = command::render(command, &names);

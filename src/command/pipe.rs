@@ -1,0 +1,86 @@
+//! `| grep` behind a command, as hands type it. Patterns are plain text, as with `grep -F`.
+
+use super::problem::CommandProblem;
+use super::words::{self, Word};
+
+/// One `| grep [-i] [-v] TEXT`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Grep {
+    text: String,
+    ignores_case: bool,
+    is_inverted: bool,
+}
+
+/// The command of a line, and what its output goes through.
+pub fn split(line: &str) -> Result<(&str, Vec<Grep>), CommandProblem> {
+    // The command's own reader speaks of a quote that is not closed.
+    let words = words::split(line).unwrap_or_default();
+    let is_bar = |word: &Word| line.get(word.range.clone()) == Some("|");
+    let end = words
+        .iter()
+        .find(|word| is_bar(word))
+        .map_or(line.len(), |bar| bar.range.start);
+    let greps: Option<Vec<Grep>> = words.split(is_bar).skip(1).map(Grep::of).collect();
+    let problem = || {
+        CommandProblem::new("only grep can stand behind `|`", end..line.len())
+            .hint("| grep [-i] [-v] TEXT, where TEXT is no regular expression")
+    };
+    Ok((line[..end].trim_end(), greps.ok_or_else(problem)?))
+}
+
+impl Grep {
+    fn of(words: &[Word]) -> Option<Self> {
+        let [program, flags @ .., text] = words else {
+            return None;
+        };
+        let flags: String = flags
+            .iter()
+            .map(|flag| flag.text.strip_prefix('-'))
+            .collect::<Option<_>>()?;
+        (program.text == "grep" && flags.chars().all(|flag| "ivF".contains(flag))).then(|| Self {
+            text: text.text.clone(),
+            ignores_case: flags.contains('i'),
+            is_inverted: flags.contains('v'),
+        })
+    }
+
+    /// The lines of `output` that pass.
+    pub fn filter(&self, output: &str) -> String {
+        let has = |line: &str| {
+            if self.ignores_case {
+                line.to_lowercase().contains(&self.text.to_lowercase())
+            } else {
+                line.contains(&self.text)
+            }
+        };
+        output
+            .split_inclusive('\n')
+            .filter(|line| has(line) != self.is_inverted)
+            .collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn output_goes_through_one_grep_after_the_other() {
+        let (command, greps) = split("tool | grep -i leader | grep -v 'r: 1'").unwrap();
+        assert_eq!(command, "tool");
+        assert_eq!(
+            greps[1].filter(&greps[0].filter("Topic\nLeader: 1\nLeader: 2\n")),
+            "Leader: 2\n"
+        );
+    }
+
+    #[test]
+    fn a_quoted_bar_is_a_word_and_other_programs_are_refused() {
+        assert_eq!(split("follow '|'").unwrap(), ("follow '|'", Vec::new()));
+        assert!(
+            ["a | wc -l", "a |", "a | grep -E x"]
+                .iter()
+                .all(|line| split(line).is_err())
+        );
+    }
+}
