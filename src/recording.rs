@@ -146,7 +146,9 @@ fn record(
             if let Some(why) = director.left_over() {
                 complain(&format!("note: {why}"));
             }
-            cast.output_even_if_empty(at_micros + TAIL_MICROS, "");
+            // Whoever plays it in a terminal gets the cursor back, in place of the footer.
+            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+            cast.output(at_micros + TAIL_MICROS, &leave);
             return Some(cast.finish());
         }
     }

@@ -67,11 +67,6 @@ impl Cast {
         }
     }
 
-    /// The same, to make the recording last until then.
-    pub(super) fn output_even_if_empty(&mut self, at_micros: u64, bytes: &str) {
-        self.event(at_micros, "o", bytes);
-    }
-
     /// A place to jump to.
     pub(super) fn marker(&mut self, at_micros: u64, label: &str) {
         self.event(at_micros, "m", label);

@@ -21,8 +21,8 @@ use super::{Memory, Session};
 /// Memory that all snapshots may take together, in bytes. What they share comes on top: series,
 /// 16 MiB, each time that their resolution halves; records that are remembered one by one.
 pub const BYTES_MAX: usize = 192 << 20;
-/// Replay between two snapshots, at first.
-const SPACING: Effort = Effort(40_000_000);
+/// Replay between two snapshots, at first: a seek stays within 100 ms on a much slower machine.
+const SPACING: Effort = Effort(20_000_000);
 /// What handling an event takes, insight's share included.
 const PER_EVENT: u64 = 250;
 /// What an application's loop takes for a record.

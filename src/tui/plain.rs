@@ -34,6 +34,8 @@ const STRIDE: SimSpan = SimSpan::from_seconds(10);
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
 /// Lines of a pane that leave no room for its chart.
 const ABOVE_CHART: u16 = 5;
+/// Cells that leave no room for a second table beside the first: it would be read into its rows.
+const ONE_TABLE: u16 = 100;
 /// What stands for the dashboard's keys.
 const USAGE: &str = "Enter pauses or goes on. Type status, show PANE, why [PANE], next-producer, faster, slower, flip, help [WORD], quit, or any command.";
 
@@ -264,13 +266,16 @@ impl Teller<'_> {
     /// The words and figures of a pane.
     fn show(&mut self, pane: Pane) -> io::Result<()> {
         self.title(pane)?;
-        let area = if pane.is_of_one_producer() {
-            Rect {
+        let area = match pane {
+            Pane::Fill | Pane::Wait => Rect {
                 height: ABOVE_CHART,
                 ..PAGE
-            }
-        } else {
-            PAGE
+            },
+            Pane::Cluster => Rect {
+                width: ONE_TABLE,
+                ..PAGE
+            },
+            _ => PAGE,
         };
         let (scene, mut buffer) = (self.run.scene(), Buffer::empty(area));
         panel::read(&scene, pane, area).draw(area, &mut buffer);

@@ -1,6 +1,7 @@
 //! A rehearsal on the screen: what its own keys and words do to the session.
 
 use crate::rehearsal::Verdict;
+use crate::rehearsal::debrief::Debrief;
 use crate::session::Session;
 use crate::tui::model::{Model, Rehearsing, Sheet};
 use crate::tui::msg::{Msg, Trouble};
@@ -96,6 +97,16 @@ pub(super) fn decided(run: &Run) -> Option<Msg> {
     let is_news =
         run.model.rehearsing == Rehearsing::UnderWay && run.session.verdict() != Verdict::UnderWay;
     is_news.then_some(Msg::Decided)
+}
+
+/// The debrief of the moment of the verdict, which a frame or a seek may have gone past.
+pub(super) fn debrief(session: &Session) -> Option<Debrief> {
+    let (Verdict::Won { at, .. } | Verdict::Lost { at, .. }) = session.verdict() else {
+        return None;
+    };
+    let mut then = session.clone();
+    then.rewind_to(at);
+    then.debrief()
 }
 
 /// What cannot be done, in words.

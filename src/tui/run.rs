@@ -194,7 +194,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
     // What comes back asks for nothing more.
     let _none = update(&mut run.model, outcome);
     if let Some(decided) = rehearsing::decided(run) {
-        run.model.debrief = run.session.debrief();
+        run.model.debrief = rehearsing::debrief(&run.session);
         let _none = update(&mut run.model, decided);
     }
     left

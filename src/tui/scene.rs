@@ -1,5 +1,6 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
+use crate::command::screen::Branch;
 use crate::insight::expectation::Bound;
 use crate::insight::metric::{Metric, PartitionFigure, TopicFigure};
 use crate::insight::names;
@@ -38,6 +39,8 @@ pub struct Scene<'a> {
     pub session: &'a Session,
     /// Marks on time axes.
     pub marks: Vec<Mark>,
+    /// Which branch this is, where the run was split.
+    pub branch: Option<Branch>,
     /// The other branch, where the run was split: axes are shared with it.
     beside: Option<&'a Session>,
 }
@@ -119,6 +122,7 @@ impl<'a> Scene<'a> {
             model,
             session,
             marks: seek::marks(session, told),
+            branch: model.fork,
             beside: None,
         }
     }
@@ -132,7 +136,11 @@ impl<'a> Scene<'a> {
     /// The scene of the other branch.
     pub fn other(&self) -> Option<Self> {
         let beside = self.beside?;
-        Some(Self::new(self.model, beside).beside(Some(self.session)))
+        Some(Self {
+            branch: self.branch.map(Branch::other),
+            beside: Some(self.session),
+            ..Self::new(self.model, beside)
+        })
     }
 
     /// What the run would like to show.
@@ -175,7 +183,8 @@ impl<'a> Scene<'a> {
 
     /// What stands in a pane's place in this run.
     pub fn content(&self, pane: Pane) -> Content {
-        match (pane, self.queue()) {
+        let queue = pane.is_of_one_producer().then(|| self.queue()).flatten();
+        match (pane, queue) {
             (Pane::Fill, Some(queue)) => Content::Queue(queue),
             (Pane::Wait, Some(queue)) => Content::Room(queue),
             (Pane::Markers, _) if self.shows_consumers() => Content::Consumers,
@@ -319,7 +328,11 @@ impl<'a> Scene<'a> {
 
     /// The queue of the producer that the scene shows, if librdkafka is its client.
     pub fn queue(&self) -> Option<QueueView> {
-        self.view(self.producer()?).queue
+        // A view walks through all batches: too much only to learn that the client is Java.
+        let producer = self
+            .producer()
+            .filter(|one| self.settings(*one).is_none())?;
+        self.view(producer).queue
     }
 
     /// A figure over the window of the charts, two samples for each of `cells`.

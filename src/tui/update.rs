@@ -286,8 +286,7 @@ fn answer(model: &mut Model, msg: Msg) {
         Msg::NotRestarted(text) => model.open(Sheet::Problems(text)),
         Msg::Decided => {
             model.rehearsing = Rehearsing::Decided;
-            model.pace.motion = Motion::Paused;
-            model.pace.forget();
+            stay(model);
             model.open(Sheet::Debrief);
         }
         Msg::Refused(trouble) => {

@@ -190,3 +190,13 @@ fn no_size_of_terminal_makes_two_branches_fail() {
     }
     assert_eq!(stage.now(), seconds(9.0));
 }
+
+#[test]
+fn the_rows_under_both_branches_agree_on_which_one_is_a() {
+    let text = filling((200, 60)).text();
+    assert_eq!(
+        text.matches("true wait -0.40  A 0.40, B 0.00").count(),
+        2,
+        "{text}"
+    );
+}

@@ -227,3 +227,20 @@ fn without_a_broker_a_tool_gets_no_answer() {
         .press(&[ENTER])
         .shows("Timed out waiting for a node assignment");
 }
+
+#[test]
+fn the_debrief_is_of_the_verdicts_moment_however_far_one_jumps() {
+    let after = |line| {
+        let mut stage = Stage::new("slow-acks", MEDIUM);
+        stage.run.patience = Patience::Whole;
+        stage
+            .type_in(line)
+            .press(&[ENTER])
+            .run
+            .model
+            .debrief
+            .expect("decided")
+            .markdown()
+    };
+    assert_eq!(after(":goto end"), after(":goto 110s"));
+}

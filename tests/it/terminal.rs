@@ -370,6 +370,7 @@ fn a_dumb_terminal_gets_lines_and_takes_commands() {
     let mut pty = Pty::run_at(&new_home(), "dumb", &["full-buffer"]);
     pty.press(b"brokr kill 2\nbroker kill 2\ngoto +1s\nshow cluster\nquit\n");
     let said = pty.wait_for("2 dead");
+    pty.wait_for("\nbatch latency");
     assert!(
         said.contains("did you mean `broker`?") && !said.contains('\x1b'),
         "{said}"

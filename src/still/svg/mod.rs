@@ -137,13 +137,12 @@ struct Stretch {
 
 impl Picture {
     fn line(&mut self, buffer: &Buffer, y: u16) {
+        self.grounds(buffer, y);
         let mut stretch: Option<Stretch> = None;
         for (x, cell) in cells(buffer, y) {
             let look = Look::of(cell, self.background);
             let columns = crate::tui::text::width(cell.symbol()).max(1);
-            if let Some(ground) = look.ground {
-                self.ground((x, y), columns, ground);
-            }
+
             if cell.modifier.contains(Modifier::HIDDEN) {
                 continue;
             }
@@ -169,6 +168,28 @@ impl Picture {
             }
         }
         self.write(stretch, y);
+    }
+
+    /// Neighbours of one colour are one rectangle: seams would show between several.
+    fn grounds(&mut self, buffer: &Buffer, y: u16) {
+        let cells: Vec<_> = cells(buffer, y)
+            .map(|(x, cell)| {
+                (
+                    x,
+                    crate::tui::text::width(cell.symbol()).max(1),
+                    Look::of(cell, self.background).ground,
+                )
+            })
+            .collect();
+        for same in cells.chunk_by(|one, next| one.2 == next.2) {
+            if let (x, _, Some(color)) = same[0] {
+                self.ground(
+                    (x, y),
+                    same.iter().map(|(_, columns, _)| columns).sum(),
+                    color,
+                );
+            }
+        }
     }
 
     fn ground(&mut self, (x, y): (u16, u16), columns: u16, color: (u8, u8, u8)) {

@@ -67,7 +67,7 @@ impl<'a> Difference<'a> {
         scene: &'a Scene<'a>,
         figures: impl Fn(&Scene<'_>) -> Vec<Figure>,
     ) -> Option<Self> {
-        let focus = scene.model.fork?;
+        let focus = scene.branch?;
         let other = figures(&scene.other()?);
         let own = figures(scene);
         let (a, b) = match focus {

@@ -175,6 +175,7 @@ impl Widget for &Chart<'_> {
         for layer in self.layers {
             self.draw_layer(layer, &mut canvas, buffer);
         }
+        self.label_thresholds(plot, buffer);
         self.draw_axis_y(area, plot, buffer);
         self.draw_axis_x(plot, buffer);
     }
@@ -190,23 +191,40 @@ impl Chart<'_> {
         (place.round() as usize).min(rows.saturating_sub(1))
     }
 
-    fn draw_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
+    /// Each threshold that the axis reaches, with its line of the plot.
+    fn threshold_lines(&self, plot: Rect) -> impl Iterator<Item = (f64, u16)> {
         let rows = usize::from(plot.height) * DOTS_Y;
-        for &value in self.thresholds.iter().filter(|&&value| value <= self.top) {
-            let from_top = (rows - 1 - self.row(value, rows)) / DOTS_Y;
-            for x in plot.x..plot.right() {
-                buffer[(x, plot.y + from_top as u16)]
-                    .set_symbol(self.theme.glyphs.threshold)
-                    .set_style(self.theme.styles.chart.threshold);
-            }
-            let label = format!(" {}", (self.label)(value));
-            text::put_right(
+        let shown = self.thresholds.iter().filter(|&&value| value <= self.top);
+        shown.map(move |&value| (value, ((rows - 1 - self.row(value, rows)) / DOTS_Y) as u16))
+    }
+
+    fn draw_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
+        let dashes = self.theme.glyphs.threshold.repeat(plot.width.into());
+        for (_, line) in self.threshold_lines(plot) {
+            text::put(
                 buffer,
                 plot,
-                from_top as u16,
-                &label,
+                (0, line),
+                &dashes,
                 self.theme.styles.chart.threshold,
             );
+        }
+    }
+
+    /// A value stands at the right end of its line until the figures get there, then at the left:
+    /// it never hides the present.
+    fn label_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
+        let style = self.theme.styles.chart.threshold;
+        for (value, line) in self.threshold_lines(plot) {
+            let label = (self.label)(value);
+            let start = plot.width.saturating_sub(text::width(&label) + 1);
+            let is_free =
+                |x| buffer[(plot.x + x, plot.y + line)].symbol() == self.theme.glyphs.threshold;
+            if (start..plot.width).all(is_free) {
+                text::put_right(buffer, plot, line, &format!(" {label}"), style);
+            } else {
+                text::put(buffer, plot, (0, line), &format!("{label} "), style);
+            }
         }
     }
 
