@@ -18,9 +18,6 @@ use super::{
     election, groups_printed, inspect, new_topics, offsets, proposal, reassign, transactions,
 };
 
-/// What `KafkaAdminClient` says when no broker answers; here at once, there after a minute.
-const NO_NODE: &str = "Timed out waiting for a node assignment.";
-
 /// The tool refused what the `line` asks for.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
     CommandProblem::new(
@@ -36,10 +33,12 @@ pub fn outcome(
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<String, CommandProblem>> {
+    let whole = 0..line.trim_end().len();
+    if let Some(exception) = unanswered(line, simulation) {
+        let text = format!("org.apache.kafka.common.errors.{exception}");
+        return Some(Err(CommandProblem::new(text, whole)));
+    }
     let said = match command {
-        _ if finds_no_broker(line, simulation) => Err(format!(
-            "org.apache.kafka.common.errors.TimeoutException: {NO_NODE}"
-        )),
         Command::ElectLeaders {
             election,
             partition,
@@ -64,18 +63,21 @@ pub fn outcome(
         Command::Inquire(Inquiry::Inspect(inspection)) => inspect::answer(inspection, simulation),
         _ => groups_printed::outcome(command, simulation)?,
     };
-    let whole = 0..line.trim_end().len();
     Some(said.map_err(|text| CommandProblem::new(text.trim_end(), whole)))
 }
 
-/// Whether a line calls a tool that needs a broker, and none answers. A dump reads files.
-fn finds_no_broker(line: &str, simulation: &Simulation) -> bool {
+/// The exception of a tool that needs a broker, where none answers. A dump reads files.
+fn unanswered(line: &str, simulation: &Simulation) -> Option<String> {
     let line = line.trim_start();
     let needs_one = line.starts_with("kafka-")
         && !line.starts_with("kafka-dump-log")
         && !line.contains("--bootstrap-controller");
-    let mut brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
-    needs_one && !brokers.any(|broker| simulation.broker(broker).is_serving)
+    if !needs_one {
+        return None;
+    }
+    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let answers = brokers.map(|broker| simulation.check_answers(broker));
+    answers.reduce(Result::or)?.err()
 }
 
 /// What the tool prints.

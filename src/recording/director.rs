@@ -19,7 +19,6 @@ use crate::tui::cue::News;
 use crate::tui::keymap::Context;
 use crate::tui::model::{Layer, Origin, Sheet};
 use crate::tui::msg::{Effect, Life, Msg};
-
 use crate::tui::text;
 use crate::tui::{Load, Patience, Run};
 

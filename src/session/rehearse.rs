@@ -50,11 +50,6 @@ impl Session {
         Some(text)
     }
 
-    /// Somebody has seen that an alert fires.
-    pub fn acknowledge(&mut self, alert: &str) {
-        self.remember(alert, DeedKind::Acknowledged);
-    }
-
     /// Somebody has seen all alerts that fire; their names.
     pub fn acknowledge_all(&mut self) -> Vec<String> {
         let Some(rehearsal) = &self.rehearsal else {
@@ -66,7 +61,7 @@ impl Session {
             .map(|(_, rule)| rule.name.clone())
             .collect();
         for name in &firing {
-            self.acknowledge(name);
+            self.remember(name, DeedKind::Acknowledged);
         }
         firing
     }

@@ -156,7 +156,6 @@ impl Simulation {
         BrokerView {
             index,
             state: self.cluster.state_of(index),
-            is_serving: broker.is_serving(),
             leaders: leaders as u32,
             requests: broker.requests_in_hand(),
             disk_backlog: broker.disk_backlog(self.now),

@@ -218,8 +218,6 @@ pub struct BrokerView {
     pub index: BrokerIndex,
     /// Process and registration.
     pub state: BrokerState,
-    /// Whether its process answers; one that is fenced may, or not.
-    pub is_serving: bool,
     /// Partitions that it leads.
     pub leaders: u32,
     /// Requests that arrived and are not answered, those in purgatory included.

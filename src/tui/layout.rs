@@ -118,8 +118,8 @@ pub const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
 }
 
-/// The dashboard for a terminal of this size and a run that has so much to show.
-pub fn dashboard(area: Rect, wants: Wants) -> Dashboard {
+/// The dashboard for a terminal of this size with the places that `divide` makes of its body.
+pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
     let header = Rect {
         height: HEADER_LINES.min(area.height),
         ..area
@@ -138,7 +138,7 @@ pub fn dashboard(area: Rect, wants: Wants) -> Dashboard {
     Dashboard {
         header,
         body,
-        slots: slots(body, wants),
+        slots: divide(body),
         footer,
     }
 }
@@ -232,7 +232,6 @@ fn marker_lines(wants: Wants, (consumers_max, lanes_max): (u16, u16)) -> u16 {
 fn full(body: Rect, wants: Wants) -> Vec<Slot> {
     let [main, ledger] = rows(body, body.height.saturating_sub(2));
     let [left, right] = columns(main, 54);
-
     // What partitions do not need goes to the charts.
     let spare = (main.height + 2).saturating_sub(load_lines(wants).saturating_add(5));
     let upper = spare.clamp(12, share(main.height, 46).max(12));
@@ -392,7 +391,7 @@ mod tests {
             let wants = Wants {
                 partitions, machines, consumers, lanes, expectations, playbook,
             };
-            let dashboard = dashboard(area, wants);
+            let dashboard = dashboard(area, |body| slots(body, wants));
             for slot in &dashboard.slots {
                 prop_assert_eq!(slot.outline.intersection(dashboard.body), slot.outline);
             }
@@ -421,7 +420,7 @@ mod tests {
             (400, 120),
         ] {
             let wants = Wants { lanes: 5, ..WANTS };
-            let dashboard = dashboard(Rect::new(0, 0, width, height), wants);
+            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, wants));
             for pane in [Pane::Fill, Pane::Wait, Pane::Partitions, Pane::Markers] {
                 let slot = dashboard
                     .slots
@@ -439,7 +438,7 @@ mod tests {
     #[test]
     fn every_pane_has_a_place_at_every_size() {
         for (width, height) in [(80, 24), (120, 36), (200, 60)] {
-            let dashboard = dashboard(Rect::new(0, 0, width, height), WANTS);
+            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, WANTS));
             for pane in Pane::ALL {
                 assert!(
                     dashboard

@@ -44,7 +44,7 @@ impl Plan {
             height: area.height.saturating_sub(differences + captions),
             ..area
         };
-        let mut dashboard = layout::dashboard(upper, wants);
+        let mut dashboard = layout::dashboard(upper, |body| shown(model, body, wants));
         let mut above_footer = |height: u16| {
             let taken = Rect {
                 height,
@@ -54,7 +54,6 @@ impl Plan {
             taken
         };
         let (difference, band) = (above_footer(differences), above_footer(captions));
-        dashboard.slots = shown(model, dashboard.body, wants);
         let plan = Self {
             dashboard,
             beside: Vec::new(),

@@ -13,7 +13,6 @@ use tokio::time::Instant;
 use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem, pipe};
 use crate::insight::why::why;
-
 use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::Progress;

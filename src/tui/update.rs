@@ -8,7 +8,6 @@ use std::time::Duration;
 use crate::command::screen::Moment;
 use crate::insight::why::{self, Question};
 use crate::sim::ids::ProducerIndex;
-
 use crate::tui::model::{Detail, Layer, Model, Notice, Origin, Rehearsing, Seek, Sheet};
 use crate::tui::msg::{Advanced, Branched, Effect, Life, Msg, Sought};
 use crate::tui::pace::{Motion, Pace, Speed};

@@ -274,13 +274,14 @@ fn state(theme: &Theme, state: BrokerState) -> (&'static str, Style) {
 }
 
 fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
-    let view = scene.session.simulation().broker(broker);
+    let simulation = scene.session.simulation();
+    let view = simulation.broker(broker);
     BrokerRow {
         id: names::broker(scene.config(), broker),
         rack: scene.config().brokers[broker.index()].rack.clone(),
         // That it has to be started matters more than that the controller has noticed.
         state: match view.state {
-            BrokerState::Fenced if !view.is_serving => BrokerState::Dead,
+            BrokerState::Fenced if simulation.check_answers(broker).is_err() => BrokerState::Dead,
             state => state,
         },
         leaders: view.leaders,

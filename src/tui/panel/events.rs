@@ -10,7 +10,6 @@ use crate::insight::event_log::Entry;
 use crate::insight::kind::{self, Severity};
 use crate::insight::sentence::sentence;
 use crate::tui::line_edit::LineEdit;
-
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};

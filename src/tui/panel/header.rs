@@ -13,7 +13,6 @@ use crate::tui::pace::{Motion, Pace};
 use crate::tui::panel::expectations::verdict;
 use crate::tui::panel::playbook;
 use crate::tui::scene::Scene;
-
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::timeline::{Mark, Timeline};

@@ -1,6 +1,7 @@
 //! Per-partition load: what comes in, what waits, who leads, and whether it is shared evenly.
 
 mod bars;
+mod columns;
 mod read;
 
 use ratatui::buffer::Buffer;
@@ -20,13 +21,8 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
-/// The place of queued bytes among the cells of a row.
-const QUEUED: usize = 5;
-/// Cells of queued bytes: with a blank before the unit, and at least.
-const QUEUED_CELLS: u16 = 10;
-const QUEUED_CELLS_MIN: u16 = 8;
-/// Cells of a partition's name at least.
-const NAME_CELLS_MIN: u16 = 9;
+use columns::{NAME_CELLS_MIN, QUEUED, Readers, columns, history_cells};
+
 /// Cells of a hot key's name at most, and at least where it is cut.
 const KEY_CELLS_MAX: u16 = 16;
 const KEY_CELLS_MIN: u16 = 6;
@@ -34,11 +30,6 @@ const KEY_CELLS_MIN: u16 = 6;
 const QUEUE_BATCHES_MIN: u32 = 8;
 /// From this width on, the hottest keys stand beside a cause.
 const KEYS_WIDTH_MIN: u16 = 36;
-/// From this width on, each row has a history.
-const HISTORY_WIDTH_MIN: u16 = 72;
-/// From this width on, it has totals and offsets instead; and from this one, both.
-const OFFSETS_WIDTH_MIN: u16 = 110;
-const BOTH_WIDTH_MIN: u16 = 150;
 /// From this height on, the pane says why a partition is flagged.
 const CAUSE_HEIGHT_MIN: u16 = 7;
 /// From this height on, the pane says how many partitions it leaves out.
@@ -136,15 +127,6 @@ struct Means {
 /// Rows by topic; partitions of a topic are neighbours.
 fn topics(rows: &[Row]) -> impl Iterator<Item = &[Row]> {
     rows.chunk_by(|one, next| one.topic == next.topic)
-}
-
-/// Cells for the history of each row: what is left beside the columns and the bars.
-fn history_cells(width: u16) -> u16 {
-    match width {
-        HISTORY_WIDTH_MIN..OFFSETS_WIDTH_MIN => (width - HISTORY_WIDTH_MIN) / 2 + 10,
-        BOTH_WIDTH_MIN.. => width - BOTH_WIDTH_MIN + 14,
-        _ => 0,
-    }
 }
 
 impl Panel for Partitions<'_> {
@@ -378,62 +360,6 @@ impl Partitions<'_> {
         }
         Line::from(spans)
     }
-}
-
-/// Whether consumers read what is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Readers {
-    None,
-    Some,
-}
-
-/// Columns that fit into a width, each with the place of its cell.
-fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Column)> {
-    const BYTES: usize = 4;
-    const ISR: usize = 2;
-    let mut columns = vec![
-        (0, Column::words("partition", name)),
-        (1, Column::numbers("ldr", 4)),
-        (ISR, Column::numbers("ISR", 3)),
-        (3, Column::numbers("records/s", 9)),
-        (BYTES, Column::numbers("bytes/s", 10)),
-        (QUEUED, Column::numbers("queued", QUEUED_CELLS)),
-    ];
-    if readers == Readers::Some {
-        columns.push((6, Column::numbers("lag", 7)));
-    }
-    if width >= OFFSETS_WIDTH_MIN {
-        columns.extend([
-            (7, Column::numbers("records", 13)),
-            (8, Column::numbers("end offset", 13)),
-            (9, Column::numbers("high watermark", 14)),
-            (10, Column::numbers("batches", 8)),
-        ]);
-    }
-    let dispensable: &[usize] = match readers {
-        Readers::None if width < 37 => &[BYTES, ISR],
-        Readers::None => &[BYTES],
-        Readers::Some => &[BYTES, ISR, QUEUED],
-    };
-    let total = |columns: &[(usize, Column)]| {
-        let all: Vec<Column> = columns.iter().map(|(_, column)| *column).collect();
-        total_cells(&all)
-    };
-    for dispensable in dispensable {
-        if total(&columns) > width {
-            columns.retain(|(place, _)| place != dispensable);
-        }
-    }
-    let over = total(&columns).saturating_sub(width);
-    if let Some((_, queued)) = columns.iter_mut().find(|(place, _)| *place == QUEUED) {
-        queued.cells = queued.cells.saturating_sub(over).max(QUEUED_CELLS_MIN);
-    }
-    // Figures are never cut for the sake of a name.
-    let over = total(&columns).saturating_sub(width);
-    if let Some((_, name)) = columns.first_mut() {
-        name.cells = name.cells.saturating_sub(over).max(NAME_CELLS_MIN);
-    }
-    columns
 }
 
 /// `events-3`; where there is little room the topic is cut and the number stays.

@@ -11,11 +11,9 @@ use ratatui::text::{Line, Span};
 
 use crate::insight::metric::{Metric, OwnFigure};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
-use crate::tui::listing::Listing;
-use crate::tui::widget::timeline::Mark;
-
 use crate::sim::view::{QueueView, RdkafkaFigure};
 use crate::tui::layout::below;
+use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::number;
 use crate::tui::pane::Pane;
@@ -27,6 +25,7 @@ use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
 use crate::tui::widget::legend::legend;
+use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
 /// From this width on, words are spelled out.

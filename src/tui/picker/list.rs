@@ -9,7 +9,6 @@ use ratatui::widgets::{Clear, Widget};
 use super::{Picker, preview};
 use crate::scenario::library::Entry;
 use crate::sim::time::SimTime;
-
 use crate::tui::keymap::Context;
 use crate::tui::layout::{self, centered};
 use crate::tui::number;
