@@ -29,7 +29,7 @@ pub fn run(args: DiffArgs) -> Result<ExitCode, Exit> {
     if wants_report || !screen::has_terminal() || screen::is_plain(&args.screen) {
         return Ok(diff::run(&request).into());
     }
-    let (a, b) = diff::load_both(&request).map_err(crate::wrong_usage)?;
+    let (a, b) = diff::open_both(&request).map_err(crate::wrong_usage)?;
     let both = Start::Pair(Box::new([a, b].map(screen::session)));
     Ok(screen::show(both, &args.screen, None)?.exit.code().into())
 }

@@ -11,12 +11,11 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::headless::{Exit, complain, paint_for, select};
+use crate::headless::{Exit, complain, open_output, paint_for, select};
 use crate::report::Report;
-use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario, load};
-use crate::session::Session;
+use crate::scenario::{Loaded, Overrides, Scenario, secrets};
 use crate::session::pair::{Pair, Parting};
+use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -73,24 +72,23 @@ pub fn run(request: &Request) -> Exit {
     // Without a handler Ctrl+C still ends the process, only less gracefully.
     let _registered =
         signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
-    let destination = match &request.output {
-        None => Destination::stdout(),
-        Some(path) => match Destination::file(path) {
-            Ok(destination) => destination,
-            Err(error) => {
-                complain(&format!("error: {error}"));
-                return Exit::Unwritten;
-            }
-        },
-    };
-    let (a, b) = match load_both(request) {
+
+    let (a, b) = match open_both(request) {
         Ok(both) => both,
         Err(problems) => {
             complain(&problems);
             return Exit::Usage;
         }
     };
-    let mut pair = Pair::new(Session::new(Arc::new(a)), Session::new(Arc::new(b)));
+    let destination =
+        match open_output(request.output.as_deref(), a.files().iter().chain(b.files())) {
+            Ok(destination) => destination,
+            Err(exit) => return exit,
+        };
+    let mut pair = Pair::new(
+        Session::open(a, Memory::Snapshots),
+        Session::open(b, Memory::Snapshots),
+    );
     if !finish(&mut pair, request.until, &interrupted) {
         return Exit::Interrupted;
     }
@@ -111,6 +109,11 @@ pub fn run(request: &Request) -> Exit {
 
 /// Loads both scenarios, or says everything that is wrong with them.
 pub fn load_both(request: &Request) -> Result<(Scenario, Scenario), String> {
+    open_both(request).map(|(a, b)| (a.into_scenario(), b.into_scenario()))
+}
+
+/// Like [`load_both`], but keeps everything that the scenarios specify.
+pub fn open_both(request: &Request) -> Result<(Loaded, Loaded), String> {
     match (
         loaded(&request.a, &request.set_a, request),
         loaded(&request.b, &request.set_b, request),
@@ -126,7 +129,10 @@ pub fn load_both(request: &Request) -> Result<(Scenario, Scenario), String> {
 fn compare(pair: &Pair, request: &Request) -> Comparison {
     let side = |session: &Session, changes: &[String]| Side {
         report: Report::of(session),
-        changes: changes.to_vec(),
+        changes: changes
+            .iter()
+            .map(|it| secrets::redact_override(it))
+            .collect(),
     };
     let parting: Option<Parting> = pair.parting().cloned();
     Comparison::new(
@@ -136,7 +142,7 @@ fn compare(pair: &Pair, request: &Request) -> Comparison {
     )
 }
 
-fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Scenario, String> {
+fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, String> {
     let mut found = select::select(std::slice::from_ref(path));
     let source = match (found.pop(), found.len()) {
         (Some(Ok(source)), 0) => source,
@@ -153,7 +159,12 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Scenario,
         ..Overrides::default()
     };
     let paint = paint_for(&std::io::stderr());
-    load(source, &overrides).map_err(|problems| problems.render(paint))
+    select::open_until(
+        &source,
+        overrides,
+        request.until.filter(|until| *until > SimSpan::ZERO),
+    )
+    .map_err(|problems| problems.render(paint))
 }
 
 /// Lets both run to their ends, or to `until`; `false` when somebody pressed Ctrl+C.

@@ -6,6 +6,7 @@
 
 pub mod attempts;
 pub mod catalog;
+mod destination;
 mod exit;
 mod figures;
 mod outputs;
@@ -21,14 +22,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::cli::OutputArgs;
-use crate::report::output::Destination;
 use crate::report::trace::entity;
 use crate::report::{Format, Outcome, Report, render};
-use crate::scenario::{Overrides, Paint, Scenario, Source, load};
+use crate::scenario::{Overrides, Paint, Problems, Source};
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
+pub(crate) use destination::open_output;
+pub use destination::protect_inputs;
 pub use exit::Exit;
 
 use outputs::Outputs;
@@ -67,15 +69,9 @@ pub struct Request {
 /// Runs everything that is asked for and writes the report.
 pub fn run(request: &Request) -> Exit {
     let interrupted = listen_for_signals(&request.outputs);
-    let destination = match &request.output {
-        None => Destination::stdout(),
-        Some(path) => match Destination::file(path) {
-            Ok(destination) => destination,
-            Err(error) => {
-                complain(&format!("error: {error}"));
-                return Exit::Unwritten;
-            }
-        },
+    let destination = match open_output(request.output.as_deref(), &request.scenarios) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
     };
     let mut outputs = match Outputs::open(request) {
         Ok(outputs) => outputs,
@@ -92,11 +88,9 @@ pub fn run(request: &Request) -> Exit {
                 (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage)
             }
         };
-        outcomes.extend(outcome);
         exit = exit.merge(code);
-        if matches!(exit, Exit::Interrupted | Exit::Unwritten) {
-            return exit;
-        }
+        let Some(outcome) = outcome else { return exit };
+        outcomes.push(outcome);
     }
     let nothing_ran = !outcomes
         .iter()
@@ -140,9 +134,24 @@ fn one(
     interrupted: &AtomicBool,
 ) -> (Option<Outcome>, Exit) {
     let name = select::shown(source);
-    let scenario = match load_until(source, request) {
+    let overrides = Overrides {
+        seed: request.seed,
+        set: request.set.clone(),
+        ..Overrides::default()
+    };
+    let loaded = select::open_until(source, overrides, request.until);
+    let inputs = loaded
+        .as_ref()
+        .map_or_else(Problems::files, |it| it.files().to_vec());
+    for output in [&request.output, &request.outputs.trace] {
+        if let Err(exit) = protect_inputs(output.as_deref(), &inputs) {
+            return (None, exit);
+        }
+    }
+    let scenario = match loaded {
         Ok(scenario) => scenario,
         Err(problems) => {
+            let problems = problems.render(paint_for(&std::io::stderr()));
             complain(&problems);
             let problem = Outcome::Unloadable {
                 scenario: name,
@@ -154,7 +163,7 @@ fn one(
     for note in &scenario.notes {
         complain(&note.rendered);
     }
-    let mut session = Session::with_memory(Arc::new(scenario), Memory::ForwardsOnly);
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
     if let Err(problem) = prepare(&mut session, request) {
         complain(&problem);
         let scenario = name;
@@ -179,27 +188,6 @@ fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
             .map_err(|problem| format!("error: --trace-entity: {problem}"))?;
     }
     figures::ask(session, &request.metrics)
-}
-
-/// Loads a scenario. Where `--until` lies behind its end, its end moves; where it lies before, the
-/// run stops there, and what was expected later stays open.
-fn load_until(source: &Source, request: &Request) -> Result<Scenario, String> {
-    let mut overrides = Overrides {
-        seed: request.seed,
-        set: request.set.clone(),
-        ..Overrides::default()
-    };
-    let paint = paint_for(&std::io::stderr());
-    let loaded = load(source.clone(), &overrides).map_err(|problems| problems.render(paint));
-    match (loaded, request.until) {
-        (Ok(scenario), Some(until))
-            if until == SimSpan::ZERO || scenario.config.duration < until =>
-        {
-            overrides.until = Some(until);
-            load(source.clone(), &overrides).map_err(|problems| problems.render(paint))
-        }
-        (loaded, _) => loaded,
-    }
 }
 
 /// Lets `session` run to its end, or to `--until`, and decides what is still open.

@@ -3,17 +3,19 @@
 //!
 //! Invariant: what cannot be read or written here never stops a run.
 
-use std::fs::{self, DirBuilder, OpenOptions};
-use std::io::Write;
-use std::os::unix::fs::DirBuilderExt;
-use std::path::PathBuf;
-use std::time::SystemTime;
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
 use crate::command::text::escaped;
+use crate::input::{self, FileKind};
 use crate::report::output::Destination;
 
 /// Commands that are remembered at most.
 pub const HISTORY_LINES_MAX: usize = 200;
+/// How long to wait for the lock of a state file.
+const LOCK_WAIT_MS_MAX: u32 = 5_000;
 /// Bytes of the log at which it becomes the older of two.
 const LOG_BYTES_MAX: u64 = 1 << 20;
 
@@ -33,8 +35,58 @@ fn folder(variable: &str, below_home: &str) -> Option<PathBuf> {
             .map(PathBuf::from)
             .filter(|path| path.is_absolute())
     };
-    let base = path(variable).or_else(|| Some(path("HOME")?.join(below_home)))?;
+    let base = path(variable).or_else(|| {
+        Some(
+            path("HOME")
+                .or_else(|| path("USERPROFILE"))?
+                .join(below_home),
+        )
+    })?;
     Some(base.join("kdrill"))
+}
+
+/// Locks `file` against other kdrill processes until the result is dropped. The lock is on a
+/// sibling, because writing replaces the file itself.
+#[expect(clippy::disallowed_methods, reason = "waits for another process")]
+pub(crate) fn lock(file: &Path) -> io::Result<File> {
+    file.parent().map_or(Ok(()), fs::create_dir_all)?;
+    let name = format!(".{}.lock", file.file_name().unwrap_or_default().display());
+    let lock = OpenOptions::new()
+        .create(true)
+        .truncate(false)
+        .write(true)
+        .open(file.with_file_name(name))?;
+    for _ in 0..LOCK_WAIT_MS_MAX {
+        match fs4::FileExt::try_lock(&lock) {
+            Err(fs4::TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(1)),
+            // On a file system without locks, atomic replacement has to do.
+            Ok(()) | Err(_) => return Ok(lock),
+        }
+    }
+    Err(io::Error::other("another kdrill process holds its lock"))
+}
+
+/// The text of a state file; empty if it does not exist.
+pub(crate) fn read_state(file: &Path) -> io::Result<String> {
+    match input::read(file, FileKind::State) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        result => result,
+    }
+}
+
+/// Renames a damaged state file to an unused name, and returns the warning to show.
+pub(crate) fn set_aside(file: &Path, cause: &io::Error) -> io::Result<String> {
+    let name = file.file_name().unwrap_or_default().display();
+    let mut names =
+        (1..u16::MAX).map(|number| file.with_file_name(format!("{name}.damaged-{number}")));
+    let aside = names
+        .find(|path| !path.exists())
+        .ok_or(ErrorKind::AlreadyExists)?;
+    fs::rename(file, &aside)?;
+    Ok(escaped(&format!(
+        "warning: {name} is damaged ({cause}); moved it to {}",
+        aside.display()
+    )))
 }
 
 /// What is remembered between runs. Without a folder, nothing is.
@@ -46,13 +98,10 @@ pub struct State {
 impl State {
     /// The state in `folder`, which is made for its owner alone.
     pub fn open(folder: Option<PathBuf>) -> Self {
-        let is_made = |folder: &PathBuf| {
-            DirBuilder::new()
-                .recursive(true)
-                .mode(0o700)
-                .create(folder)
-                .is_ok()
-        };
+        let mut builder = DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        let is_made = |folder: &PathBuf| builder.recursive(true).create(folder).is_ok();
         Self {
             folder: folder.filter(is_made),
         }
@@ -60,13 +109,20 @@ impl State {
 
     /// Commands of earlier runs, oldest first.
     pub fn history(&self) -> Vec<String> {
-        let bytes = self
+        let text = self
             .file("history")
-            .and_then(|file| fs::read(file).ok())
+            .and_then(|file| read_state(&file).ok())
             .unwrap_or_default();
-        let text = String::from_utf8_lossy(&bytes);
         let surplus = text.lines().count().saturating_sub(HISTORY_LINES_MAX);
         text.lines().skip(surplus).map(str::to_owned).collect()
+    }
+
+    /// Sets a damaged history file aside, and returns the warning to show.
+    pub(crate) fn repair_history(&self) -> Option<String> {
+        let file = self.file("history")?;
+        let _lock = lock(&file).ok()?;
+        let cause = read_state(&file).err()?;
+        Some(set_aside(&file, &cause).unwrap_or_else(|_stays| input::unreadable(&file, &cause)))
     }
 
     /// Remembers a command. The file is read again first: another kdrill may run beside this one.
@@ -74,6 +130,10 @@ impl State {
         let Some(file) = self.file("history") else {
             return;
         };
+        let Ok(_lock) = lock(&file) else { return };
+        if read_state(&file).is_err() {
+            return;
+        }
         let mut lines = self.history();
         lines.retain(|earlier| earlier != line);
         lines.push(format!("{line}\n"));

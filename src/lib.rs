@@ -5,6 +5,7 @@ pub mod command;
 pub mod diff;
 pub mod headless;
 pub mod home;
+mod input;
 pub mod insight;
 pub mod kafka;
 pub mod keys;

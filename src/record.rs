@@ -1,7 +1,7 @@
 //! From the command line to a recording.
 
 use kdrill::cli::{AsciicastName, RecordArgs};
-use kdrill::headless::Exit;
+use kdrill::headless::{Exit, protect_inputs};
 use kdrill::recording::{self, Asciicast, Request, Script};
 use kdrill::scenario::Overrides;
 use kdrill::tui::pace::Speed;
@@ -10,7 +10,15 @@ use crate::looks;
 
 /// Makes the recording that is asked for.
 pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
-    let script = script(&args).map_err(crate::wrong_usage)?;
+    protect_inputs(
+        args.output.as_deref(),
+        args.keys.iter().chain(&args.looks.config),
+    )?;
+    let script = args
+        .keys
+        .as_deref()
+        .map_or(Ok(Script::default()), Script::read)
+        .map_err(crate::wrong_usage)?;
     Ok(recording::run(&Request {
         settings: looks::for_file(&args.looks)?,
         journal: args.follow_journal,
@@ -33,14 +41,4 @@ pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
         },
         output: args.output,
     }))
-}
-
-fn script(args: &RecordArgs) -> Result<Script, String> {
-    let Some(path) = &args.keys else {
-        return Ok(Script::default());
-    };
-    let name = path.display();
-    let text = std::fs::read_to_string(path)
-        .map_err(|error| format!("error: {name} cannot be read: {error}"))?;
-    Script::parse(&text).map_err(|problem| format!("error: {name}, {problem}"))
 }

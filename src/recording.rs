@@ -15,10 +15,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::headless::{Exit, complain, select};
-use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario};
-use crate::session::Session;
+use crate::headless::{Exit, complain, open_output, select};
+use crate::scenario::{Loaded, Overrides};
+use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::still::Background;
 use crate::tui::pace::Speed;
@@ -78,16 +77,12 @@ pub fn run(request: &Request) -> Exit {
             return Exit::Usage;
         }
     };
-    let destination = match &request.output {
-        None => Ok(Destination::stdout()),
-        Some(path) => Destination::file(path),
-    };
-    let destination = match destination {
+    let destination = match open_output(
+        request.output.as_deref(),
+        scenario.files().iter().chain([&request.scenario]),
+    ) {
         Ok(destination) => destination,
-        Err(error) => {
-            complain(&format!("error: {error}"));
-            return Exit::Unwritten;
-        }
+        Err(exit) => return exit,
     };
     let Some(cast) = record(scenario, journal, request, &interrupted) else {
         return Exit::Interrupted;
@@ -101,11 +96,11 @@ pub fn run(request: &Request) -> Exit {
     }
 }
 
-fn load(request: &Request) -> Result<(Scenario, Journal), String> {
-    let scenario = select::load_one(&request.scenario, &request.overrides)?;
+fn load(request: &Request) -> Result<(Loaded, Journal), String> {
+    let scenario = select::open_one(&request.scenario, &request.overrides)?;
     let loaded = match &request.journal {
         None => (scenario, Journal::new()),
-        Some(path) => journal::split(select::load_one(path, &request.overrides)?, &scenario)?,
+        Some(path) => journal::split(select::open_one(path, &request.overrides)?, &scenario)?,
     };
     let (from, end) = (request.from, loaded.0.config.duration);
     let to = request.to.map_or(end, |to| to.min(end));
@@ -119,7 +114,7 @@ fn load(request: &Request) -> Result<(Scenario, Journal), String> {
 
 /// The recording; nothing when somebody pressed Ctrl+C.
 fn record(
-    scenario: Scenario,
+    scenario: Loaded,
     journal: Journal,
     request: &Request,
     interrupted: &AtomicBool,
@@ -130,7 +125,7 @@ fn record(
         &scenario.title,
         Background::wanted_by(request.settings.theme),
     );
-    let session = Session::new(Arc::new(scenario));
+    let session = Session::open(scenario, Memory::Snapshots);
     let mut director = Director::new(session, journal, request);
     for frame in 0..FRAMES_MAX {
         if interrupted.load(Ordering::Relaxed) {

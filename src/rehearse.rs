@@ -5,8 +5,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use kdrill::cli::{DebriefFormatName, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
-use kdrill::headless::rehearse::{Format, Request, load_rehearsal, publish, run as play};
-use kdrill::headless::{Exit, complain, select, wheel};
+use kdrill::headless::rehearse::{Format, Request, open_rehearsal, publish, run as play};
+use kdrill::headless::{Exit, complain, protect_inputs, select, wheel};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
 use kdrill::scenario::Source;
@@ -80,13 +80,19 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
 }
 
 fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>) -> ExitCode {
-    let scenario = match load_rehearsal(source, seed) {
+    let scenario = match open_rehearsal(source, seed) {
         Ok(scenario) => scenario,
         Err(problem) => {
             complain(&problem);
             return Exit::Usage.into();
         }
     };
+    if let Err(exit) = protect_inputs(
+        args.debrief.as_deref(),
+        scenario.files().iter().chain(&args.screen.looks.config),
+    ) {
+        return exit.into();
+    }
     let file = match args.debrief.as_deref().map(Destination::file).transpose() {
         Ok(file) => file,
         Err(error) => {

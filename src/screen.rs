@@ -2,7 +2,6 @@
 
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use kdrill::cli::{RunArgs, ScreenArgs};
@@ -11,8 +10,8 @@ use kdrill::home::{self, State};
 use kdrill::report::Report;
 use kdrill::report::output::Destination;
 use kdrill::report::serve::Exporter;
-use kdrill::scenario::{Origin, Overrides, Paint, Scenario, Source, load};
-use kdrill::session::Session;
+use kdrill::scenario::{Loaded, Origin, Overrides, Paint, Source, load};
+use kdrill::session::{Memory, Session};
 use kdrill::still::ansi;
 use kdrill::tui::pace::Speed;
 use kdrill::tui::theme::Environment;
@@ -42,7 +41,7 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Exit> {
         None if is_plain(&args.screen) => return Ok(catalog::list().into()),
         None => Start::Picker,
         Some(wanted) => Start::Run(Box::new(session(
-            select::load_one(wanted, &overrides).map_err(wrong_usage)?,
+            select::open_one(wanted, &overrides).map_err(wrong_usage)?,
         ))),
     };
     let exporter = args.outputs.serve_metrics.map(Exporter::bind).transpose();
@@ -56,8 +55,8 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Exit> {
 }
 
 /// A run of a scenario, at its start.
-pub fn session(scenario: Scenario) -> Session {
-    Session::new(Arc::new(scenario))
+pub fn session(scenario: Loaded) -> Session {
+    Session::open(scenario, Memory::Snapshots)
 }
 
 /// Shows it until somebody leaves. What went wrong has been said.
@@ -108,10 +107,18 @@ fn unwritten(error: &io::Error) -> Exit {
 fn typed_lines() -> Receiver<String> {
     let (sender, lines) = sync_channel(0);
     std::thread::spawn(move || {
+        let mut command = String::new();
         io::stdin()
             .lines()
             .map_while(Result::ok)
-            .try_for_each(|line| sender.send(line))
+            .try_for_each(|line| {
+                command.push_str(line.strip_suffix('\\').unwrap_or(&line));
+                if line.ends_with('\\') {
+                    Ok(())
+                } else {
+                    sender.send(std::mem::take(&mut command))
+                }
+            })
     });
     lines
 }

@@ -20,7 +20,7 @@ mod snapshot;
 
 use std::sync::Arc;
 
-use crate::command::{self, CommandProblem, Names, completed, tool};
+use crate::command::{self, CommandProblem, Names, completed, redact, tool};
 use crate::insight::Insight;
 use crate::insight::event_log::Marker;
 use crate::insight::metric::Metric;
@@ -28,8 +28,10 @@ use crate::insight::sampler::TooManySeries;
 use crate::insight::{deed, sampler};
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::typed::{Deed, DeedKind};
-use crate::scenario::Scenario;
+use crate::scenario::continued::TypedAction;
+use crate::scenario::{Loaded, Scenario};
 use crate::sim::command::Command;
+use crate::sim::extension::Action;
 use crate::sim::fact::Stamped;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
@@ -64,7 +66,7 @@ pub enum Memory {
 /// One run of a scenario. A clone goes its own way, and shares the kept states of the past.
 #[derive(Clone, Debug)]
 pub struct Session {
-    scenario: Arc<Scenario>,
+    scenario: Arc<Loaded>,
     names: Names,
     /// The version of the metadata that the names follow.
     names_version: u64,
@@ -74,8 +76,11 @@ pub struct Session {
     rehearsal: Option<Rehearsal>,
     /// What the person did, looks too.
     deeds: Vec<Deed>,
+    /// Every action that was typed.
+    typed: Vec<TypedAction>,
+    /// The released view of `typed`.
     journal: Vec<JournalEntry>,
-    /// Entries of the journal that the engine has.
+    /// Entries of `typed` that the engine has.
     given: usize,
     /// The moment of the next sample.
     next_sample: SimTime,
@@ -97,6 +102,12 @@ impl Session {
 
     /// A run of `scenario` at time zero.
     pub fn with_memory(scenario: Arc<Scenario>, memory: Memory) -> Self {
+        Self::open(scenario.into(), memory)
+    }
+
+    /// A run at time zero of what [`crate::scenario::open`] returned.
+    pub fn open(scenario: Loaded, memory: Memory) -> Self {
+        let scenario = Arc::new(scenario);
         let config = Arc::clone(&scenario.config);
         let mut insight = Insight::new(&config, &Arc::from(scenario.expectations.as_slice()));
         let plan = scenario.plan.as_ref();
@@ -104,10 +115,11 @@ impl Session {
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
-            simulation: Simulation::new(config),
+            simulation: Simulation::from_setup(&scenario.setup),
             insight,
             rehearsal,
             deeds: Vec::new(),
+            typed: Vec::new(),
             journal: Vec::new(),
             given: 0,
             next_sample: SimTime::ZERO,
@@ -179,7 +191,7 @@ impl Session {
     pub fn next_at(&self) -> SimTime {
         let end = self.end();
         let event = self.simulation.next_at().unwrap_or(end);
-        let command = self.journal.get(self.given).map_or(end, |entry| entry.at);
+        let command = self.typed.get(self.given).map_or(end, |entry| entry.at);
         event.min(command).min(end).max(self.now())
     }
 
@@ -275,8 +287,19 @@ impl Session {
     pub fn command(&mut self, line: &str) -> Result<String, CommandProblem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
-        let command = command::parse(line, &self.names)?;
-        let at = self.now();
+        let action = command::parse_action(line, &self.names)?;
+        // The parsed action has no secrets, so its rendering is safe to store.
+        let line = if redact::spans(line).is_empty() {
+            line.to_owned()
+        } else {
+            command::render_action(&action, &self.names)
+        };
+        match action {
+            Action::Command(command) => self.run_command(command, &line),
+        }
+    }
+
+    fn run_command(&mut self, command: Command, line: &str) -> Result<String, CommandProblem> {
         let reply = match self.reply(&command, line) {
             Ok(reply) => reply,
             Err(problem) => {
@@ -289,22 +312,41 @@ impl Session {
             self.remember(line, DeedKind::Looked(command));
             return Ok(reply);
         }
+        self.submit(command.clone().into(), line)?;
+        self.remember(line, DeedKind::Acted(command));
+        Ok(reply)
+    }
+
+    /// Journals an action and gives it to the engine. Whatever was typed later is discarded.
+    fn submit(&mut self, action: Action, line: &str) -> Result<(), CommandProblem> {
+        let at = self.now();
         if self.is_over() {
             let problem = CommandProblem::new("the run is over", 0..line.trim_end().len());
             return Err(problem.hint("go back in time and give it there: `,`, `[` or `goto -10s`"));
         }
-        self.journal.truncate(self.given);
+        let discarded = self
+            .typed
+            .drain(self.given..)
+            .filter(|it| it.action.command().is_some())
+            .count();
+        self.journal.truncate(self.journal.len() - discarded);
         self.snapshots.forget_after(at);
         self.deeds.retain(|deed| deed.at <= at);
-        self.remember(line, DeedKind::Acted(command.clone()));
+
         self.known.forget_after(at);
-        self.journal.push(JournalEntry {
+        self.journal
+            .extend(action.command().map(|command| JournalEntry {
+                at,
+                line: line.to_owned(),
+                command: command.clone(),
+            }));
+        self.typed.push(TypedAction {
             at,
             line: line.to_owned(),
-            command,
+            action,
         });
         let _given = self.give_due();
-        Ok(reply)
+        Ok(())
     }
 
     /// Samples `metric` from now on, if it is not yet. The run does not notice.
@@ -369,14 +411,17 @@ impl Session {
     /// One at a time: each comes after everything else of its moment.
     fn give_due(&mut self) -> bool {
         let Some(entry) = self
-            .journal
+            .typed
             .get(self.given)
             .filter(|entry| entry.at <= self.now())
         else {
             return false;
         };
-        let brings_more = self.simulation.config().lacks_place_for(&entry.command);
-        self.simulation.enqueue(entry.at, entry.command.clone());
+        let brings_more = entry
+            .action
+            .command()
+            .is_some_and(|it| self.simulation.config().lacks_place_for(it));
+        self.simulation.schedule(entry.at, entry.action.clone());
         self.given += 1;
         if brings_more {
             self.follow_config();
@@ -387,7 +432,7 @@ impl Session {
     /// Where the engine must stop next: a sample, a command, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self
-            .journal
+            .typed
             .get(self.given)
             .map_or(SimTime::NEVER, |entry| entry.at);
         target.min(self.next_sample).min(command).max(self.now())
@@ -397,6 +442,7 @@ impl Session {
     fn observe(&mut self) -> u64 {
         self.simulation.drain(&mut self.output);
         self.insight.observe(&self.output);
+        self.insight.observe_occurrences(&self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe(&self.output);
         }

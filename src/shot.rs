@@ -1,7 +1,7 @@
 //! From the command line to a still.
 
 use kdrill::cli::{ShotArgs, StillFormatName};
-use kdrill::headless::Exit;
+use kdrill::headless::{Exit, protect_inputs};
 use kdrill::scenario::Overrides;
 use kdrill::still::{self, Background, Request, StillFormat};
 
@@ -9,6 +9,7 @@ use crate::looks;
 
 /// Writes the still that is asked for.
 pub fn run(args: ShotArgs) -> Result<Exit, Exit> {
+    protect_inputs(args.output.as_deref(), &args.looks.config)?;
     let settings = looks::for_file(&args.looks)?;
     let background = args
         .background

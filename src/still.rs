@@ -13,10 +13,9 @@ use std::sync::Arc;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::headless::{Exit, complain, select};
-use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario};
-use crate::session::Session;
+use crate::headless::{Exit, complain, open_output, select};
+use crate::scenario::{Loaded, Overrides, Scenario};
+use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
 use crate::tui::model::{Detail, Origin};
@@ -61,24 +60,18 @@ pub struct Request {
 
 /// Runs the scenario up to the moment and writes the frame.
 pub fn run(request: &Request) -> Exit {
-    let scenario = match select::load_one(&request.scenario, &request.overrides) {
+    let scenario = match select::open_one(&request.scenario, &request.overrides) {
         Ok(scenario) => scenario,
         Err(problem) => {
             complain(&problem);
             return Exit::Usage;
         }
     };
-    let destination = match &request.output {
-        None => Destination::stdout(),
-        Some(path) => match Destination::file(path) {
-            Ok(destination) => destination,
-            Err(error) => {
-                complain(&format!("error: {error}"));
-                return Exit::Unwritten;
-            }
-        },
+    let destination = match open_output(request.output.as_deref(), scenario.files()) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
     };
-    let still = Still::take(scenario, request);
+    let still = Still::of(scenario, request);
     match destination.write(&still.render(request.format)) {
         Ok(()) => Exit::Held,
         Err(error) => {
@@ -100,8 +93,12 @@ pub struct Still {
 impl Still {
     /// Lets the scenario run to the moment and draws.
     pub fn take(scenario: Scenario, request: &Request) -> Self {
+        Self::of(Arc::new(scenario).into(), request)
+    }
+
+    fn of(scenario: Loaded, request: &Request) -> Self {
         let name = scenario.name.clone();
-        let session = Session::new(Arc::new(scenario));
+        let session = Session::open(scenario, Memory::Snapshots);
         let mut run = Run::new(
             session,
             request.settings.clone(),

@@ -17,7 +17,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("rehearsal", &["insight", "command", "sim", "kafka"]),
     (
         "scenario",
-        &["command", "rehearsal", "insight", "sim", "kafka"],
+        &["input", "command", "rehearsal", "insight", "sim", "kafka"],
     ),
     (
         "session",
@@ -32,12 +32,16 @@ const LAYERS: &[(&str, &[&str])] = &[
     ),
     (
         "report",
-        &["session", "scenario", "command", "insight", "sim", "kafka"],
+        &[
+            "input", "session", "scenario", "command", "insight", "sim", "kafka",
+        ],
     ),
-    ("home", &["report", "command"]),
+    ("input", &["command"]),
+    ("home", &["input", "report", "command"]),
     (
         "headless",
         &[
+            "input",
             "home",
             "cli",
             "report",
@@ -52,7 +56,9 @@ const LAYERS: &[(&str, &[&str])] = &[
     ),
     (
         "keys",
-        &["headless", "report", "scenario", "command", "kafka"],
+        &[
+            "input", "headless", "report", "scenario", "command", "kafka",
+        ],
     ),
     (
         "swarm",
@@ -63,6 +69,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "tui",
         &[
+            "input",
             "home",
             "report",
             "session",
@@ -77,8 +84,8 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "recording",
         &[
-            "still", "tui", "headless", "report", "session", "scenario", "command", "insight",
-            "sim",
+            "input", "still", "tui", "headless", "report", "session", "scenario", "command",
+            "insight", "sim",
         ],
     ),
     (
@@ -87,7 +94,9 @@ const LAYERS: &[(&str, &[&str])] = &[
     ),
     (
         "scaffold",
-        &["headless", "report", "scenario", "command", "kafka"],
+        &[
+            "input", "headless", "report", "scenario", "command", "kafka",
+        ],
     ),
     (
         "lint",

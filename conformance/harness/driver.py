@@ -15,6 +15,7 @@ PROBES = [
     "keys",
     "keys_rdkafka",
     "java_config",
+    "config_keys",
     "rdkafka_config",
     "sizes",
     "linger",

@@ -1,5 +1,6 @@
 //! `kafka-configs.sh`: what its flags ask for.
 
+use crate::kafka::config::shown;
 use crate::kafka::config::topic;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::kafka::settings::TopicSettings;
@@ -73,7 +74,10 @@ impl Resolver<'_> {
     pub(super) fn key_and_value(&self, setting: &str) -> Result<(String, String), CommandProblem> {
         let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(setting));
         let (key, value) = setting.split_once('=').ok_or_else(wrong)?;
-        Ok((key.trim().to_owned(), value.trim().to_owned()))
+        Ok((
+            key.trim().to_owned(),
+            shown(key.trim(), value.trim()).to_owned(),
+        ))
     }
 
     pub(super) fn misused(&self, message: String) -> CommandProblem {
@@ -151,7 +155,10 @@ impl Resolver<'_> {
                 return Err(self.misused(message));
             };
             let value = value.trim().trim_start_matches('[').trim_end_matches(']');
-            changes.push((key.trim().to_owned(), Some(value.to_owned())));
+            changes.push((
+                key.trim().to_owned(),
+                Some(shown(key.trim(), value).to_owned()),
+            ));
         }
         for key in tool.delete_config.iter().flat_map(|list| entries(list)) {
             changes.push((key.trim().to_owned(), None));

@@ -4,6 +4,7 @@
 //! tool asks any.
 
 use crate::kafka::config::DefaultValue;
+use crate::kafka::config::MASK;
 use crate::kafka::config::broker::{self, dynamic};
 use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
 use crate::sim::Simulation;
@@ -123,7 +124,10 @@ fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
     let synonyms = synonyms.join(", ");
     append(
         text,
-        format_args!("  {key}={value} sensitive=false synonyms={{{synonyms}}}\n"),
+        format_args!(
+            "  {key}={value} sensitive={} synonyms={{{synonyms}}}\n",
+            value == MASK
+        ),
     );
 }
 

@@ -27,6 +27,7 @@ mod problem;
 mod proposal;
 mod quorum;
 mod reassign;
+pub(crate) mod redact;
 mod reference;
 mod render;
 pub mod screen;
@@ -44,8 +45,10 @@ pub use complete::{COMPLETIONS_MAX, Completion, complete};
 pub use configs_tool::completed;
 pub use names::Names;
 pub use parse::parse;
+pub(crate) use parse::parse_action;
 pub use problem::CommandProblem;
 pub use reference::reference;
 pub use render::render;
+pub(crate) use render::render_action;
 
 pub use crate::sim::command::Command;

@@ -1,11 +1,14 @@
 //! From a line to a command.
 
+use std::cell::RefCell;
 use std::error::Error as _;
+use std::sync::LazyLock;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{CommandFactory, Parser};
+use clap::{CommandFactory, FromArgMatches};
 
-use crate::kafka::config::{MASK, is_secret};
+use crate::sim::extension::Action;
+
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{
     BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, Inspection, LinkFault,
@@ -21,15 +24,33 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::CommandProblem;
 use super::reference::usage;
-use super::setting;
 use super::text::{listed, nearest};
 use super::words::{self, Word};
+use super::{redact, setting};
 
 /// The longest line that is read, in bytes.
 const LINE_BYTES_MAX: usize = 4096;
 
-/// Reads one line.
+/// Building the grammar costs far more than parsing a line with it.
+static GRAMMAR: LazyLock<clap::Command> = LazyLock::new(Line::command);
+
+thread_local! {
+    static PARSER: RefCell<clap::Command> = RefCell::new(GRAMMAR.clone());
+}
+
+/// Parses one line. Secret values are replaced with a mask.
 pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
+    parse_action(line, names).map(|action| match action {
+        Action::Command(command) => command,
+    })
+}
+
+/// Parses one line of a timeline or the prompt.
+pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Action, CommandProblem> {
+    resolve(line, names).map_err(|problem| redact::problem(problem, line))
+}
+
+fn resolve(line: &str, names: &Names) -> Result<Action, CommandProblem> {
     if line.len() > LINE_BYTES_MAX {
         let message = format!("a command has at most {LINE_BYTES_MAX} bytes");
         return Err(CommandProblem::new(message, 0..0));
@@ -42,8 +63,13 @@ pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
     };
     verb_exists(&place)?;
     let texts = words.iter().map(|word| word.text.as_str());
-    let parsed = Line::try_parse_from(texts).map_err(|error| from_clap(&error, &place))?;
-    Resolver { names, place }.verb(parsed.verb)
+    let parsed = PARSER
+        .with_borrow_mut(|parser| parser.try_get_matches_from_mut(texts))
+        .and_then(|mut matches| Line::from_arg_matches_mut(&mut matches))
+        .map_err(|error| from_clap(&error, &place))?;
+    Resolver { names, place }
+        .verb(parsed.verb)
+        .map(Action::from)
 }
 
 /// The words of the line, to point at.
@@ -53,16 +79,6 @@ pub(super) struct Places<'a> {
 }
 
 impl Places<'_> {
-    /// Whether a word gives a value to a secret key: a word too many is then part of that value,
-    /// as when its quotes were forgotten.
-    fn holds_secret(&self) -> bool {
-        let mut settings = self
-            .words
-            .iter()
-            .filter_map(|word| word.text.split_once('='));
-        settings.any(|(key, _)| is_secret(key))
-    }
-
     /// Where a word stands; the last one, since names follow verbs.
     pub(super) fn of(&self, text: &str) -> std::ops::Range<usize> {
         let same = |word: &&Word| {
@@ -82,17 +98,16 @@ impl Places<'_> {
 
 /// The words that choose a command are known.
 fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
-    let mut definition = Line::command();
+    let mut definition = &*GRAMMAR;
     let mut words = place.words.iter();
     while definition.has_subcommands() {
-        let known: Vec<String> = definition
+        let known: Vec<&str> = definition
             .get_subcommands()
             .filter(|command| !command.is_hide_set())
-            .map(|command| command.get_name().to_owned())
+            .map(clap::Command::get_name)
             .collect();
-        let known: Vec<&str> = known.iter().map(String::as_str).collect();
         let choices = || format!("it can be {}", listed(&known, "or"));
-        let Some(word) = next_verb(&mut words, &definition) else {
+        let Some(word) = next_verb(&mut words, definition) else {
             let message = match place.words.last() {
                 Some(last) => format!("`{}` what?", last.text),
                 None => "an empty command".to_owned(),
@@ -104,7 +119,7 @@ fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
             let near = nearest(&word.text, known.iter().copied());
             return Err(CommandProblem::new(message, word.range.clone()).maybe(near, choices));
         };
-        definition = inner.clone();
+        definition = inner;
     }
     Ok(())
 }
@@ -141,12 +156,7 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
             CommandProblem::new(message, place.end..place.end).hint(usage())
         }
         ErrorKind::UnknownArgument => {
-            let shown = if place.holds_secret() {
-                MASK
-            } else {
-                &argument
-            };
-            let message = format!("`{shown}` does not belong here");
+            let message = format!("`{argument}` does not belong here");
             CommandProblem::new(message, place.of(&argument)).hint(usage())
         }
         ErrorKind::ValueValidation | ErrorKind::InvalidValue if value.is_empty() => {
@@ -173,18 +183,18 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
 
 /// The usage of the command that the words chose.
 fn usage_of(place: &Places<'_>) -> String {
-    let mut definition = Line::command();
+    let mut definition = &*GRAMMAR;
     let mut path = Vec::new();
     for word in place.words {
         match definition.find_subcommand(&word.text) {
             Some(inner) => {
                 path.push(word.text.clone());
-                definition = inner.clone();
+                definition = inner;
             }
             None => break,
         }
     }
-    usage(&path, &definition)
+    usage(&path, definition)
 }
 
 /// Looks names up.

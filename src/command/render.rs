@@ -2,11 +2,13 @@
 
 use std::borrow::Cow;
 
+use crate::kafka::config::shown;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::command::{
     BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault, ProducerFault,
     TopicFilter,
 };
+use crate::sim::extension::Action;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use super::names::Names;
@@ -76,7 +78,7 @@ pub fn render(command: &Command, names: &Names) -> String {
             producer,
             key,
             value,
-        } => client_line(names.producer_name(*producer), key, value),
+        } => client_line(names.producer_name(*producer), key, shown(key, value)),
         Command::SetRate {
             producer,
             micro_records_per_second,
@@ -320,4 +322,11 @@ pub(super) fn assignment(placed: &[Vec<BrokerIndex>], names: &Names) -> String {
         ids.collect::<Vec<_>>().join(":")
     };
     placed.iter().map(ids).collect::<Vec<_>>().join(",")
+}
+
+/// The line that parses to this action.
+pub(crate) fn render_action(action: &Action, names: &Names) -> String {
+    match action {
+        Action::Command(command) => render(command, names),
+    }
 }

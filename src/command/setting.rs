@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use crate::kafka::config::{ConfigProblem, java, rdkafka};
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::{ConfigProblem, java, rdkafka, shown};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 
@@ -34,10 +35,16 @@ pub(super) fn parse(
     else {
         return Err(problem(format!("`{setting}` is not KEY=VALUE")).hint("such as linger.ms=20"));
     };
-    let (key, value) = (key.trim(), value.trim());
+    let (key, value) = (key.trim(), shown(key.trim(), value.trim()));
     let (client, given) = client.unwrap_or((ClientVersion::Java(KafkaVersion::DEFAULT), &[]));
     if let ClientVersion::Java(version) = client
-        && !java::find(key).is_some_and(|known| known.is_known_to(version))
+        && !java::find(key)
+            .or_else(|| {
+                Component::Producer
+                    .find(key)
+                    .filter(|_| !Component::Producer.simulates(key))
+            })
+            .is_some_and(|known| known.is_known_to(version))
     {
         let names = java::table().filter(|known| known.is_known_to(version));
         let near = nearest(key, names.map(|known| known.name));

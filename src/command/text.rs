@@ -14,10 +14,11 @@ pub fn escaped(text: &str) -> String {
 }
 
 /// Whether a character is shown as itself: no control character, and none that reorders or hides.
+/// The joiners U+200C and U+200D pass, because emoji and Persian need them.
 pub fn is_harmless(c: char) -> bool {
     let invisible = matches!(c,
-        '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}'
-        | '\u{feff}' | '\u{fff9}'..='\u{fffb}');
+        '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}'
+        | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{fffe}' | '\u{ffff}');
     !c.is_control() && !invisible
 }
 
@@ -51,6 +52,18 @@ pub fn listed(names: &[&str], last: &str) -> String {
         [one] => (*one).to_owned(),
         [most @ .., end] => format!("{} {last} {end}", most.join(", ")),
     }
+}
+
+/// Text for a CSV cell. What a spreadsheet would run as a formula gets a leading apostrophe.
+pub(crate) fn csv_cell(text: &str) -> String {
+    let is_formula =
+        text.trim_start().starts_with(['=', '+', '-', '@']) && text.parse::<f64>().is_err();
+    format!("{}{}", if is_formula { "'" } else { "" }, escaped(text))
+}
+
+/// [`escaped`], but line feeds stay.
+pub(crate) fn escaped_lines(text: &str) -> String {
+    text.split('\n').map(escaped).collect::<Vec<_>>().join("\n")
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //! Invariants: the file appears whole or stays as it was; a file that cannot be read, or holds
 //! something else, never stops a rehearsal; at most [`ATTEMPTS_MAX`] are kept.
 
-use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -15,8 +15,6 @@ use crate::report::output::{Destination, WriteError};
 
 /// Rehearsals that are remembered at most; the oldest are forgotten first.
 pub const ATTEMPTS_MAX: usize = 500;
-/// Bytes of the file that are read at most.
-const FILE_BYTES_MAX: u64 = 4 << 20;
 
 /// One rehearsal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -58,26 +56,34 @@ pub fn file() -> Option<PathBuf> {
 
 /// Earlier rehearsals, oldest first; none where they cannot be read.
 pub fn read(file: &Path) -> Vec<Attempt> {
-    let is_small = fs::metadata(file).is_ok_and(|data| data.len() <= FILE_BYTES_MAX);
-    let text = is_small.then(|| fs::read_to_string(file).ok()).flatten();
-    text.and_then(|text| serde_json::from_str(&text).ok())
-        .unwrap_or_default()
+    parse(file).unwrap_or_default()
 }
 
-/// Remembers one more. What cannot be read is not written over.
-pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
-    let mut attempts = read(file);
-    if attempts.is_empty() && fs::metadata(file).is_ok_and(|data| 2 < data.len()) {
-        // Somebody else's, or a later version's.
-        return Ok(());
+fn parse(file: &Path) -> io::Result<Vec<Attempt>> {
+    match home::read_state(file)?.trim() {
+        "" => Ok(Vec::new()),
+        text => Ok(serde_json::from_str(text)?),
     }
+}
+
+/// Adds an attempt. A damaged file is set aside, with a warning on standard error.
+pub fn remember(file: &Path, attempt: &Attempt) -> Result<(), WriteError> {
+    let failed = |cause| WriteError {
+        destination: file.display().to_string(),
+        cause,
+    };
+    let _lock = home::lock(file).map_err(failed)?;
+    let mut attempts = match parse(file) {
+        Ok(attempts) => attempts,
+        Err(cause) => {
+            super::complain(&home::set_aside(file, &cause).map_err(failed)?);
+            Vec::new()
+        }
+    };
     attempts.push(attempt.clone());
     let surplus = attempts.len().saturating_sub(ATTEMPTS_MAX);
     attempts.drain(..surplus);
-    if let Some(folder) = file.parent() {
-        // Where it cannot be made, writing says so.
-        let _made = fs::create_dir_all(folder);
-    }
+
     let mut text = serde_json::to_string_pretty(&attempts).unwrap_or_default();
     text.push('\n');
     Destination::file(file)?.write(&text)
@@ -113,6 +119,8 @@ pub fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     fn attempt(score: u32) -> Attempt {
@@ -141,12 +149,31 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_stops_nothing_and_is_left_alone() {
+    fn damaged_files_are_set_aside_and_an_empty_list_is_not_damaged() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("rehearsals.json");
-        fs::write(&file, "not a list").unwrap();
-        assert!(read(&file).is_empty());
-        remember(&file, &attempt(90)).unwrap();
-        assert_eq!(fs::read_to_string(&file).unwrap(), "not a list");
+        for text in ["not a list", "[{", "[]\n"] {
+            fs::write(&file, text).unwrap();
+            remember(&file, &attempt(90)).unwrap();
+            assert_eq!(read(&file), [attempt(90)]);
+        }
+        let aside =
+            |number| fs::read_to_string(file.with_extension(format!("json.damaged-{number}"))).ok();
+        assert_eq!(
+            [1, 2, 3].map(aside),
+            [Some("not a list".into()), Some("[{".into()), None]
+        );
+    }
+
+    #[test]
+    fn concurrent_writers_lose_no_attempt() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = &folder.path().join("rehearsals.json");
+        std::thread::scope(|scope| {
+            for score in 0..8 {
+                scope.spawn(move || remember(file, &attempt(score)).unwrap());
+            }
+        });
+        assert_eq!(read(file).len(), 8);
     }
 }

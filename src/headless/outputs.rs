@@ -6,7 +6,7 @@ use std::path::Path;
 use super::{Exit, Request, complain};
 use crate::cli::OutputArgs;
 use crate::insight::sentence::count;
-use crate::report::output::{Destination, Stream, WriteError};
+use crate::report::output::{Stream, WriteError};
 use crate::report::serve::Exporter;
 use crate::report::trace::{FACTS_MAX, Filter, Trace};
 use crate::session::Session;
@@ -45,8 +45,7 @@ impl<'a> Outputs<'a> {
         let mut written = Ok(());
         let advance = session.advance_telling(target, events_max, &mut |session, facts| {
             if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {
-                let push = |fact| trace.push(fact, session.scenario(), session.names());
-                written = facts.iter().try_for_each(push);
+                written = trace.push_step(facts, session);
             }
         });
         if let Some((path, trace)) = &mut self.trace {
@@ -103,16 +102,15 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
             .or_else(|_new| std::path::absolute(path))
             .ok()
     };
-    let mut others = request.output.iter().chain(&request.scenarios);
+    let mut others = request
+        .output
+        .iter()
+        .chain(request.scenarios.iter().filter(|it| *it != Path::new("-")));
     if others.any(|other| place(other) == place(path)) {
         let problem = "--trace names the report or a scenario: give it a file of its own";
         return Err(fail(Exit::Usage, problem));
     }
-    let destination = if prints_trace(args) {
-        Destination::stdout()
-    } else {
-        Destination::file(path).map_err(|error| fail(Exit::Unwritten, error))?
-    };
+    let destination = super::open_output(Some(path), [])?;
     let filter = Filter {
         kinds: args.trace_kind.clone(),
         entities: args.trace_entity.clone(),

@@ -2,21 +2,18 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use crate::command::text::escaped;
+use crate::input::{self, FileKind};
 use crate::rehearsal::Verdict;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::script::{self, Moment, ScriptLine};
 use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario, Source, load};
+use crate::scenario::{Loaded, Overrides, Scenario, Source, open};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 
 use super::{Exit, complain, paint_for};
-
-/// Bytes of a script at most.
-const SCRIPT_BYTES_MAX: u64 = 1 << 20;
 
 /// What to rehearse, and where its debrief goes.
 #[derive(Clone, Debug)]
@@ -90,16 +87,22 @@ impl Failure {
 }
 
 fn rehearse(request: &Request) -> Result<Exit, Failure> {
-    let scenario = load_rehearsal(&request.source, request.seed).map_err(Failure::usage)?;
+    let scenario = open_rehearsal(&request.source, request.seed).map_err(Failure::usage)?;
     let lines = match &request.script {
         Some(path) => read_script(path).map_err(Failure::usage)?,
         None => Vec::new(),
     };
+    if let Err(exit) = super::protect_inputs(
+        request.debrief.as_deref(),
+        scenario.files().iter().chain(&request.script),
+    ) {
+        return Ok(exit);
+    }
     let file = match &request.debrief {
         Some(path) => Some(Destination::file(path).map_err(|error| Failure::unwritten(&error))?),
         None => None,
     };
-    let mut session = Session::with_memory(Arc::new(scenario), Memory::ForwardsOnly);
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
     play(&mut session, &lines).map_err(|problem| Failure::usage(format!("error: {problem}")))?;
     let debrief = session
         .debrief()
@@ -129,12 +132,17 @@ pub fn publish(debrief: &Debrief, file: Option<Destination>, format: Format) -> 
 
 /// Loads a scenario that can be won or lost; in words why it cannot.
 pub fn load_rehearsal(source: &Source, seed: Option<u64>) -> Result<Scenario, String> {
+    open_rehearsal(source, seed).map(Loaded::into_scenario)
+}
+
+/// Like [`load_rehearsal`], but keeps everything that the scenario specifies.
+pub fn open_rehearsal(source: &Source, seed: Option<u64>) -> Result<Loaded, String> {
     let overrides = Overrides {
         seed,
         vary: seed,
         ..Overrides::default()
     };
-    let scenario = load(source.clone(), &overrides)
+    let scenario = open(source.clone(), &overrides)
         .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
     let is_winnable = |scenario: &Scenario| {
         let plan = scenario.plan.as_ref();
@@ -153,12 +161,8 @@ pub fn load_rehearsal(source: &Source, seed: Option<u64>) -> Result<Scenario, St
 fn read_script(path: &Path) -> Result<Vec<ScriptLine>, String> {
     let shown = escaped(&path.display().to_string());
     let unreadable = |text: String| format!("error: {shown}: {text}");
-    let size = std::fs::metadata(path).map_err(|error| unreadable(error.to_string()))?;
-    if SCRIPT_BYTES_MAX < size.len() {
-        let text = format!("a script has at most {SCRIPT_BYTES_MAX} bytes");
-        return Err(unreadable(text));
-    }
-    let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
+    let text =
+        input::read(path, FileKind::Script).map_err(|error| unreadable(error.to_string()))?;
     script::parse(&text).map_err(|problem| unreadable(problem.to_string()))
 }
 

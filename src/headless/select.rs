@@ -7,7 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::command::text::escaped;
-use crate::scenario::{Overrides, Scenario, Source, library, load};
+use crate::scenario::{Loaded, Overrides, Problems, Scenario, Source, library, open};
+use crate::sim::time::SimSpan;
 
 /// Folders within folders that are looked into at most.
 const FOLDER_DEPTH_MAX: usize = 16;
@@ -38,6 +39,11 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 
 /// Loads the one scenario that is meant; the error is what to print.
 pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
+    open_one(wanted, overrides).map(Loaded::into_scenario)
+}
+
+/// Like [`load_one`], but keeps everything that the scenario specifies.
+pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
     let mut found = select_one(wanted);
     let source = match (found.pop(), found.len()) {
         (Some(found), 0) => found,
@@ -49,7 +55,23 @@ pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String
     };
     let source = source.map_err(|nothing| nothing.to_string())?;
     let paint = super::paint_for(&std::io::stderr());
-    load(source, overrides).map_err(|problems| problems.render(paint))
+    open(source, overrides).map_err(|problems| problems.render(paint))
+}
+
+/// Loads a scenario and extends it to `until` if it would end earlier. An earlier `until` leaves
+/// the scenario alone, so that later expectations stay undecided.
+pub(crate) fn open_until(
+    source: &Source,
+    mut overrides: Overrides,
+    until: Option<SimSpan>,
+) -> Result<Loaded, Problems> {
+    let scenario = open(source.clone(), &overrides)?;
+    overrides.until =
+        until.filter(|until| *until == SimSpan::ZERO || scenario.config.duration < *until);
+    match overrides.until {
+        Some(_) => open(source.clone(), &overrides),
+        None => Ok(scenario),
+    }
 }
 
 /// Whether several scenarios may be meant, so that there is no screen to show them on.
@@ -82,7 +104,7 @@ fn select_one(wanted: &Path) -> Vec<Result<Source, NothingThere>> {
             .map(|file| Ok(Source::Path(file)))
             .collect();
     }
-    if wanted.exists() {
+    if wanted.exists() || wanted == Path::new("-") {
         return vec![Ok(Source::Path(wanted.to_owned()))];
     }
     vec![by_name(wanted)]

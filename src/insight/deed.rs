@@ -1,6 +1,7 @@
 //! Commands in words: what somebody did to the world.
 
 use super::names;
+use crate::kafka::config::shown;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::command::{
     AbortTransaction, BrokerFault, Command, ConsumerFault, CoordinatorKill, ElectionType,
@@ -63,8 +64,9 @@ pub fn words(command: &Command, config: &Config) -> String {
             value,
         } => {
             format!(
-                "producer {} sets {key}={value}",
-                names::producer(config, *producer)
+                "producer {} sets {key}={}",
+                names::producer(config, *producer),
+                shown(key, value)
             )
         }
         Command::SetRate {

@@ -9,10 +9,12 @@
 
 use std::collections::VecDeque;
 
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::{BrokerState, Fact, MemberLoss, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
+use super::event_row::{Event, Row};
 use super::kind::{FactKind, Severity, severity};
 
 /// Entries of the log at most.
@@ -54,6 +56,8 @@ pub struct Marker {
 pub struct EventLog {
     entries: VecDeque<Entry>,
     markers: Vec<Marker>,
+    occurrences: VecDeque<(SimTime, Occurrence)>,
+    occurrences_seen: usize,
     /// Facts so far.
     seen: u64,
     /// Facts that are no longer in `entries`.
@@ -84,6 +88,44 @@ impl EventLog {
             count: 1,
             last_at: stamped.at,
         });
+    }
+
+    pub(crate) fn push_occurrence(&mut self, occurrence: (SimTime, Occurrence)) {
+        if self.occurrences.len() == ENTRIES_MAX {
+            self.occurrences.pop_front();
+        }
+        self.occurrences.push_back(occurrence);
+        self.occurrences_seen += 1;
+    }
+
+    pub(crate) fn occurrences_seen(&self) -> usize {
+        self.occurrences_seen
+    }
+
+    /// The retained occurrences after the run's first `skipped`, oldest first.
+    pub(crate) fn occurrences(&self, skipped: usize) -> impl Iterator<Item = Row<'_>> {
+        let dropped = self.occurrences_seen - self.occurrences.len();
+        let retained = self
+            .occurrences
+            .iter()
+            .skip(skipped.saturating_sub(dropped));
+        retained.map(|(at, occurrence)| Row {
+            at: *at,
+            count: 1,
+            event: Event::Occurrence(occurrence),
+        })
+    }
+
+    /// Facts and occurrences in time order.
+    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        let facts = self.entries().map(|entry| Row {
+            at: entry.first.at,
+            count: entry.count,
+            event: Event::Fact(&entry.first.fact),
+        });
+        let mut rows: Vec<_> = facts.chain(self.occurrences(0)).collect();
+        rows.sort_by_key(|row| row.at);
+        rows
     }
 
     /// The lines kept, oldest first.

@@ -11,6 +11,7 @@
 pub mod deed;
 pub mod diary;
 pub mod event_log;
+pub(crate) mod event_row;
 pub mod expectation;
 mod group_words;
 pub mod interval;
@@ -94,6 +95,12 @@ pub struct Insight {
 }
 
 impl Insight {
+    pub(crate) fn observe_occurrences(&mut self, simulation: &Simulation) {
+        for occurrence in simulation.occurrences() {
+            self.log.push_occurrence(occurrence.clone());
+        }
+    }
+
     /// Nothing concluded yet.
     pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
         let mut sampler = Sampler::new(config);

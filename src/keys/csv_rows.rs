@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::command::text::is_harmless;
+use crate::command::text::csv_cell;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 
 use super::place::Placed;
@@ -57,7 +57,7 @@ impl<W: Write> CsvRows<W> {
         if is_plain(placed.text) {
             self.table.write_field(placed.text)?;
         } else {
-            self.table.write_field(shown(placed.text))?;
+            self.table.write_field(csv_cell(&shown(placed.text)))?;
         }
         self.table.write_field(placed.records.to_string())?;
         for partitioner in RdkafkaPartitioner::ALL {
@@ -120,8 +120,8 @@ impl<W: Write> CsvRows<W> {
     }
 }
 
-/// Whether a key is shown as it was written.
+/// Whether a key certainly needs no escaping.
 fn is_plain(text: &[u8]) -> bool {
-    let is_ascii = text.iter().all(|byte| (0x20..0x7f).contains(byte));
-    is_ascii || std::str::from_utf8(text).is_ok_and(|text| text.chars().all(is_harmless))
+    text.first().is_none_or(u8::is_ascii_alphanumeric)
+        && text.iter().all(|byte| (0x20..0x7f).contains(byte))
 }

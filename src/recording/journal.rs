@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::command::render;
+use crate::command::render_action;
 use crate::command::text::escaped;
-use crate::scenario::Scenario;
+use crate::scenario::Loaded;
+use crate::sim::extension::commands_of;
 use crate::sim::time::SimTime;
 
 /// Lines with their moments, in order.
@@ -13,27 +14,26 @@ pub(super) type Journal = VecDeque<(SimTime, String)>;
 
 /// The saved run without the commands that `original` does not have, and those.
 /// Seed and changed values stay the saved run's, so that it is that run to the digest.
-pub(super) fn split(
-    mut saved: Scenario,
-    original: &Scenario,
-) -> Result<(Scenario, Journal), String> {
+pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Journal), String> {
+    let saved = Arc::make_mut(&mut loaded.scenario);
     let names = saved.names();
     let config = Arc::make_mut(&mut saved.config);
     let end = SimTime::ZERO + config.duration;
     let mut planned = original
-        .config
+        .setup
         .timeline
         .iter()
         .filter(|(at, _)| *at <= end)
         .peekable();
     let mut journal = Journal::new();
-    config.timeline.retain(|entry| {
+    loaded.setup.timeline.retain(|entry| {
         let stays = planned.next_if_eq(&entry).is_some();
         if !stays {
-            journal.push_back((entry.0, render(&entry.1, &names)));
+            journal.push_back((entry.0, render_action(&entry.1, &names)));
         }
         stays
     });
+    config.timeline = commands_of(&loaded.setup.timeline);
     if planned.next().is_some()
         || saved.title != original.title
         || config.first_producers().len() != original.config.first_producers().len()
@@ -51,5 +51,6 @@ pub(super) fn split(
         config.admit(command);
     }
     saved.name.clone_from(&original.name);
-    Ok((saved, journal))
+    loaded.setup.config = Arc::clone(&saved.config);
+    Ok((loaded, journal))
 }

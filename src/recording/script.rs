@@ -11,10 +11,13 @@
 //! ```
 
 use std::fmt;
+use std::path::Path;
 
 use crossterm::event::KeyEvent;
 
+use crate::command::text::escaped;
 use crate::command::units;
+use crate::input::{self, FileKind};
 use crate::sim::time::SimSpan;
 use crate::tui::key::Key;
 use crate::tui::msg::Msg;
@@ -62,6 +65,14 @@ impl fmt::Display for ScriptProblem {
 impl std::error::Error for ScriptProblem {}
 
 impl Script {
+    /// Reads a script file. The error is ready to print.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        let text =
+            input::read(path, FileKind::Script).map_err(|error| input::unreadable(path, &error))?;
+        Self::parse(&text)
+            .map_err(|problem| escaped(&format!("error: {}, {problem}", path.display())))
+    }
+
     /// Reads a script.
     pub fn parse(text: &str) -> Result<Self, ScriptProblem> {
         let mut actions = Vec::new();

@@ -307,8 +307,17 @@ fn warnings(session: &Session) -> Vec<Warned> {
 
 fn happenings(session: &Session) -> Vec<Happening> {
     let config = session.simulation().config();
-    let markers = session.insight().log().markers().iter();
-    markers
+    let log = session.insight().log();
+    let occurrences = log.occurrences(0).map(|row| Happening {
+        seconds: rounded(row.at.as_seconds()),
+        kind: row.event.kind().to_owned(),
+        text: row.event.text(config),
+        count: row.count,
+        last_seconds: rounded(row.at.as_seconds()),
+    });
+    let mut all: Vec<_> = log
+        .markers()
+        .iter()
         .map(|marker| Happening {
             seconds: rounded(marker.at.as_seconds()),
             kind: kind_name(&marker.fact).to_owned(),
@@ -316,7 +325,10 @@ fn happenings(session: &Session) -> Vec<Happening> {
             count: marker.count,
             last_seconds: rounded(marker.last_at.as_seconds()),
         })
-        .collect()
+        .chain(occurrences)
+        .collect();
+    all.sort_by(|a, b| a.seconds.total_cmp(&b.seconds));
+    all
 }
 
 fn series(session: &Session) -> Vec<SeriesRow> {

@@ -1,6 +1,7 @@
 //! The sampled series as rows, for spreadsheets and plots.
 
 use super::{Outcome, SeriesRow};
+use crate::command::text::csv_cell;
 
 /// The columns.
 const COLUMNS: [&str; 8] = [
@@ -34,7 +35,7 @@ pub(super) fn render(outcomes: &[Outcome]) -> String {
 fn cells(scenario: &str, row: &SeriesRow) -> [String; 8] {
     let figure = |value: Option<f64>| value.map(|value| value.to_string()).unwrap_or_default();
     [
-        scenario.to_owned(),
+        csv_cell(scenario),
         row.path.clone(),
         row.from_seconds.to_string(),
         row.to_seconds.to_string(),

@@ -3,6 +3,7 @@
 //! A failed expectation is a failure, an inconclusive one an error, and so is a scenario that
 //! could not be loaded. Times are left out: they would be those of a real clock.
 
+use crate::command::text::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::{Expected, Outcome, Report};
@@ -16,6 +17,7 @@ pub(super) fn render(outcomes: &[Outcome]) -> String {
     }));
     // The writer fails on input and output only, and there is none.
     all.to_string()
+        .map(|text| escaped_lines(&text))
         .map(|text| {
             if text.ends_with('\n') {
                 text

@@ -4,6 +4,7 @@
 //! `rate()` and alert rules take them as they take those. A bucket gives its last sample. Moments
 //! are those of the scenario's simulated clock (`[scenario] start`).
 
+use crate::command::text::escaped_lines;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
@@ -87,7 +88,7 @@ fn labels(run: &str, exposed: &Exposed) -> String {
 /// A label's value as `OpenMetrics` writes it.
 fn escaped(value: &str) -> String {
     let mut text = String::with_capacity(value.len());
-    for c in value.chars() {
+    for c in escaped_lines(value).chars() {
         match c {
             '\\' => text.push_str("\\\\"),
             '"' => text.push_str("\\\""),

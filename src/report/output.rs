@@ -5,11 +5,14 @@
 
 use std::cell::Cell;
 use std::fs::{File, OpenOptions};
-use std::io::{self, ErrorKind, Write};
+use std::io::{self, ErrorKind, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use tempfile::NamedTempFile;
+use crate::scenario::continued::folder_of;
+
+/// Symbolic links that are followed to an output file, as on Linux.
+const LINKS_MAX: usize = 40;
 
 /// Where to write.
 #[derive(Debug)]
@@ -24,9 +27,9 @@ enum Target {
     Stdout,
     /// A device or pipe: written in place, it cannot be replaced.
     Device(File),
-    /// A file beside its final place.
+    /// An unnamed file in the target folder, so that a killed process leaves nothing behind.
     Beside {
-        file: NamedTempFile,
+        file: File,
         path: PathBuf,
     },
 }
@@ -61,7 +64,7 @@ impl Destination {
         }
     }
 
-    /// The file `path`. It is opened now, so that a long run does not end in a surprise.
+    /// The file `path`, or standard output for `-`. It is opened now, to fail before a long run.
     pub fn file(path: &Path) -> Result<Self, WriteError> {
         let name = path.display().to_string();
         match open(path) {
@@ -154,8 +157,7 @@ impl Write for Stream {
                 }
                 result => result,
             },
-            Target::Device(file) => file.write(bytes),
-            Target::Beside { file, .. } => file.write(bytes),
+            Target::Device(file) | Target::Beside { file, .. } => file.write(bytes),
         }
     }
 
@@ -165,8 +167,7 @@ impl Write for Stream {
                 Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
                 result => result,
             },
-            Target::Device(file) => file.flush(),
-            Target::Beside { file, .. } => file.flush(),
+            Target::Device(file) | Target::Beside { file, .. } => file.flush(),
         }
     }
 }
@@ -184,48 +185,59 @@ pub fn to_stdout(text: &str) -> io::Result<()> {
 }
 
 fn open(path: &Path) -> io::Result<Target> {
-    let existing = path.metadata();
-    match &existing {
-        Ok(metadata) if metadata.is_dir() => {
-            return Err(io::Error::new(ErrorKind::IsADirectory, "it is a folder"));
-        }
-        Ok(metadata) if !metadata.is_file() => {
-            return OpenOptions::new()
-                .write(true)
-                .open(path)
-                .map(Target::Device);
-        }
-        _ => {}
+    if path == Path::new("-") {
+        return Ok(Target::Stdout);
     }
-    // A link stays a link: what it points at is replaced.
-    let path = if existing.is_ok() {
-        path.canonicalize()?
-    } else {
-        path.to_owned()
+    let in_place = |path: &Path| {
+        OpenOptions::new()
+            .append(true)
+            .open(path)
+            .map(Target::Device)
     };
-    let folder = path
-        .parent()
-        .filter(|folder| !folder.as_os_str().is_empty());
-    let mut builder = tempfile::Builder::new();
-    builder.prefix(".kdrill-");
-    let permissions = existing.ok().map(|metadata| metadata.permissions());
-    if let Some(permissions) = permissions.or_else(usual_permissions) {
-        builder.permissions(permissions);
+    let mut path = path.to_owned();
+    // A link stays a link: its target is written, whether or not that exists.
+    for _ in 0..LINKS_MAX {
+        if crate::input::is_descriptor(&path) {
+            return if path.ends_with("1") {
+                Ok(Target::Stdout)
+            } else {
+                in_place(&path)
+            };
+        }
+        match path.symlink_metadata() {
+            Ok(found) if found.is_symlink() => path = folder_of(&path).join(path.read_link()?),
+            Ok(found) if found.is_dir() => {
+                return Err(io::Error::new(ErrorKind::IsADirectory, "it is a folder"));
+            }
+            Ok(found) if !found.is_file() => return in_place(&path),
+            _ => {
+                return Ok(Target::Beside {
+                    file: tempfile::tempfile_in(folder_of(&path))?,
+                    path,
+                });
+            }
+        }
     }
-    let file = builder.tempfile_in(folder.unwrap_or(Path::new(".")))?;
-    Ok(Target::Beside { file, path })
+    Err(io::Error::other("too many levels of symbolic links"))
 }
 
-fn replace(mut file: NamedTempFile, path: &Path, text: &str) -> io::Result<()> {
+fn replace(mut file: File, path: &Path, text: &str) -> io::Result<()> {
     file.write_all(text.as_bytes())?;
     persist(file, path)
 }
 
-fn persist(file: NamedTempFile, path: &Path) -> io::Result<()> {
+fn persist(mut content: File, path: &Path) -> io::Result<()> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(".kdrill-");
+    let permissions = path.metadata().ok().map(|metadata| metadata.permissions());
+    if let Some(permissions) = permissions.or_else(usual_permissions) {
+        builder.permissions(permissions);
+    }
+    let mut file = builder.tempfile_in(folder_of(path))?;
+    content.rewind()?;
+    io::copy(&mut content, file.as_file_mut())?;
     file.as_file().sync_all()?;
-    file.persist(path)
-        .map(|_file| ())
-        .map_err(|error| error.error)
+    file.persist(path).map(drop).map_err(|error| error.error)
 }
 
 /// What a new file usually gets, less the umask.

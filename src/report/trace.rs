@@ -13,9 +13,10 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
-use crate::insight::kind::{FactKind, kind_name, severity};
-use crate::insight::sentence::sentence;
+use crate::insight::event_row::Event;
+use crate::insight::kind::FactKind;
 use crate::scenario::Scenario;
+use crate::session::Session;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::SimTime;
 
@@ -61,26 +62,56 @@ impl<W: Write> Trace<W> {
         scenario: &Scenario,
         names: &Names,
     ) -> io::Result<()> {
-        let (fact, config) = (&stamped.fact, &scenario.config);
+        self.write(stamped.at, Event::Fact(&stamped.fact), scenario, names)
+    }
+
+    /// Takes the facts of one step and the occurrences that came with them.
+    pub(crate) fn push_step(&mut self, facts: &[Stamped], session: &Session) -> io::Result<()> {
+        let mut events: Vec<_> = facts
+            .iter()
+            .map(|it| (it.at, Event::Fact(&it.fact)))
+            .collect();
+        let occurrences = session.simulation().occurrences().iter();
+        events.extend(occurrences.map(|(at, it)| (*at, Event::Occurrence(it))));
+        events.sort_by_key(|(at, _)| *at);
+        events
+            .into_iter()
+            .try_for_each(|(at, event)| self.write(at, event, session.scenario(), session.names()))
+    }
+
+    fn write(
+        &mut self,
+        at: SimTime,
+        event: Event<'_>,
+        scenario: &Scenario,
+        names: &Names,
+    ) -> io::Result<()> {
+        let config = &scenario.config;
+        let fields = || match event {
+            Event::Fact(fact) => fields::of(fact, config),
+            Event::Occurrence(_) => line::Line::new(config),
+        };
         let Filter {
             kinds,
             entities,
             time,
         } = &self.filter;
-        let is_wanted = time.contains(&stamped.at)
-            && (kinds.is_empty() || kinds.contains(&FactKind::of(fact)))
-            && (entities.is_empty() || fields::of(fact, config).is_about(entities));
+        let is_wanted = time.contains(&at)
+            && (kinds.is_empty() || kinds.iter().any(|kind| kind.name() == event.kind()))
+            && (entities.is_empty() || fields().is_about(entities));
         self.wanted += u64::from(is_wanted);
         if !is_wanted || self.facts_max < self.wanted {
             return Ok(());
         }
-        let mut line = fields::of(fact, config)
+        let mut line = fields()
             .with("scenario", scenario.name.as_str())
-            .with("at_seconds", stamped.at.as_seconds())
-            .with("kind", kind_name(fact))
-            .with("severity", severity(fact).word())
-            .with("text", sentence(fact, config));
-        if let Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } = fact {
+            .with("at_seconds", at.as_seconds())
+            .with("kind", event.kind())
+            .with("severity", event.severity().word())
+            .with("text", event.text(config));
+        if let Event::Fact(Fact::CommandApplied(command) | Fact::CommandRefused { command, .. }) =
+            event
+        {
             line = line.with("command", render(command, names));
         }
         writeln!(self.out, "{}", line.json())

@@ -7,7 +7,7 @@ use crate::command::text::{append, escaped};
 
 use super::problem::Paint;
 use super::sources::Source;
-use super::{Overrides, load};
+use super::{Overrides, open};
 
 /// Folders inside folders that are looked into at most.
 const FOLDER_DEPTH_MAX: usize = 16;
@@ -63,7 +63,7 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
 
 fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
     let shown = escaped(&file.display().to_string());
-    match load(Source::Path(file), &Overrides::default()) {
+    match open(Source::Path(file), &Overrides::default()) {
         Ok(scenario) => {
             for note in &scenario.notes {
                 checked.text.push_str(&note.rendered);

@@ -9,20 +9,45 @@
 //! the same run; a text that does not is no continuation.
 
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
-use crate::command::render;
+use crate::command::render_action;
 use crate::command::text::append;
 use crate::sim::command::Command;
-use crate::sim::config::Config;
+use crate::sim::extension::{Action, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 
-use super::{Scenario, Source, library};
+use super::{Loaded, Scenario, Source, library, secrets};
 
 /// A command that was typed: when, what, and its meaning.
 pub type Typed<'a> = (SimTime, &'a str, &'a Command);
 
+/// An action that was typed at the prompt.
+#[derive(Clone, Debug)]
+pub(crate) struct TypedAction {
+    pub(crate) at: SimTime,
+    pub(crate) line: String,
+    pub(crate) action: Action,
+}
+
+fn as_actions(typed: &[Typed<'_>]) -> Vec<TypedAction> {
+    typed
+        .iter()
+        .map(|&(at, line, command)| TypedAction {
+            at,
+            line: line.to_owned(),
+            action: command.clone().into(),
+        })
+        .collect()
+}
+
 /// Texts that may give the run again when they become the file `path`, the best one first.
 pub fn texts(scenario: &Scenario, typed: &[Typed<'_>], path: &Path) -> Vec<String> {
+    candidates(&Arc::new(scenario.clone()).into(), &as_actions(typed), path)
+}
+
+/// [`texts`] for any scenario and actions.
+pub(crate) fn candidates(scenario: &Loaded, typed: &[TypedAction], path: &Path) -> Vec<String> {
     let folder = folder_of(path);
     // In its folder a name means the file of that name, and nothing extends itself.
     let is_itself = |parent: &String| {
@@ -54,30 +79,37 @@ pub fn folder_of(path: &Path) -> &Path {
 
 /// Whether `read` is the run of `scenario` with what was typed in it.
 pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> bool {
-    let mut wanted = essence(&scenario.config);
-    let typed = typed
-        .iter()
-        .map(|(at, _, command)| (*at, (*command).clone()));
-    wanted.timeline.extend(typed);
+    let [read, original] = [read, scenario].map(|it| Setup::from(Arc::clone(&it.config)));
+    continues(&read, &original, &as_actions(typed))
+}
+
+/// [`is_same`] for any setup and actions.
+pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[TypedAction]) -> bool {
+    let mut wanted = essence(original);
+    wanted
+        .timeline
+        .extend(typed.iter().map(|it| (it.at, it.action.clone())));
     wanted.timeline.sort_by_key(|(at, _)| *at);
     // What comes after the end never happens.
-    let end = SimTime::ZERO + wanted.duration;
-    let mut read = essence(&read.config);
-    for config in [&mut wanted, &mut read] {
-        config.timeline.retain(|(at, _)| *at <= end);
+    let end = SimTime::ZERO + wanted.config.duration;
+    let mut read = essence(read);
+    for setup in [&mut wanted, &mut read] {
+        setup.timeline.retain(|(at, _)| *at <= end);
     }
     read == wanted
 }
 
 /// The configuration without what is only remembered to save time.
-fn essence(config: &Config) -> Config {
-    let mut config = config.clone();
+fn essence(setup: &Setup) -> Setup {
+    let mut setup = setup.clone();
+    let config = Arc::make_mut(&mut setup.config);
+    config.timeline.clear();
     // The commands that bring them say their places.
     config.forget_added();
     for producer in &mut config.producers {
         producer.curves = [].into();
     }
-    config
+    setup
 }
 
 /// What becomes of the original's expectations.
@@ -96,13 +128,16 @@ struct Timeline {
 }
 
 impl Timeline {
-    fn of(scenario: &Scenario, typed: &[Typed<'_>]) -> Self {
+    fn of(scenario: &Loaded, typed: &[TypedAction]) -> Self {
         // What was added to topics may be spoken of.
         let mut names = scenario.names();
         let end = SimTime::ZERO + scenario.config.duration;
-        let timeline = scenario.config.timeline.iter();
+        let timeline = scenario.setup.timeline.iter();
         let commands = timeline.clone().map(|(_, command)| command);
-        for command in commands.chain(typed.iter().map(|(_, _, command)| *command)) {
+        for command in commands
+            .chain(typed.iter().map(|it| &it.action))
+            .filter_map(Action::command)
+        {
             if let Command::AddPartitions { topic, partitions } = command
                 && names.partitions_of(*topic) < *partitions
             {
@@ -111,10 +146,10 @@ impl Timeline {
         }
         let original = timeline
             .filter(|(at, _)| *at <= end)
-            .map(|(at, command)| entry(*at, &render(command, &names)));
+            .map(|(at, command)| entry(*at, &render_action(command, &names)));
         Self {
             original: original.collect(),
-            typed: typed.iter().map(|(at, line, _)| entry(*at, line)).collect(),
+            typed: typed.iter().map(|it| entry(it.at, &it.line)).collect(),
         }
     }
 
@@ -251,7 +286,7 @@ fn whole(scenario: &Scenario, timeline: &str) -> String {
         let end = moment(SimTime::ZERO + scenario.config.duration);
         format!("scenario.duration={end}")
     }));
-    let text = scenario.text.trim_end();
+    let text = secrets::redact_toml(scenario.text.trim_end());
     // The question stays the first thing that is read; keys of the top come before all tables.
     let is_opening = |line: &str| line.is_empty() || line.trim_start().starts_with('#');
     let opening = text.split_inclusive('\n');
@@ -267,7 +302,10 @@ fn sets(changes: &[String]) -> String {
     if changes.is_empty() {
         return String::new();
     }
-    let changes: Vec<String> = changes.iter().map(|change| quoted(change)).collect();
+    let changes: Vec<String> = changes
+        .iter()
+        .map(|change| quoted(&secrets::redact_override(change)))
+        .collect();
     format!("set = [{}]\n", changes.join(", "))
 }
 

@@ -10,6 +10,7 @@ use super::problem::{Findings, Problem};
 use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value};
+use crate::input::FileKind;
 
 /// Files in one chain of `extends` at most.
 pub const EXTENDS_DEPTH_MAX: usize = 8;
@@ -88,7 +89,7 @@ fn parent(
     path: &str,
     chain: &[Link],
 ) -> Result<SourceId, Problem> {
-    let parent = sources.follow(from, path)?;
+    let parent = sources.follow(from, path, FileKind::Scenario)?;
     let mut names: Vec<&str> = chain.iter().map(|link| sources.path(link.source)).collect();
     names.push(sources.path(parent));
     let names = names.join(" → ");

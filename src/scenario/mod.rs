@@ -12,6 +12,7 @@ mod extend;
 mod fields;
 mod instant;
 pub mod library;
+mod loaded;
 mod lower;
 mod parse;
 mod problem;
@@ -20,7 +21,7 @@ mod read;
 mod reference;
 mod render;
 mod schema;
-mod secrets;
+pub(crate) mod secrets;
 mod set;
 mod shape;
 mod sources;
@@ -36,10 +37,12 @@ use crate::command::Names;
 use crate::insight::expectation::Expectation;
 use crate::rehearsal::plan::{Plan, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
+use crate::sim::extension::Setup;
 use crate::sim::time::SimSpan;
 
 pub use check::{Checked, Verdict, check};
 pub use extend::EXTENDS_DEPTH_MAX;
+pub use loaded::Loaded;
 pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};
 pub use problem::{PROBLEMS_MAX, Paint, Position, Problem, Problems};
 pub use reference::reference;
@@ -158,14 +161,19 @@ impl Scenario {
     }
 }
 
-/// Loads a scenario, or says everything that is wrong with it.
+/// Like [`open`], but returns only what [`Scenario`] can hold.
 pub fn load(source: Source, overrides: &Overrides) -> Result<Scenario, Problems> {
+    open(source, overrides).map(Loaded::into_scenario)
+}
+
+/// Loads a scenario, or reports everything that is wrong with it.
+pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
     let mut sources = Sources::default();
     let mut findings = Findings::default();
     let scenario = read(source, overrides, &mut sources, &mut findings);
     let sources = Arc::new(sources);
     let notes = findings.finish(&sources)?;
-    let mut scenario = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
+    let (mut scenario, setup) = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
     scenario.notes = notes
         .iter()
         .map(|note| Note {
@@ -174,7 +182,11 @@ pub fn load(source: Source, overrides: &Overrides) -> Result<Scenario, Problems>
             rendered: render::note(note, &sources, Paint::Plain),
         })
         .collect();
-    Ok(scenario)
+    Ok(Loaded {
+        scenario: Arc::new(scenario),
+        setup,
+        files: sources.files(),
+    })
 }
 
 fn read(
@@ -182,7 +194,7 @@ fn read(
     overrides: &Overrides,
     sources: &mut Sources,
     findings: &mut Findings,
-) -> Option<Scenario> {
+) -> Option<(Scenario, Setup)> {
     if overrides
         .until
         .is_some_and(|until| until > DURATION_MAX || until == SimSpan::ZERO)
@@ -224,20 +236,19 @@ fn read(
         table: &whole.table,
         place,
     };
+    // Before lowering opens configuration files, whose comments may hold secrets.
+    let question = question(sources);
     let lowered = lower::lower(root, overrides, (sources, main), findings)?;
     let scenario = root.table("scenario")?;
-    Some(Scenario {
+    let scenario = Scenario {
         name: name(sources, main),
         title: scenario.text("title")?.to_owned(),
-        question: question(sources),
+        question,
         description: scenario.text("description").unwrap_or("").trim().to_owned(),
-        level: match scenario.text("level") {
-            Some("beginner") => Some(Level::Beginner),
-            Some("intermediate") => Some(Level::Intermediate),
-            Some("advanced") => Some(Level::Advanced),
-            _ => None,
-        },
-        config: Arc::new(lowered.config),
+        level: [Level::Beginner, Level::Intermediate, Level::Advanced]
+            .into_iter()
+            .find(|level| Some(level.word()) == scenario.text("level")),
+        config: Arc::clone(&lowered.setup.config),
         expectations: lowered.expectations,
         plan: lowered.plan.map(Arc::new),
         notes: Vec::new(),
@@ -247,7 +258,8 @@ fn read(
             Location::Library(_) | Location::Given => None,
         },
         origin,
-    })
+    };
+    Some((scenario, lowered.setup))
 }
 
 /// What can still be said about a text that is not whole: not about the lines at fault.

@@ -5,7 +5,7 @@ use toml::de::DeTable;
 use crate::kafka::config::{MASK, is_secret};
 
 use super::fields::{Kind, TableSpec};
-use super::problem::{Findings, Problem};
+use super::problem::{Findings, PROBLEMS_MAX, Problem};
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, from_toml};
 
@@ -37,7 +37,8 @@ pub(crate) fn parse(
         (Some(table), errors)
     };
     let mut torn = Vec::new();
-    for error in errors {
+    // One mistake makes a few errors, and locating each takes a pass over the text.
+    for error in errors.into_iter().take(4 * PROBLEMS_MAX) {
         let range = error.span().unwrap_or(0..0);
         let range = range.start.min(text.len())..range.end.clamp(range.start, text.len());
         let place = Place::new(source, &range);

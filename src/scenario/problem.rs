@@ -115,6 +115,11 @@ impl Problems {
         self.list.len() + self.uncounted
     }
 
+    /// The files that were read.
+    pub(crate) fn files(&self) -> Vec<std::path::PathBuf> {
+        self.sources.files()
+    }
+
     /// For a scenario that did not come about although nothing was said against it.
     pub(crate) fn unexplained(sources: &Arc<Sources>) -> Self {
         let problem = Problem::new("the scenario has no [scenario] table");

@@ -1,109 +1,224 @@
-//! Where a scenario holds secrets, so that the lines under its problems do not show them.
+//! Finds possible secrets in scenario text, for diagnostics and saved sessions.
 //!
-//! What the parser understood knows its places. A text with syntax errors is gone through line by
-//! line as well: what could not be read is in no tree, and may be the secret itself.
+//! A value is visible only under a scenario field or a harmless Kafka key. Text with syntax errors
+//! is also checked line by line, because it may be another kind of file altogether.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::LazyLock;
 
-use crate::kafka::config::is_secret;
+use toml::de::DeTable;
 
-use super::tree::{Node, Table, Value};
+use crate::command::redact;
+use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
+use crate::kafka::config::{MASK, is_secret, shown};
 
-/// Values that can go on in the lines below: how they open, and how they close.
-const OVER_LINES: &[(&str, &str)] = &[("\"\"\"", "\"\"\""), ("'''", "'''"), ("[", "]")];
+use super::fields::{Kind, ROOT};
+use super::tree::{Node, SourceId, Table, Value, from_toml};
 
-/// The values of secret keys in a tree, as stretches of its text.
-pub(crate) fn in_tree(table: &Table, text: &str) -> Vec<Range<usize>> {
-    let mut found = Vec::new();
-    search("", table, text, &mut found);
-    found
+/// The fields that hold commands.
+const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
+
+static FIELDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+    let (mut names, mut pending) = (BTreeSet::new(), vec![Kind::Table(&ROOT)]);
+    while let Some(kind) = pending.pop() {
+        match kind {
+            Kind::Table(spec) | Kind::Tables(spec, _) => {
+                names.extend(spec.fields.iter().map(|field| field.name));
+                pending.extend(spec.fields.iter().map(|field| field.kind));
+            }
+            Kind::List(inner) => pending.push(*inner),
+            Kind::Either(kinds) => pending.extend(kinds),
+            _ => {}
+        }
+    }
+    names
+});
+
+/// Whether a word is a field name, an index, or a field name with one typo.
+fn is_field(word: &str) -> bool {
+    let is_typo = |field: &&str| {
+        field.len().abs_diff(word.len()) <= 1
+            && field.get(..2) == word.get(..2)
+            && strsim::osa_distance(field, word) == 1
+    };
+    FIELDS.contains(word) || word.parse::<u16>().is_ok() || FIELDS.iter().any(is_typo)
 }
 
-fn search(path: &str, table: &Table, text: &str, found: &mut Vec<Range<usize>>) {
+/// The replacement for the value at a dotted path, if it needs one.
+fn replacement(path: &str, value: &str) -> Option<String> {
+    let field = path.rsplit('.').next().unwrap_or_default();
+    let is_call = ["produce ", "send_offsets", "init_", "commit_", "abort_"]
+        .iter()
+        .any(|call| value.starts_with(call));
+    let safe = match path.split_once("config.") {
+        Some((_, key)) => shown(key, value).to_owned(),
+        None if !path.split('.').all(is_field) => shown(path, value).to_owned(),
+        None if field == "set" && value.contains('=') => redact_override(value),
+        None if COMMAND_FIELDS.contains(&field) && !is_call => redact::masked(value),
+        None => return None,
+    };
+    (safe != value).then_some(safe)
+}
+
+/// The range of each secret value in a tree, with its replacement.
+type Edits = Vec<(Range<usize>, String)>;
+
+fn search(path: &str, table: &Table, found: &mut Edits) {
     for entry in &table.entries {
-        let path = match path {
-            "" => entry.key.clone(),
-            _ => format!("{path}.{}", entry.key),
-        };
-        search_value(&path, &entry.node, text, found);
+        let path = format!("{path}.{}", entry.key);
+        search_value(path.trim_start_matches('.'), &entry.node, found);
     }
 }
 
-fn search_value(path: &str, node: &Node, text: &str, found: &mut Vec<Range<usize>>) {
-    let range = node.place.range();
+fn search_value(path: &str, node: &Node, found: &mut Edits) {
     match &node.value {
-        Value::Table(table) => search(path, table, text, found),
-        _ if is_secret(path) => found.push(range),
-        Value::Array(items) => {
+        Value::Table(table) => search(path, table, found),
+        Value::Array(items) if node.is_array_of_tables() || replacement(path, "0").is_none() => {
             for item in items {
-                search_value(path, item, text, found);
+                search_value(path, item, found);
             }
         }
-        // A command can set a secret: `set producer trips ssl.key.password=…`.
-        Value::Text(_) => {
-            let written = text.get(range.clone()).unwrap_or("");
-            found.extend(in_setting(written).map(|start| range.start + start..range.end));
-        }
-        _ => {}
+        Value::Boolean(_) => {}
+        _ => found.extend(
+            replacement(path, node.as_text().unwrap_or("0")).map(|safe| (node.place.range(), safe)),
+        ),
     }
 }
 
-/// Where the value starts that a text gives to a secret key, as in `key=value`.
-pub(crate) fn in_setting(text: &str) -> Option<usize> {
-    let mut signs = text.match_indices('=').map(|(at, _)| at);
-    let at = signs.find(|at| {
-        let before = text[..*at].trim_end();
-        let before = before.trim_end_matches(is_between);
-        is_secret(before.rsplit(is_between).next().unwrap_or(""))
-    })?;
-    Some(at + 1)
+/// Where a parsed text holds secrets.
+pub(super) fn in_tree(table: &Table, text: &str) -> Vec<Range<usize>> {
+    let mut edits = Vec::new();
+    search("", table, &mut edits);
+    let narrowed = edits.into_iter().map(|(range, safe)| {
+        // A command keeps the words before its secret.
+        let kept = safe.split(MASK).next().unwrap_or_default();
+        let offset = text.get(range.clone()).and_then(|it| it.find(kept));
+        range.start + offset.map_or(0, |at| at + kept.len())..range.end
+    });
+    narrowed.chain(in_comments(text)).collect()
 }
 
-/// Everything behind the names of secret keys in a text that may be no TOML at all.
-pub(crate) fn in_lines(text: &str) -> Vec<Range<usize>> {
-    let mut found: Vec<Range<usize>> = Vec::new();
-    let mut start = 0;
-    for line in text.split_inclusive('\n') {
-        let end = start + line.trim_end().len();
-        let is_hidden = found.last().is_some_and(|last| start < last.end);
-        if let Some(offset) = behind_name(line).filter(|_| !is_hidden) {
-            let value = start + offset;
-            if value < end {
-                found.push(value..end_of_value(text, value).max(end));
-            }
-        }
-        start += line.len();
+/// Comments on a line that names a credential, such as a setting that was commented out.
+fn in_comments(text: &str) -> impl Iterator<Item = Range<usize>> {
+    lines(text).filter_map(|(start, line)| {
+        let is_outside_strings = |at: &usize| line[..*at].matches('"').count().is_multiple_of(2);
+        let at = line
+            .match_indices('#')
+            .map(|(at, _)| at)
+            .take(8)
+            .find(is_outside_strings)?;
+        let key = line
+            .split_once("config.")
+            .and_then(|(_, rest)| rest.split_once('='));
+        let is_setting = key.is_some_and(|(key, _)| is_secret(key.trim_matches([' ', '"'])));
+        (is_setting || suggests_secret(line)).then_some(start + at + 1..start + line.len())
+    })
+}
+
+fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    text.split_inclusive('\n').scan(0, |next, line| {
+        Some((std::mem::replace(next, *next + line.len()), line.trim_end()))
+    })
+}
+
+/// Where a text with syntax errors may hold secrets.
+pub(super) fn in_lines(text: &str) -> Vec<Range<usize>> {
+    let ranges = lines(text).map(|(start, line)| start + visible_bytes(line)..start + line.len());
+    ranges.filter(|range| !range.is_empty()).collect()
+}
+
+/// How much of the beginning of an unparsed line is safe to show.
+fn visible_bytes(line: &str) -> usize {
+    if line
+        .trim_matches([' ', '[', ']'])
+        .split('.')
+        .all(|word| word.is_empty() || FIELDS.contains(word))
+    {
+        return line.len();
     }
-    found
-}
-
-/// Where a line goes on behind the name of a secret key and what stands between it and a value.
-fn behind_name(line: &str) -> Option<usize> {
     let mut start = 0;
-    for word in line.split_inclusive(is_between) {
-        let end = start + word.len();
-        if is_secret(word.trim_end_matches(is_between)) {
-            let rest = line[end..].trim_start_matches([' ', '\t', '"', '\'']);
-            let rest = rest.trim_start_matches(['=', ':']).trim_start();
-            return Some(line.len() - rest.len());
+    for part in line.split_inclusive('=').filter(|part| part.ends_with('=')) {
+        let key = part.trim_end_matches(['=', ' ']);
+        let key = if start == 0 {
+            key.trim()
+        } else {
+            key.rsplit([' ', ',', '{']).next().unwrap_or_default()
+        };
+        let key = key.replace(['"', '\''], "");
+        let end = start + part.len();
+        if replacement(&key, line[end..].split('=').next().unwrap_or("")).is_some()
+            || replacement(&key, "0").is_some()
+        {
+            return if is_plausible_key(&key) {
+                line.len() - line[end..].trim_start().len()
+            } else {
+                start
+            };
         }
         start = end;
     }
-    None
+    if start == 0 || suggests_secret(&line[start..]) {
+        start
+    } else {
+        line.len()
+    }
 }
 
-/// Where a value ends that goes on in the lines below; its own start for all others.
-fn end_of_value(text: &str, start: usize) -> usize {
-    let value = &text[start..];
-    let Some((open, close)) = OVER_LINES.iter().find(|(open, _)| value.starts_with(open)) else {
-        return start;
+/// Valid TOML without its secret values.
+fn redact_values(text: &str) -> Option<String> {
+    let table = from_toml(DeTable::parse(text).ok()?.get_ref(), SourceId(0));
+    let mut edits = Vec::new();
+    search("", &table, &mut edits);
+    edits.sort_by_key(|(range, _)| range.start);
+    let mut text = text.to_owned();
+    for (range, safe) in edits.into_iter().rev() {
+        text.replace_range(range, &toml::Value::from(safe).to_string());
+    }
+    Some(text)
+}
+
+/// A scenario's text without its secrets. It gives the same run.
+pub(super) fn redact_toml(text: &str) -> String {
+    let mut text = redact_values(text).unwrap_or_default();
+    for range in in_comments(&text).collect::<Vec<_>>().into_iter().rev() {
+        text.replace_range(range, MASK);
+    }
+    text
+}
+
+/// `--set PATH=VALUE` without its secrets. It gives the same run.
+pub(crate) fn redact_override(set: &str) -> String {
+    let Some((path, value)) = set.split_once('=') else {
+        return redact::masked(set);
     };
-    let inside = start + open.len();
-    let length = text[inside..].find(close).map(|at| at + close.len());
-    length.map_or(text.len(), |length| inside + length)
+    let plain = path.replace(['"', '\'', ' '], "");
+    // The path also holds the user's names for producers and topics, so only its end counts.
+    let field = plain.rsplit('.').next().unwrap_or_default();
+    let key = match plain.rsplit_once(".config.") {
+        Some((_, key)) if !FIELDS.contains(key) || key == "key" => format!("config.{key}"),
+        _ if field == "config" && !value.contains('{') => return format!("{path}={MASK}"),
+        _ if field == "set" => "unknown".to_owned(),
+        _ => field.to_owned(),
+    };
+    let safe = match redact_values(&format!("{key}={value}")) {
+        Some(text) => text.get(key.len() + 1..).unwrap_or(MASK).to_owned(),
+        None if value.contains('{')
+            && visible_bytes(&format!("{key}={value}")) <= key.len() + value.len() =>
+        {
+            MASK.to_owned()
+        }
+        None => replacement(&key, value).unwrap_or_else(|| value.to_owned()),
+    };
+    format!("{path}={safe}")
 }
 
-/// Whether a character ends the name of a key.
-fn is_between(c: char) -> bool {
-    c.is_whitespace() || matches!(c, '"' | '\'' | '=' | ':' | '{' | '[' | ',')
+/// The part of `--set PATH=VALUE` that diagnostics must hide.
+pub(super) fn in_override(set: &str) -> Option<Range<usize>> {
+    let safe = redact_override(set);
+    let ((start, _), _) = set
+        .char_indices()
+        .zip(safe.chars())
+        .find(|((_, a), b)| a != b)?;
+    Some(start..set.len())
 }

@@ -24,8 +24,11 @@ pub(crate) struct Part {
 
 /// Changes a tree; what is wrong is pointed at in the option's text.
 pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings: &mut Findings) {
+    if let Err(problem) = sources.check_capacity() {
+        return findings.problem(problem);
+    }
     let source = sources.give(SHOWN_AS, set.to_owned());
-    let secret = secrets::in_setting(set).map(|start| start..set.len());
+    let secret = secrets::in_override(set);
     sources.hide(source, secret.into_iter().collect());
     let Some((path, value)) = set.split_once('=') else {
         let place = Place::new(source, &(0..set.len()));

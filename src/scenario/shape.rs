@@ -13,6 +13,8 @@ use super::instant;
 use super::problem::{Findings, Problem};
 use super::tree::{Node, Place, Table, Value};
 
+/// Keys in the configuration of one client, broker or topic at most.
+pub(super) const CONFIG_KEYS_MAX: usize = 1_000;
 /// Characters of a name at most.
 const NAME_CHARS_MAX: usize = 249;
 
@@ -121,6 +123,12 @@ impl Shape<'_> {
 
     /// Names and values are the real component's to judge; only their types are TOML's.
     fn kafka(&mut self, table: &Table) {
+        if let Some(entry) = table.entries.get(CONFIG_KEYS_MAX) {
+            let problem = Problem::new(format!(
+                "a configuration has at most {CONFIG_KEYS_MAX} keys"
+            ));
+            return self.findings.problem(problem.at(entry.key_place, ""));
+        }
         for (at, entry) in table.entries.iter().enumerate() {
             if let Some(first) = table.entries[..at]
                 .iter()
@@ -288,7 +296,8 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
 }
 
 fn is_fine_in_text(c: char) -> bool {
-    is_harmless(c) || c == '\n'
+    // Format 1 accepts the two noncharacters; outputs escape them.
+    is_harmless(c) || matches!(c, '\n' | '\u{fffe}' | '\u{ffff}')
 }
 
 fn name_problem(name: &str, text: &str, place: Place) -> Result<(), Problem> {

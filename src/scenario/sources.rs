@@ -1,22 +1,27 @@
 //! The texts that one scenario is made of, and where further ones are found.
 //!
 //! A file refers to others by paths relative to itself, a scenario of the embedded library to its
-//! neighbours there. Invariants: no text is longer than [`FILE_BYTES_MAX`], checked before it is
-//! read; each text is read once; paths are escaped before anybody sees them.
+//! neighbours there. Invariants: files come through the input reader, with its size
+//! limits; each text is read once; paths are escaped before anybody sees them.
 
-use std::fs::{self, File};
+use std::fs::{self};
 use std::io::Read;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use crate::command::text::{escaped, nearest};
+use crate::input::{self, FileKind};
 
 use super::library;
 use super::problem::{Position, Problem};
 use super::tree::{Place, SourceId};
 
-/// The longest text that is read, in bytes: scenario, properties, keys or sample.
-pub const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
+/// The size limit of a scenario file, in bytes.
+pub const FILE_BYTES_MAX: u64 = FileKind::Scenario.bytes_max();
+/// The size limit of all files of one scenario together, in bytes.
+const TOTAL_BYTES_MAX: usize = 256 << 20;
+/// Files and `set` entries of one scenario at most.
+const SOURCES_MAX: usize = 10_000;
 
 /// Where a scenario comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -61,9 +66,25 @@ struct Text {
 #[derive(Default)]
 pub(crate) struct Sources {
     list: Vec<Text>,
+    /// Every file that was opened, readable or not.
+    files: Vec<PathBuf>,
 }
 
 impl Sources {
+    pub(crate) fn files(&self) -> Vec<PathBuf> {
+        self.files.clone()
+    }
+
+    /// Fails if no further text may be added.
+    pub(crate) fn check_capacity(&self) -> Result<(), Problem> {
+        if self.list.len() < SOURCES_MAX {
+            return Ok(());
+        }
+        Err(Problem::new(format!(
+            "a scenario has at most {SOURCES_MAX} files and `set` entries"
+        )))
+    }
+
     /// The path as shown in messages.
     pub(crate) fn path(&self, source: SourceId) -> &str {
         self.list
@@ -132,16 +153,21 @@ impl Sources {
                 Err(too_large(&name, text.len() as u64))
             }
             Source::Text { name, text } => Ok(self.give(&name, text)),
-            Source::Path(path) => self.read(Location::File(path)),
+            Source::Path(path) => self.read(Location::File(path), FileKind::Scenario),
             Source::Embedded(name) => match library::path_of(&name) {
-                Some(path) => self.read(Location::Library(path)),
+                Some(path) => self.read(Location::Library(path), FileKind::Scenario),
                 None => Err(unknown_name(&name)),
             },
         }
     }
 
     /// Reads what a text refers to: a neighbour of it, or a scenario of the library by its name.
-    pub(crate) fn follow(&mut self, from: SourceId, reference: &str) -> Result<SourceId, Problem> {
+    pub(crate) fn follow(
+        &mut self,
+        from: SourceId,
+        reference: &str,
+        kind: FileKind,
+    ) -> Result<SourceId, Problem> {
         let location = match self.location(from) {
             Location::File(path) => {
                 let folder = path.parent().unwrap_or(Path::new(""));
@@ -163,10 +189,10 @@ impl Sources {
             }
             Location::Given => in_library("", reference).ok_or_else(|| unknown_name(reference))?,
         };
-        self.read(location)
+        self.read(location, kind)
     }
 
-    fn read(&mut self, location: Location) -> Result<SourceId, Problem> {
+    pub(crate) fn read(&mut self, location: Location, kind: FileKind) -> Result<SourceId, Problem> {
         let canonical = match &location {
             Location::File(path) => fs::canonicalize(path).ok(),
             Location::Library(_) | Location::Given => None,
@@ -177,14 +203,27 @@ impl Sources {
         if let Some(at) = self.list.iter().position(is_same) {
             return Ok(SourceId(at as u16));
         }
+        self.check_capacity()?;
         let (path, text) = match &location {
-            Location::File(path) => (path.display().to_string(), read_file(path)?),
+            Location::File(path) => {
+                self.files.push(path.clone());
+                (
+                    path.display().to_string(),
+                    input::read(path, kind).map_err(|error| unreadable(path, kind, &error))?,
+                )
+            }
             Location::Library(path) => {
                 let text = library::text_at(path).ok_or_else(|| unknown_name(path))?;
                 (path.clone(), text.to_owned())
             }
             Location::Given => return Err(Problem::new("nothing to read")),
         };
+        if self.texts().map(str::len).sum::<usize>() + text.len() > TOTAL_BYTES_MAX {
+            return Err(Problem::new(format!(
+                "the files of a scenario have at most {} MiB together",
+                TOTAL_BYTES_MAX >> 20
+            )));
+        }
         Ok(self.add(Text {
             path: escaped(&path),
             shown: text,
@@ -267,40 +306,10 @@ fn normalized(path: &str) -> Option<String> {
     Some(parts.join("/"))
 }
 
-fn read_file(path: &Path) -> Result<String, Problem> {
+fn unreadable(path: &Path, kind: FileKind, error: &std::io::Error) -> Problem {
     let shown = path.display().to_string();
-    let fail = |why: &str| Problem::new(format!("cannot read {shown}: {why}"));
-    let about = fs::metadata(path).map_err(|error| missing(path, &error))?;
-    if about.is_dir() {
-        return Err(fail("it is a folder").hint("name a file, or use `kdrill check FOLDER`"));
-    }
-    if about.len() > FILE_BYTES_MAX {
-        return Err(too_large(&shown, about.len()));
-    }
-    let mut bytes = Vec::new();
-    let file = File::open(path).map_err(|error| fail(&error.to_string()))?;
-    // A pipe or a device has no length beforehand.
-    let read = file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes);
-    read.map_err(|error| fail(&error.to_string()))?;
-    if bytes.len() as u64 > FILE_BYTES_MAX {
-        return Err(too_large(&shown, bytes.len() as u64));
-    }
-    String::from_utf8(bytes).map_err(|error| {
-        let at = error.utf8_error().valid_up_to();
-        let bytes = error.as_bytes();
-        let line = String::from_utf8_lossy(&bytes[..at]).matches('\n').count() + 1;
-        let byte = bytes.get(at).copied().unwrap_or(0);
-        fail(&format!(
-            "byte {at} (0x{byte:02x}, in line {line}) is not UTF-8"
-        ))
-        .hint("save the file as UTF-8")
-    })
-}
-
-fn missing(path: &Path, error: &std::io::Error) -> Problem {
-    let shown = path.display().to_string();
-    if error.kind() != std::io::ErrorKind::NotFound {
-        return Problem::new(format!("cannot read {shown}: {error}"));
+    if kind != FileKind::Scenario || error.kind() != std::io::ErrorKind::NotFound {
+        return Problem::new(format!("{shown} cannot be read: {error}"));
     }
     let problem = Problem::new(format!("there is no file {shown}"));
     let stem = path

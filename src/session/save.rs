@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 
 use tempfile::{NamedTempFile, PersistError};
 
-use crate::scenario::continued::{self, Typed};
-use crate::scenario::{Overrides, Source, load};
+use crate::scenario::continued::{self};
+use crate::scenario::{Overrides, Source, open};
 
 use super::Session;
 
@@ -68,17 +68,14 @@ impl Session {
 
     /// A file that gives the same run once it is `path`: it was read back from beside it.
     fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
-        let typed: Vec<Typed<'_>> = self
-            .journal
-            .iter()
-            .map(|entry| (entry.at, entry.line.as_str(), &entry.command))
-            .collect();
-        for text in continued::texts(&self.scenario, &typed, path) {
+        for text in continued::candidates(&self.scenario, &self.typed, path) {
             let written = written(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
-            let read = load(source, &Overrides::default());
-            if read.is_ok_and(|read| continued::is_same(&read, &self.scenario, &typed)) {
+            let read = open(source, &Overrides::default());
+            if read.is_ok_and(|read| {
+                continued::continues(&read.setup, &self.scenario.setup, &self.typed)
+            }) {
                 return Ok(file);
             }
         }

@@ -5,10 +5,11 @@ mod groups;
 mod inspect;
 mod topics;
 
+use crate::kafka::config::catalog::Component;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::quota::QuotaEntity;
 use crate::kafka::transaction::ProducerIdAndEpoch;
-use crate::sim::config::Peer;
+use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
@@ -165,6 +166,31 @@ pub enum Command {
 }
 
 impl Command {
+    /// The configuration keys that this command sets without effect on the simulation.
+    pub(crate) fn unsimulated_keys(&self, config: &Config) -> Vec<&String> {
+        let (component, mut keys) = match self {
+            Self::SetClient { producer, key, .. } => (
+                config.producers[producer.index()].client.component(),
+                vec![key],
+            ),
+            Self::SetTopic { changes, .. } => (
+                Component::Topic,
+                changes.iter().map(|(key, _)| key).collect(),
+            ),
+            Self::SetBroker { changes, .. } => (
+                Component::Broker,
+                changes.iter().map(|(key, _)| key).collect(),
+            ),
+            Self::CreateTopic(new) => (
+                Component::Topic,
+                new.given.iter().map(|(key, _)| key).collect(),
+            ),
+            _ => return Vec::new(),
+        };
+        keys.retain(|key| !component.simulates(key));
+        keys
+    }
+
     /// The topic that grows by this command, and how many partitions it shall have.
     pub fn growth(&self) -> Option<(TopicIndex, u32)> {
         match self {

@@ -9,6 +9,7 @@ mod cluster;
 use std::sync::Arc;
 
 use crate::kafka::compression::{Codec, Writer};
+use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
 use crate::kafka::quota::Quota;
 use crate::kafka::settings::{
@@ -220,6 +221,13 @@ pub enum ClientConfig {
 }
 
 impl ClientConfig {
+    pub(crate) fn component(&self) -> Component {
+        match self {
+            Self::Java(_) => Component::Producer,
+            Self::Rdkafka(_) => Component::Librdkafka,
+        }
+    }
+
     /// `client.id`, as the first client of a process has it.
     pub fn client_id(&self) -> &str {
         match self {

@@ -11,6 +11,7 @@ use crate::sim::config::Peer;
 use crate::sim::consumer::{Answer, Ask, CallId, Consumer};
 use crate::sim::context::Context;
 use crate::sim::event::{Event, Message};
+use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::network::{Arrival, LinkIndex};
@@ -142,10 +143,25 @@ impl Simulation {
 
     #[cold]
     fn obey(&mut self, at: SimTime, number: u32) {
-        self.barriers.pop();
-        let command = self.aimed(Arc::clone(&self.commands[number as usize]));
+        self.barriers.pop_front();
+        match Action::clone(&self.actions[number as usize]) {
+            Action::Command(command) => self.apply_command(at, command),
+        }
+    }
+
+    fn apply_command(&mut self, at: SimTime, command: Command) {
+        let command = self.aimed(Arc::new(command));
         let outcome = self.carry_out(at, &command);
         let outcome = outcome.and_then(|()| self.show(at, &command));
+        if outcome.is_ok() {
+            for key in command.unsimulated_keys(&self.config) {
+                self.outbox.occurrence(
+                    at,
+                    Rank::CONTROLLER,
+                    Occurrence::ConfigNotSimulated(key.clone()),
+                );
+            }
+        }
         let (mut ctx, ..) = self.split(at);
         let fact = match outcome {
             Ok(None) => Fact::CommandApplied(command),

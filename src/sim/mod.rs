@@ -29,6 +29,7 @@ mod context;
 mod dispatch;
 mod event;
 mod exception;
+pub mod extension;
 pub mod fact;
 pub mod files;
 mod flow;

@@ -6,6 +6,7 @@
 
 use std::hash::{Hash, Hasher};
 
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::{Fact, Flow, Stamped};
 use crate::sim::queue::Rank;
 use crate::sim::time::SimTime;
@@ -38,6 +39,8 @@ pub enum Cuts {
 #[derive(Clone, Debug)]
 pub struct Outbox {
     pending: Output,
+    occurrences: Vec<(SimTime, Rank, Occurrence)>,
+    drained_occurrences: Vec<(SimTime, Occurrence)>,
     entities: Vec<Entity>,
     /// Entities from this rank on are in the digest only once they have said something.
     first_added: usize,
@@ -54,6 +57,8 @@ impl Outbox {
     pub fn new(ranks: usize) -> Self {
         Self {
             pending: Output::default(),
+            occurrences: Vec::new(),
+            drained_occurrences: Vec::new(),
             entities: vec![Entity::default(); ranks],
             first_added: ranks,
         }
@@ -90,6 +95,16 @@ impl Outbox {
         });
     }
 
+    /// Reports an event that [`Fact`] has no variant for.
+    pub fn occurrence(&mut self, at: SimTime, rank: Rank, occurrence: Occurrence) {
+        self.occurrences.push((at, rank, occurrence));
+    }
+
+    /// The occurrences that the last [`Outbox::drain`] released.
+    pub fn drained_occurrences(&self) -> &[(SimTime, Occurrence)] {
+        &self.drained_occurrences
+    }
+
     /// A batch passed through the entity `rank`.
     #[inline]
     pub fn flow(&mut self, rank: Rank, flow: Flow) {
@@ -124,6 +139,13 @@ impl Outbox {
             .facts
             .partition_point(|stamped| stamped.at <= now);
         out.facts.extend(self.pending.facts.drain(..ready));
+        self.occurrences.sort_by_key(|(at, rank, _)| (*at, rank.0));
+        let ready = self.occurrences.partition_point(|(at, ..)| *at <= now);
+        self.drained_occurrences = self
+            .occurrences
+            .drain(..ready)
+            .map(|(at, _, occurrence)| (at, occurrence))
+            .collect();
     }
 
     /// The digest over everything said so far.

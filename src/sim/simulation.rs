@@ -4,6 +4,7 @@
 //! ([`Simulation::advance_to`], [`Simulation::step`]) and what happened ([`Simulation::drain`]).
 //! How a run is cut into calls of `advance_to` changes nothing.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
@@ -12,6 +13,7 @@ use crate::sim::config::Config;
 use crate::sim::consumer::{Calls, Consumer};
 use crate::sim::context::Context;
 use crate::sim::event::Event;
+use crate::sim::extension::{Action, Occurrence, Setup};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::key_places::KeyPlaces;
@@ -46,9 +48,9 @@ pub struct Simulation {
     pub(super) records: RecordBook,
     pub(super) key_places: KeyPlaces,
     pub(super) read_order: ReadOrder,
-    pub(super) commands: Vec<Arc<Command>>,
-    /// Moments of commands still to come, latest first: nobody runs past the next one.
-    pub(super) barriers: Vec<SimTime>,
+    pub(super) actions: Vec<Arc<Action>>,
+    /// Moments of commands still to come, earliest first: nobody runs past the next one.
+    pub(super) barriers: VecDeque<SimTime>,
     pub(super) ending: Ending,
     /// Events so far: what a replay of the run would have to handle again.
     pub(super) handled: u64,
@@ -87,10 +89,16 @@ pub enum Progress {
 impl Simulation {
     /// The configured world at time zero.
     pub fn new(config: Arc<Config>) -> Self {
+        Self::from_setup(&config.into())
+    }
+
+    /// Like [`Simulation::new`], with the inputs that [`Config`] cannot hold.
+    pub fn from_setup(setup: &Setup) -> Self {
+        let config = Arc::clone(&setup.config);
         let ranks = Rank::count(&config);
         let mut queue = EventQueue::new(ranks);
         let network = Network::new(&config);
-        let cluster = Cluster::new(&config, &mut queue);
+        let cluster = Cluster::new(setup, &mut queue);
         let (keys, key_tallies, key_tables) = keys_of_loads(&config);
         let producers = (0_u16..)
             .zip(keys)
@@ -119,15 +127,15 @@ impl Simulation {
             key_places: KeyPlaces::new(&config),
             read_order: ReadOrder::new(&config, |topic| records.notes(topic)),
             records,
-            commands: Vec::new(),
-            barriers: Vec::new(),
+            actions: Vec::new(),
+            barriers: VecDeque::new(),
             ending: Ending::Ahead,
             handled: 0,
             config,
         };
         let config = Arc::clone(&simulation.config);
-        for (at, command) in &config.timeline {
-            simulation.enqueue(*at, command.clone());
+        for (at, action) in &setup.timeline {
+            simulation.schedule(*at, action.clone());
         }
         for place in 0..config.first_producers().len() as u16 {
             simulation.begin_replays(SimTime::ZERO, ProducerIndex(place));
@@ -177,14 +185,21 @@ impl Simulation {
     /// Lets something happen at `at`, after everything else of that moment; what is past happens
     /// now.
     pub fn enqueue(&mut self, at: SimTime, command: Command) {
+        self.schedule(at, command.into());
+    }
+
+    /// Like [`Simulation::enqueue`], for any action.
+    pub fn schedule(&mut self, at: SimTime, action: Action) {
         let at = at.max(self.now);
-        self.admit(&command);
-        let number = self.commands.len() as u32;
-        self.commands.push(Arc::new(command));
+        if let Some(command) = action.command() {
+            self.admit(command);
+        }
+        let number = self.actions.len() as u32;
+        self.actions.push(Arc::new(action));
         let event = Event::Command(number);
         self.queue
             .push_numbered(at, Rank::COMMAND, u64::from(number), event);
-        let place = self.barriers.partition_point(|&barrier| barrier > at);
+        let place = self.barriers.partition_point(|&barrier| barrier <= at);
         self.barriers.insert(place, at);
     }
 
@@ -249,6 +264,11 @@ impl Simulation {
         self.outbox.drain(self.now, out);
     }
 
+    /// The occurrences that belong to the last [`Simulation::drain`], in time order.
+    pub fn occurrences(&self) -> &[(SimTime, Occurrence)] {
+        self.outbox.drained_occurrences()
+    }
+
     /// Over everything that was said so far. Two runs with the same digest are the same run.
     pub fn digest(&self) -> u64 {
         self.outbox.digest()
@@ -256,7 +276,7 @@ impl Simulation {
 
     /// How far producers may run alone: up to and including the target and the next command.
     pub(super) fn limit(&self, target: SimTime) -> SimTime {
-        let barrier = self.barriers.last().copied().unwrap_or(SimTime::NEVER);
+        let barrier = self.barriers.front().copied().unwrap_or(SimTime::NEVER);
         target.min(barrier) + TICK
     }
 

@@ -8,6 +8,7 @@ use super::dice::{Dice, Subject};
 use super::watch::Watch;
 use crate::insight::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail};
+use crate::sim::extension::Setup;
 use crate::sim::time::SimSpan;
 use crate::sim::{Output, Progress, Simulation};
 
@@ -33,10 +34,13 @@ fn remembering(config: &Config) -> Arc<Config> {
 }
 
 /// Runs to the end in slices from a nanosecond to a second and a half.
-pub(super) fn observe(config: &Arc<Config>, seed: u64) -> Observed {
+pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
     let mut dice = Dice::new(seed, Subject::Slices);
-    let config = &remembering(config);
-    let mut simulation = Simulation::new(Arc::clone(config));
+    let config = &remembering(&setup.config);
+    let mut simulation = Simulation::from_setup(&Setup {
+        config: Arc::clone(config),
+        ..setup.clone()
+    });
     let mut run = Observed {
         census: Census::new(config.producers.len()),
         watch: Watch::new(&simulation),
@@ -73,8 +77,8 @@ pub(super) fn observe(config: &Arc<Config>, seed: u64) -> Observed {
 }
 
 /// The same run in one go must be the same run.
-pub(super) fn replay(config: &Arc<Config>, run: &Observed) -> Option<Broken> {
-    let mut simulation = Simulation::new(Arc::clone(config));
+pub(super) fn replay(setup: &Setup, run: &Observed) -> Option<Broken> {
+    let mut simulation = Simulation::from_setup(setup);
     let _ended = simulation.advance_to(simulation.end(), u64::MAX);
     let (sliced, whole) = (run.simulation.digest(), simulation.digest());
     (sliced != whole).then(|| Broken {

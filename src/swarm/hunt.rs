@@ -8,11 +8,11 @@ use std::sync::mpsc;
 use std::thread;
 
 use super::progress::Progress;
-use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, judge, judge_scenario, shrink};
+use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, judge, shrink};
 use crate::command::text::escaped;
 use crate::headless::{Exit, catalog, complain, paint_for, select};
 use crate::report::output::Destination;
-use crate::scenario::{Overrides, load};
+use crate::scenario::{Overrides, open};
 
 /// Failures that are made smaller at most; of more, only the first line is said.
 const SHRUNK_MAX: usize = 10;
@@ -243,9 +243,9 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
             }
         };
         let name = select::shown(&source);
-        match load(source, &Overrides::default()) {
+        match open(source, &Overrides::default()) {
             Ok(scenario) => {
-                let broken = judge_scenario(&scenario).broken;
+                let broken = super::judge_run(scenario.setup(), super::Ending::Open).broken;
                 let verdict = if broken.is_empty() { "holds" } else { "BROKEN" };
                 let _written = writeln!(text, "{name}: {verdict}");
                 for broken in &broken {
@@ -285,7 +285,7 @@ mod tests {
         let text = file_of(&Shrunk { plan, broken, runs });
         assert!(text.starts_with("# Why does run 3 of the swarm break drained?\n"));
         let name = "swarm-3".to_owned();
-        let scenario = load(Source::Text { name, text }, &Overrides::default());
+        let scenario = open(Source::Text { name, text }, &Overrides::default());
         assert_eq!(
             scenario.map(|scenario| scenario.expectations.len()).ok(),
             Some(1)

@@ -24,6 +24,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::scenario::{self, Overrides, Paint, Scenario, Source};
+use crate::sim::extension::Setup;
 
 use check::Ending;
 pub use check::{Broken, Invariant};
@@ -57,8 +58,8 @@ pub fn judge_plan(plan: &Plan) -> Verdict {
         name: format!("swarm-{}", plan.seed),
         text,
     };
-    match scenario::load(source, &Overrides::default()) {
-        Ok(scenario) => judge_run(&scenario, Ending::Healed),
+    match scenario::open(source, &Overrides::default()) {
+        Ok(scenario) => judge_run(scenario.setup(), Ending::Healed),
         Err(problems) => failed(Broken {
             invariant: Invariant::Loads,
             text: problems.render(Paint::Plain),
@@ -69,15 +70,14 @@ pub fn judge_plan(plan: &Plan) -> Verdict {
 /// Runs a scenario and checks it. Whether it drains is checked where all loads end by themselves
 /// and no broker or link is down at the end.
 pub fn judge_scenario(scenario: &Scenario) -> Verdict {
-    judge_run(scenario, Ending::Open)
+    judge_run(&Arc::clone(&scenario.config).into(), Ending::Open)
 }
 
-fn judge_run(scenario: &Scenario, ending: Ending) -> Verdict {
-    let config = Arc::clone(&scenario.config);
+fn judge_run(setup: &Setup, ending: Ending) -> Verdict {
     let judged = catch_unwind(AssertUnwindSafe(|| {
-        let run = drive::observe(&config, config.seed);
+        let run = drive::observe(setup, setup.config.seed);
         let mut broken = check::check(&run, ending);
-        broken.extend(drive::replay(&config, &run));
+        broken.extend(drive::replay(setup, &run));
         verdict(&run, broken)
     }));
     judged.unwrap_or_else(|panic| {

@@ -2,13 +2,13 @@
 //! message, the message changes the model, effects go to the session, a frame is drawn.
 
 use std::io;
-use std::sync::Arc;
 
 use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
-use crate::session::Session;
+use crate::scenario::Loaded;
+use crate::session::{Memory, Session};
 use crate::tui::input::{FRAME, Input, Inputs};
 use crate::tui::model::{Origin, Rehearsing};
 use crate::tui::mouse::{self, Grip};
@@ -169,7 +169,7 @@ impl App {
                 Ok(None)
             }
             Input::Ended(signal) => Ok(Some(Exit::Signal(signal))),
-            Input::Lost => Ok(Some(Exit::Signal(signal_hook::consts::SIGHUP))),
+            Input::Lost => Ok(Some(Exit::Signal(super::signals::HANG_UP))),
         }
     }
 
@@ -233,7 +233,7 @@ impl App {
             Choice::Run(name) => {
                 match (self.options.load)(&name) {
                     Ok(scenario) => {
-                        let session = Session::new(Arc::new(scenario));
+                        let session = Session::open(Loaded::restore(scenario), Memory::Snapshots);
                         let run = welcome(session, Origin::Picker, &self.options);
                         self.clock = None;
                         self.stage = Stage::Run(run);

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use crossterm::event::{Event, EventStream, KeyEvent, KeyEventKind, MouseEvent};
 use futures_util::StreamExt;
-use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::{Instant, sleep_until};
+
+use crate::tui::signals::Signals;
 
 /// Time between two frames: at most 20 of them in a second.
 pub const FRAME: Duration = Duration::from_millis(50);
@@ -40,11 +41,7 @@ pub enum Input {
 #[derive(Debug)]
 pub struct Inputs {
     events: EventStream,
-    interrupt: Signal,
-    terminate: Signal,
-    hang_up: Signal,
-    stop: Signal,
-    proceed: Signal,
+    signals: Signals,
     errors: u32,
 }
 
@@ -53,11 +50,7 @@ impl Inputs {
     pub fn open() -> io::Result<Self> {
         Ok(Self {
             events: EventStream::new(),
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
-            hang_up: signal(SignalKind::hangup())?,
-            stop: signal(SignalKind::from_raw(signal_hook::consts::SIGTSTP))?,
-            proceed: signal(SignalKind::from_raw(signal_hook::consts::SIGCONT))?,
+            signals: Signals::open()?,
             errors: 0,
         })
     }
@@ -74,11 +67,7 @@ impl Inputs {
             };
             let event = tokio::select! {
                 biased;
-                _ = self.terminate.recv() => return Input::Ended(signal_hook::consts::SIGTERM),
-                _ = self.hang_up.recv() => return Input::Ended(signal_hook::consts::SIGHUP),
-                _ = self.interrupt.recv() => return Input::Ended(signal_hook::consts::SIGINT),
-                _ = self.stop.recv() => return Input::Suspended,
-                _ = self.proceed.recv() => return Input::Continued,
+                input = self.signals.next() => return input,
                 event = self.events.next() => event,
                 () = frame_due => return Input::Frame,
             };

@@ -36,11 +36,13 @@ pub struct LineEdit {
 }
 
 impl LineEdit {
-    /// Puts the first line of `text` at the cursor.
+    /// Inserts `text` at the cursor, with its lines joined by spaces.
     pub fn paste(&mut self, text: &str) {
-        for c in text.lines().next().unwrap_or("").chars() {
-            self.apply(Edit::Insert(c));
-        }
+        let lines: Vec<_> = text
+            .split(['\r', '\n'])
+            .filter(|line| !line.is_empty())
+            .collect();
+        lines.join(" ").chars().for_each(|c| self.insert(c));
     }
 
     /// Whether a text contains every word of this line, in any case.

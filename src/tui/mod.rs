@@ -41,6 +41,7 @@ pub mod seek;
 pub mod settings;
 mod shell;
 pub mod shorten;
+mod signals;
 mod terminal;
 pub mod text;
 pub mod theme;

@@ -1,7 +1,7 @@
 //! The command prompt: a line, what was typed before, and what its last word could become.
 
 use crate::home::HISTORY_LINES_MAX;
-use crate::tui::line_edit::{Edit, LineEdit};
+use crate::tui::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
 use crate::tui::msg::{Completion, Trouble};
 
 /// The prompt's state; it outlives the prompt's being open.
@@ -47,13 +47,31 @@ impl Prompt {
         self.trouble = None;
     }
 
-    /// Puts text at the cursor; only its first line, since a command is one line.
+    /// Inserts the first command of `text`, joining continued lines, and reports what is left out.
     pub fn paste(&mut self, text: &str) {
-        text.lines()
-            .next()
-            .unwrap_or("")
-            .chars()
-            .for_each(|c| self.edit(Edit::Insert(c)));
+        let text = text
+            .replace("\r\n", "\n")
+            .replace('\r', "\n")
+            .replace("\\\n", "")
+            .replace('\t', " ");
+        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
+        let first = lines.next().unwrap_or("");
+        let problem = if self.line.text().chars().count() + first.chars().count() > LINE_CHARS_MAX {
+            Some(format!(
+                "nothing was pasted: a command has at most {LINE_CHARS_MAX} characters"
+            ))
+        } else {
+            self.line.paste(first);
+            let more = lines.count();
+            (more > 0).then(|| {
+                format!(
+                    "only the first of {} commands was pasted; paste one at a time",
+                    more + 1
+                )
+            })
+        };
+        self.offer = None;
+        self.trouble = problem.map(|text| Trouble { text, hint: None });
     }
 
     /// Takes the line for execution and remembers it; `None` when it says nothing.

@@ -2,10 +2,9 @@
 //! drive exactly this.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
-use crossterm::event::KeyEvent;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use tokio::time::Instant;
@@ -13,15 +12,15 @@ use tokio::time::Instant;
 use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem, pipe};
 use crate::insight::why::why;
-use crate::scenario::Scenario;
-use crate::session::Session;
+use crate::scenario::{Loaded, Scenario};
+use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue;
 use crate::tui::draw;
 use crate::tui::fork;
 use crate::tui::keymap::{self, Context};
-use crate::tui::model::{Model, Notice, Origin, RunFacts};
+use crate::tui::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::msg::{Advanced, Completion, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::rehearsing;
@@ -105,7 +104,11 @@ impl Run {
 
     /// What a key means now.
     pub fn meaning(&self, key: &KeyEvent) -> Option<Msg> {
+        // Without bracketed paste, a pasted line feed arrives as Ctrl+J.
+        let is_line_feed = self.model.layer == Layer::Prompt
+            && *key == KeyEvent::new(KeyCode::Char('j'), KeyModifiers::CONTROL);
         keymap::lookup(Context::of(&self.model.layer), Some(&self.model), key)
+            .or(is_line_feed.then_some(Msg::Accept))
     }
 
     /// Takes a message, lets the session do what it asks for, and returns what is left for the
@@ -367,7 +370,10 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
     let name = run.session.scenario().name.clone();
     match load(&name) {
         Ok(scenario) => {
-            let before = std::mem::replace(&mut run.session, Session::new(Arc::new(scenario)));
+            let before = std::mem::replace(
+                &mut run.session,
+                Session::open(Loaded::restore(scenario), Memory::Snapshots),
+            );
             run.other = None;
             ask_for_series(&mut run.session);
             let same = before.scenario().text == run.session.scenario().text;

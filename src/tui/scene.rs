@@ -1,6 +1,7 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
 use crate::command::screen::Branch;
+use crate::insight::event_row::{Event, Row};
 use crate::insight::expectation::Bound;
 use crate::insight::metric::{Metric, PartitionFigure, TopicFigure};
 use crate::insight::names;
@@ -210,6 +211,21 @@ impl<'a> Scene<'a> {
     /// Whether what would tell the cause is hidden: in a blind rehearsal, until it is decided.
     pub fn is_secret(&self) -> bool {
         is_secret(self.model, self.session)
+    }
+
+    /// Whether a blind rehearsal hides this event. An occurrence shows if the operator caused it.
+    pub(crate) fn hides_row(&self, row: &Row<'_>) -> bool {
+        match row.event {
+            Event::Fact(fact) => self.hides(row.at, fact),
+            Event::Occurrence(_) => {
+                self.is_secret()
+                    && !self
+                        .session
+                        .journal()
+                        .iter()
+                        .any(|typed| typed.at == row.at)
+            }
+        }
     }
 
     /// Whether a fact is hidden so: a fault of the timeline itself, which nobody sees outside of a

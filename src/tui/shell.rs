@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use ratatui::buffer::Buffer;
 
+use crate::command::redact;
 use crate::home::State;
-use crate::kafka::config::is_secret;
 use crate::report::serve::Exporter;
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};
@@ -88,6 +88,9 @@ impl Options {
         if let Some(exporter) = &self.exporter {
             run.model.notice = Some(Notice::Done(format!("metrics are at {}", exporter.url())));
         }
+        if let Some(text) = self.state.repair_history() {
+            run.model.notice = Some(Notice::Failed(Trouble { text, hint: None }));
+        }
         Box::new(run)
     }
 
@@ -100,7 +103,7 @@ impl Options {
 
     /// A line was typed at the prompt.
     pub(super) fn remember(&self, run: &Run, line: &str) {
-        if may_be_secret(line) {
+        if !redact::spans(line).is_empty() {
             return;
         }
         self.state.remember(line);
@@ -125,11 +128,6 @@ impl Options {
         let (now, digest) = (run.session.now(), run.session.digest());
         self.state.log(&format!("{now} left, digest {digest:016x}"));
     }
-}
-
-/// Whether a line may hold a credential, which no file shall.
-fn may_be_secret(line: &str) -> bool {
-    line.split([' ', '=', ',', '\'', '"']).any(is_secret)
 }
 
 impl fmt::Debug for Options {

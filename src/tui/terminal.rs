@@ -36,6 +36,8 @@ pub struct Screen {
 impl Screen {
     /// Takes the terminal: raw mode, alternate screen, hidden cursor.
     pub fn enter() -> io::Result<Self> {
+        // The theme has already weighed NO_COLOR against --colors.
+        crossterm::style::force_color_output(true);
         restore_on_panic();
         take()?;
         // From here on, failing must give it back.
@@ -100,12 +102,15 @@ impl Screen {
     /// when the process is continued.
     pub fn suspend(&mut self) -> io::Result<()> {
         give_back();
+        #[cfg(unix)]
         signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGTSTP)?;
         self.retake()
     }
 
     /// Takes the terminal again after somebody else had it.
     pub fn retake(&mut self) -> io::Result<()> {
+        // crossterm skips enabling raw mode while it believes that raw mode is on.
+        disable_raw_mode()?;
         take()?;
         self.mouse = Switch::Off;
         self.clear()

@@ -6,6 +6,7 @@
 //! from the same comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` writes it anew.
 
 mod comparison;
+mod config_keys;
 mod dead_leader;
 mod dead_leader_live;
 mod exceptions;
@@ -47,7 +48,8 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 26] = [
+const COMPARED: [fn() -> Vec<Comparison>; 27] = [
+    config_keys::compare,
     dead_leader::compare,
     dead_leader_live::compare,
     failover::compare,

@@ -73,6 +73,8 @@ pub(super) fn may_exist(class: &str, version: KafkaVersion) -> bool {
         && has_package
         && (!class.starts_with(KAFKA_PACKAGE)
             || class.starts_with("org.apache.kafka.common.security.")
+            || class.starts_with("org.apache.kafka.connect.")
+            || class.starts_with("org.apache.kafka.streams.")
             || is_serializer(class)
             || partitioner(class, version).is_some())
 }

@@ -125,7 +125,7 @@ impl Importance {
 pub enum Modelling {
     /// Its effect is simulated.
     Modelled,
-    /// It is checked as the real component checks it, and has no further effect.
+    /// It is checked as the real component checks it, and has no effect; a note says so.
     Checked,
     /// It is accepted and has no effect; a note says so.
     Ignored,

@@ -92,6 +92,11 @@ fn validate(
 ) -> Result<(), String> {
     let refuse = |why: &str| Err(invalid(key.name, raw, why));
     match (key.valid, value) {
+        (_, Value::Text(text))
+            if key.name == "client.dns.lookup" && text == "default" && !version.at_least(3, 0) =>
+        {
+            Ok(())
+        }
         (Valid::AtLeast(min), Value::Integer(number)) if *number < min => {
             refuse(&format!("Value must be at least {min}"))
         }

@@ -8,12 +8,14 @@
 //! shows the value of a secret.
 
 pub mod broker;
+pub(crate) mod catalog;
 mod class_names;
 pub mod consumer;
 mod definition;
 mod grammar;
 pub mod java;
 pub mod rdkafka;
+pub(crate) mod secrets;
 pub mod topic;
 
 mod values;
@@ -23,6 +25,7 @@ use std::fmt;
 use super::exception::ExceptionClass;
 
 pub use definition::{ConfigKey, DefaultValue, Importance, Line, Modelling, Valid, ValueKind};
+pub use secrets::{is_secret, shown};
 
 /// What the wrapping exception of a producer's constructor says.
 pub const FAILED_TO_CONSTRUCT: &str = "Failed to construct kafka producer";
@@ -181,25 +184,6 @@ impl Note {
     }
 }
 
-/// Whether the value of this key must never be shown: passwords, keys, JAAS entries and tokens.
-pub fn is_secret(key: &str) -> bool {
-    let key = key.to_ascii_lowercase();
-    key.ends_with("password")
-        || key.ends_with("jaas.config")
-        || key.ends_with("ssl.keystore.key")
-        || key.ends_with("key.pem")
-        || ["secret", "passphrase", "credential"]
-            .iter()
-            .any(|word| key.contains(word))
-        || key.ends_with(".user.info")
-        || key.ends_with("token")
-}
-
-/// The value as it may be shown.
-pub fn shown<'a>(key: &str, value: &'a str) -> &'a str {
-    if is_secret(key) { MASK } else { value }
-}
-
 /// Notes about the keys that a table accepts without effect.
 fn not_modelled(
     pairs: &[(String, String)],
@@ -207,14 +191,26 @@ fn not_modelled(
 ) -> Vec<Note> {
     pairs
         .iter()
-        .filter(|(name, _)| find(name).is_some_and(|key| key.modelling == Modelling::Ignored))
+        .filter(|(name, _)| find(name).is_some_and(|key| key.modelling != Modelling::Modelled))
+        .map(|(name, _)| without_effect(name))
+        .collect()
+}
+
+/// Notes for a component that has refused unknown keys: one for each key that `find` does not model.
+fn all_but_modelled(
+    pairs: &[(String, String)],
+    find: fn(&str) -> Option<&'static ConfigKey>,
+) -> Vec<Note> {
+    pairs
+        .iter()
+        .filter(|(name, _)| find(name).is_none_or(|key| key.modelling != Modelling::Modelled))
         .map(|(name, _)| without_effect(name))
         .collect()
 }
 
 /// The note about a key that only the simulation ignores.
 fn without_effect(name: &str) -> Note {
-    let text = "accepted as Kafka accepts it, without effect in the simulation";
+    let text = "accepted, but not simulated";
     Note::new(name, NoteKind::NotModelled, text.to_owned())
 }
 
@@ -224,7 +220,10 @@ pub fn nearest<'a>(name: &str, table: impl IntoIterator<Item = &'a ConfigKey>) -
 }
 
 /// The first of the most alike names; a name that goes on where this one ends is very alike.
-fn nearest_name<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn nearest_name<'a>(
+    name: &str,
+    known: impl IntoIterator<Item = &'a str>,
+) -> Option<&'a str> {
     let mut best: Option<(f64, &str)> = None;
     for candidate in known {
         let goes_on = candidate
@@ -232,6 +231,9 @@ fn nearest_name<'a>(name: &str, known: impl IntoIterator<Item = &'a str>) -> Opt
             .is_some_and(|rest| rest.starts_with('.'));
         let likeness = if goes_on {
             LIKENESS_OF_BEGINNING
+        } else if name.len().abs_diff(candidate.len()) * 3 > name.len().max(candidate.len()) {
+            // The lengths alone put it below `LIKENESS_MIN`.
+            continue;
         } else {
             strsim::normalized_damerau_levenshtein(name, candidate)
         };

@@ -5,14 +5,17 @@
 //!
 //! Source: `TopicConfig`, `LogConfig`.
 
+use std::sync::LazyLock;
+
 use super::super::exception::ExceptionClass;
 use super::super::settings::{
     CleanupPolicy, Compression, CompressionType, StoredCompression, TimestampType, TopicSettings,
 };
 use super::super::version::KafkaVersion;
+use super::catalog::Component;
 use super::definition::{ConfigKey, Valid, ValueKind};
 use super::values::Values;
-use super::{ConfigError, ConfigProblem, Note, RaisedIn, nearest, not_modelled};
+use super::{ConfigError, ConfigProblem, Note, RaisedIn, all_but_modelled, nearest};
 
 use ValueKind::{Boolean, Double, Int, List, Long, String as Text};
 
@@ -68,8 +71,7 @@ const KEYS: &[ConfigKey] = &[
         Long,
         "-1",
         "The size above which old segments go; -1 is no limit.",
-    )
-    .valid(Valid::AtLeast(-1)),
+    ),
     key(
         "retention.ms",
         Long,
@@ -192,26 +194,30 @@ const KEYS: &[ConfigKey] = &[
         "CreateTime",
         "Whose clock stamps records.",
     )
-    .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"])),
+    .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"]))
+    .ignored(),
     key(
         "message.timestamp.before.max.ms",
         Long,
         FOREVER_MS,
         "How far a timestamp may lie in the past.",
     )
-    .valid(AT_LEAST_0),
+    .valid(AT_LEAST_0)
+    .ignored(),
     key(
         "message.timestamp.after.max.ms",
         Long,
         "3600000",
         "How far a timestamp may lie in the future.",
     )
-    .valid(AT_LEAST_0),
+    .valid(AT_LEAST_0)
+    .ignored(),
 ];
 
 /// Every key of a topic.
 pub fn table() -> impl Iterator<Item = &'static ConfigKey> {
-    KEYS.iter()
+    static ALL: LazyLock<Vec<&ConfigKey>> = LazyLock::new(|| Component::Topic.complete(KEYS));
+    ALL.iter().copied()
 }
 
 /// The key with this name.
@@ -231,7 +237,7 @@ pub fn validate(
     problems.extend(
         pairs
             .iter()
-            .filter(|(key, _)| find(key).is_none())
+            .filter(|(key, _)| !Component::Topic.accepts(key))
             .map(|(key, _)| {
                 let mut problem =
                     ConfigProblem::new(key, format!("Unknown topic config name: {key}"));
@@ -248,7 +254,7 @@ pub fn validate(
     if problems.is_empty() {
         Ok((
             settings(&values, broker_defaults),
-            not_modelled(pairs, find),
+            all_but_modelled(pairs, find),
         ))
     } else {
         Err(problems)

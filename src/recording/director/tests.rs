@@ -29,7 +29,11 @@ fn request(script: &str) -> Request {
 
 fn director(request: &Request) -> Director {
     let (scenario, journal) = crate::recording::load(request).unwrap();
-    Director::new(Session::new(scenario.into()), journal, request)
+    Director::new(
+        Session::open(scenario, crate::session::Memory::Snapshots),
+        journal,
+        request,
+    )
 }
 
 /// All frames: the moment of each, and what was shot.

@@ -10,11 +10,11 @@ const WARNINGS_TOLD: usize = 12;
 /// The whole debrief.
 pub(super) fn markdown(debrief: &Debrief) -> String {
     let mut text = String::new();
-    let name = escaped(&debrief.scenario);
-    let title = escaped(&debrief.title);
+    let name = escaped(&debrief.scenario).replace('`', "'");
+    let title = literal(&debrief.title);
     append(
         &mut text,
-        format_args!("# Debrief: {title}\n\n{}\n", debrief.verdict_text),
+        format_args!("# Debrief: {title}\n\n{}\n", literal(&debrief.verdict_text)),
     );
     append(
         &mut text,
@@ -28,7 +28,7 @@ pub(super) fn markdown(debrief: &Debrief) -> String {
     for item in &debrief.costs {
         append(
             &mut text,
-            format_args!("- −{}: {}\n", item.points, item.what),
+            format_args!("- −{}: {}\n", item.points, literal(&item.what)),
         );
     }
     times(debrief, &mut text);
@@ -82,7 +82,7 @@ fn times(debrief: &Debrief, text: &mut String) {
             text,
             format_args!(
                 "- Alert {}: fired at {}, {resolved}\n",
-                escaped(&page.alert),
+                literal(&page.alert),
                 seconds(page.fired)
             ),
         );
@@ -94,7 +94,7 @@ fn told(debrief: &Debrief, text: &mut String) {
     text.push_str("\n## What had to be reached\n\n");
     for goal in &debrief.goals {
         let mark = if goal.is_reached { "x" } else { " " };
-        append(text, format_args!("- [{mark}] {}", escaped(&goal.name)));
+        append(text, format_args!("- [{mark}] {}", literal(&goal.name)));
         match goal.seen {
             Some(seen) => append(text, format_args!(" (last seen: {})\n", figure(seen))),
             None => text.push('\n'),
@@ -108,7 +108,7 @@ fn told(debrief: &Debrief, text: &mut String) {
             (None, true) => "missed".to_owned(),
             (None, false) => "not done".to_owned(),
         };
-        let what = escaped(&asked.what);
+        let what = literal(&asked.what);
         append(text, format_args!("- [{mark}] playbook: {what}, {when}\n"));
     }
 }
@@ -184,11 +184,14 @@ fn cause(debrief: &Debrief, text: &mut String) {
     for chain in &debrief.chains {
         for (place, link) in chain.iter().enumerate() {
             let sign = if place == 0 { "- " } else { "  ← " };
-            append(text, format_args!("{sign}{}\n", escaped(link)));
+            append(text, format_args!("{sign}{}\n", literal(link)));
         }
     }
     if !debrief.cause.is_empty() {
-        append(text, format_args!("\n{}\n", debrief.cause));
+        text.push('\n');
+        for line in debrief.cause.lines() {
+            append(text, format_args!("{}\n", literal(line)));
+        }
     }
     commands("Reference solution", &debrief.solution, text);
     commands(
@@ -213,10 +216,40 @@ fn moments(moments: &[Moment], most: usize, text: &mut String) {
     for moment in moments.iter().take(most) {
         append(
             text,
-            format_args!("- {}: {}\n", seconds(moment.at), escaped(&moment.text)),
+            format_args!("- {}: {}\n", seconds(moment.at), literal(&moment.text)),
         );
     }
     if most < moments.len() {
         append(text, format_args!("- and {} more\n", moments.len() - most));
     }
+}
+
+/// Text that Markdown renders as written: no HTML, links, emphasis or headings. Simple code spans
+/// stay code.
+fn literal(text: &str) -> String {
+    let text = escaped(text);
+    let has_code = text.matches('`').count().is_multiple_of(2) && !text.contains("``");
+    let is_word = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
+    let (mut markdown, mut in_code) = (String::new(), false);
+    for (at, c) in text.char_indices() {
+        let (before, after) = (&text[..at], &text[at + c.len_utf8()..]);
+        match c {
+            '`' if has_code => {
+                in_code = !in_code;
+                markdown.push(c);
+            }
+            _ if in_code => markdown.push(c),
+            '<' => markdown.push_str("&lt;"),
+            '>' => markdown.push_str("&gt;"),
+            '&' => markdown.push_str("&amp;"),
+            '_' if is_word(before.chars().next_back()) && is_word(after.chars().next()) => {
+                markdown.push(c);
+            }
+            ']' if after.starts_with(['(', '[', ':']) => markdown.extend(['\\', c]),
+            '#' if before.trim_end().is_empty() => markdown.extend(['\\', c]),
+            '\\' | '`' | '*' | '_' | '~' | '|' => markdown.extend(['\\', c]),
+            _ => markdown.push(c),
+        }
+    }
+    markdown
 }

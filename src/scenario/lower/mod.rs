@@ -21,11 +21,15 @@ mod timeline;
 mod topic;
 mod values;
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use crate::insight::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::plan::Plan;
 use crate::sim::config::{Added, BrokerConfig, Config, DURATION_MAX, TopicConfig};
-use crate::sim::ids::TopicIndex;
+use crate::sim::extension::{Setup, commands_of};
+use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Overrides;
@@ -42,7 +46,7 @@ pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
 /// What a scenario lowers to.
 pub(crate) struct Lowered {
-    pub(crate) config: Config,
+    pub(crate) setup: Setup,
     pub(crate) expectations: Vec<Expectation>,
     pub(crate) plan: Option<Plan>,
 }
@@ -57,6 +61,7 @@ struct World<'w> {
     duration: SimSpan,
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
+    initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
     producers: Vec<String>,
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
@@ -74,19 +79,7 @@ pub(crate) fn lower(
     findings: &mut Findings,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
-    let mut world = World {
-        findings,
-        sources,
-        main,
-        kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
-        duration: SimSpan::ZERO,
-        brokers: Vec::new(),
-        topics: Vec::new(),
-        producers: Vec::new(),
-        groups: Vec::new(),
-        entries_left: LOAD_ENTRIES_MAX,
-        samples: Vec::new(),
-    };
+    let mut world = World::new(&scenario, (sources, main), findings);
     let sample = world.times(&scenario);
     world.broker_line(&scenario);
     cluster::brokers(&mut world, root);
@@ -122,18 +115,44 @@ pub(crate) fn lower(
         moved_leader: cluster::moved_leader(root),
         added: Added::default(),
     };
-    config.timeline = timeline::timeline(&mut world, root, &mut config);
+    let timeline = timeline::timeline(&mut world, root, &mut config);
+    config.timeline = commands_of(&timeline);
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let plan = rehearsal::plan(&mut world, root, &config);
     Some(Lowered {
-        config,
+        setup: Setup {
+            config: Arc::new(config),
+            timeline,
+            initial_leaders: world.initial_leaders,
+        },
         expectations,
         plan,
     })
 }
 
-impl World<'_> {
+impl<'w> World<'w> {
+    fn new(
+        scenario: &Fields<'_>,
+        (sources, main): (&'w mut Sources, SourceId),
+        findings: &'w mut Findings,
+    ) -> Self {
+        Self {
+            findings,
+            sources,
+            main,
+            kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
+            duration: SimSpan::ZERO,
+            brokers: Vec::new(),
+            topics: Vec::new(),
+            initial_leaders: BTreeMap::new(),
+            producers: Vec::new(),
+            groups: Vec::new(),
+            entries_left: LOAD_ENTRIES_MAX,
+            samples: Vec::new(),
+        }
+    }
+
     fn problem(&mut self, problem: Problem) {
         self.findings.problem(problem);
     }

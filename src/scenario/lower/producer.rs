@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::input::FileKind;
 use crate::kafka::config;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::version::KafkaVersion;
@@ -241,7 +242,7 @@ pub(super) fn import(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut 
     };
     let place = fields.place_of("config-file");
     let home = world.home(place);
-    match world.sources.follow(home, path) {
+    match world.sources.follow(home, path, FileKind::Import) {
         Ok(source) => {
             for setting in super::super::properties::read(world.sources, source, world.findings) {
                 settings.put(setting.into());

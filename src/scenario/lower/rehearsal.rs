@@ -85,7 +85,7 @@ fn lines(world: &mut World<'_>, nodes: &[Node], config: &Config) -> Vec<ScriptLi
         let Some(line) = node.as_text() else {
             continue;
         };
-        let line = match script::parse_line(line, number) {
+        let mut line = match script::parse_line(line, number) {
             Ok(line) => line,
             Err(text) => {
                 world.problem(Problem::new("this is no line of a script").at(node.place, text));
@@ -96,6 +96,7 @@ fn lines(world: &mut World<'_>, nodes: &[Node], config: &Config) -> Vec<ScriptLi
             let problem = pointed_at(&problem, &line.command, node.place, world.sources);
             world.problem(problem);
         }
+        line.command = command::redact::masked(&line.command);
         lines.push(line);
     }
     lines
@@ -182,7 +183,7 @@ fn commands(world: &mut World<'_>, node: &Node, names: &Names) -> Option<Require
         match command::parse(line, names) {
             Ok(command) => {
                 if words.is_empty() {
-                    line.clone_into(&mut words);
+                    words = command::redact::masked(line);
                 }
                 commands.push(command);
             }

@@ -1,11 +1,11 @@
 //! Kafka's own configuration: its keys with their places, and what Kafka says about them.
 
 use crate::command::units;
-use crate::kafka::config::{ConfigProblem, Note, is_secret};
+use crate::kafka::config::{ConfigProblem, Note, shown};
 
 use crate::scenario::problem::{Findings, Problem};
 use crate::scenario::read::Fields;
-use crate::scenario::shape::written;
+use crate::scenario::shape::{CONFIG_KEYS_MAX, written};
 use crate::scenario::tree::{Node, Place, Value};
 
 /// One configured key.
@@ -28,7 +28,7 @@ impl Settings {
         let Some(table) = fields.node("config").and_then(Node::as_table) else {
             return;
         };
-        for entry in &table.entries {
+        for entry in table.entries.iter().take(CONFIG_KEYS_MAX) {
             let value = match &entry.node.value {
                 Value::Array(items) => {
                     let texts: Vec<String> =
@@ -46,7 +46,8 @@ impl Settings {
         }
     }
 
-    pub(super) fn put(&mut self, setting: Setting) {
+    pub(super) fn put(&mut self, mut setting: Setting) {
+        setting.value = shown(&setting.key, &setting.value).into();
         self.list.retain(|old| old.key != setting.key);
         self.list.push(setting);
     }
@@ -106,9 +107,6 @@ impl Settings {
 
 /// What a value with a unit would be as Kafka takes it: bytes, or milliseconds.
 fn bare_number(setting: &Setting) -> Option<String> {
-    if is_secret(&setting.key) {
-        return None;
-    }
     if setting.key.rsplit('.').next() == Some("ms") {
         return units::duration(&setting.value)
             .ok()

@@ -7,6 +7,7 @@ use crate::scenario::sources::Sources;
 use crate::scenario::tree::Place;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
+use crate::sim::extension::Action;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
@@ -17,7 +18,7 @@ pub(super) fn timeline(
     world: &mut World<'_>,
     root: Fields<'_>,
     config: &mut Config,
-) -> Vec<(SimTime, Command)> {
+) -> Vec<(SimTime, Action)> {
     let newcomers = admit(root, config);
     let clones = config.producers.iter().skip(world.producers.len());
     world.producers.extend(clones.map(|it| it.name.clone()));
@@ -34,16 +35,16 @@ pub(super) fn timeline(
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
-        match newcomer.map_or_else(|| command::parse(line, names), Ok) {
-            Ok(command) if config.lacks_place_for(&command) => {
+        match newcomer.map_or_else(|| command::parse_action(line, names), |it| Ok(it.into())) {
+            Ok(Action::Command(command)) if config.lacks_place_for(&command) => {
                 let problem = Problem::new("this clones a clone that a later line makes");
                 world.problem(problem.at(fields.place_of("do"), "write it behind that line"));
             }
             // What this tool shows becomes an event.
-            Ok(command @ Command::Inquire(Inquiry::Transactions(_))) => {
+            Ok(command @ Action::Command(Command::Inquire(Inquiry::Transactions(_)))) => {
                 timeline.extend(at.map(|at| (at, command)));
             }
-            Ok(Command::Inquire(_) | Command::Follow { .. }) => {
+            Ok(Action::Command(Command::Inquire(_) | Command::Follow { .. })) => {
                 let problem = Problem::new("this command only looks, and nobody sees it here");
                 let problem = problem.at(fields.place_of("do"), "");
                 world.problem(problem.hint("type it at the prompt"));

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
+use crate::input::FileKind;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::SourceId;
@@ -154,7 +155,10 @@ pub(super) fn neighbour(world: &mut World<'_>, fields: &Fields<'_>, name: &str) 
 fn source(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<SourceId> {
     let place = fields.place_of(name);
     let home = world.home(place);
-    match world.sources.follow(home, fields.text(name)?) {
+    match world
+        .sources
+        .follow(home, fields.text(name)?, FileKind::Data)
+    {
         Ok(source) => Some(source),
         Err(problem) => {
             world.problem(problem.at(place, ""));

@@ -1,4 +1,4 @@
-//! The cluster at time zero: everybody up, every preferred replica leading, metadata applied.
+//! The cluster at time zero: everybody up, every replica in sync, metadata applied.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,6 +19,7 @@ use crate::sim::cluster::retention::RETENTION_DELAY;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};
 use crate::sim::cluster::{Cluster, Event};
 use crate::sim::config::{Config, ExistingTopic, HistoryDetail, TopicConfig};
+use crate::sim::extension::Setup;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::metadata::{Image, PartitionImage, TopicImage};
 use crate::sim::partition::{Partition, Source};
@@ -27,7 +28,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 impl Cluster {
     /// The configured cluster, with its first timers in the queue.
-    pub fn new(config: &Config, queue: &mut EventQueue<Event>) -> Self {
+    pub fn new(setup: &Setup, queue: &mut EventQueue<Event>) -> Self {
+        let config = &*setup.config;
         let mut partitions = Vec::new();
         let (mut topics, mut laid_out) = (Vec::new(), Vec::new());
         for (place, topic) in config.topics.iter().enumerate() {
@@ -36,7 +38,7 @@ impl Cluster {
             let would_be = auto_created(config, topic).filter(|_| is_used);
             let first = partitions.len() as u32;
             if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
-                partitions.extend(lay_out(index, layout));
+                partitions.extend(lay_out(setup, index, layout));
             }
             let ids: Arc<[_]> = (first..partitions.len() as u32)
                 .zip(0..)
@@ -79,14 +81,12 @@ impl Cluster {
         schedule_upkeep(&partitions, (&brokers, state_log), queue);
         let quorum = Quorum::new(&config.controllers, brokers.len(), config.seed);
         quorum.schedule(queue);
-        let controller = controller(config, &brokers, image);
-        let fetchers = fetchers(&partitions, brokers.len());
         Self {
+            controller: controller(config, &brokers, image),
+            fetchers: fetchers(&partitions, brokers.len()),
             brokers,
             partitions,
             topics: laid_out,
-            fetchers,
-            controller,
             groups: config.groups.iter().map(|_| Group::new()).collect(),
             quotas: Quotas::new(config),
             recompression: Recompression::default(),
@@ -183,7 +183,12 @@ fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
     })
 }
 
-fn lay_out(topic: TopicIndex, layout: &ExistingTopic) -> impl Iterator<Item = Partition> {
+fn lay_out(
+    setup: &Setup,
+    topic: TopicIndex,
+    layout: &ExistingTopic,
+) -> impl Iterator<Item = Partition> {
+    let leaders = setup.initial_leaders.get(&topic);
     layout
         .replicas
         .iter()
@@ -191,13 +196,15 @@ fn lay_out(topic: TopicIndex, layout: &ExistingTopic) -> impl Iterator<Item = Pa
         .map(move |(number, replicas)| {
             let start_offset = layout.start_offsets.get(number).copied().unwrap_or(0);
             let place = (topic, number as u32);
-            Partition::new(
-                place,
-                &layout.settings,
-                replicas,
-                start_offset,
-                layout.history,
-            )
+            // A new partition is led by the first replica it is given.
+            let mut isr = replicas.clone();
+            isr.sort_by_key(|broker| leaders.is_some_and(|leaders| leaders[number] != *broker));
+            let mut partition =
+                Partition::new(place, &layout.settings, &isr, start_offset, layout.history);
+            partition
+                .replicas
+                .sort_by_key(|replica| replicas.iter().position(|it| *it == replica.broker));
+            partition
         })
 }
 

@@ -6,9 +6,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::event_log::Entry;
-use crate::insight::kind::{self, Severity};
-use crate::insight::sentence::sentence;
+use crate::insight::event_row::Row;
+use crate::insight::kind::Severity;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -41,31 +40,29 @@ impl<'a> Events<'a> {
             .map(LineEdit::text)
             .unwrap_or_default();
         let kinds = area.width >= if scene.is_expanded() { 100 } else { 140 };
-        let words = |entry: &Entry| {
-            let said = sentence(&entry.first.fact, scene.config());
-            (
-                kind::kind_name(&entry.first.fact),
-                text::visible(&said).into_owned(),
-            )
+        let rows = log.rows();
+        let words = |entry: &Row<'_>| {
+            let said = entry.event.text(scene.config());
+            (entry.event.kind(), text::visible(&said).into_owned())
         };
         let is_secret = scene.is_secret();
-        let passes = |entry: &&Entry| {
-            !scene.hides(entry.first.at, &entry.first.fact)
+        let passes = |entry: &&Row<'_>| {
+            !scene.hides_row(entry)
                 && scene.shows(Pane::Events, || {
                     let (kind, said) = words(entry);
                     format!("{kind} {said}")
                 })
         };
         let matching = if filter.is_empty() && !is_secret {
-            log.entries().len()
+            rows.len()
         } else {
-            log.entries().filter(passes).count()
+            rows.iter().filter(passes).count()
         };
         let up = scene
             .model
             .scroll_of(Pane::Events, list(matching, area.height));
-        let mut lines: Vec<Line<'static>> = log
-            .entries()
+        let mut lines: Vec<Line<'static>> = rows
+            .iter()
             .rev()
             .filter(passes)
             .skip(usize::from(up))
@@ -97,9 +94,9 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
     }
 }
 
-fn line(theme: &Theme, entry: &Entry, kind: &str, said: &str) -> Line<'static> {
+fn line(theme: &Theme, entry: &Row<'_>, kind: &str, said: &str) -> Line<'static> {
     let styles = theme.styles;
-    let severity = kind::severity(&entry.first.fact);
+    let severity = entry.event.severity();
     let (mark, tone) = style_of(theme, severity);
     let plain = if severity == Severity::Info {
         styles.text.dim
@@ -107,10 +104,7 @@ fn line(theme: &Theme, entry: &Entry, kind: &str, said: &str) -> Line<'static> {
         styles.text.plain
     };
     let mut spans = vec![
-        Span::styled(
-            format!("{:>9} ", entry.first.at.to_string()),
-            styles.text.dim,
-        ),
+        Span::styled(format!("{:>9} ", entry.at.to_string()), styles.text.dim),
         Span::styled(format!("{mark} "), tone),
     ];
     if !kind.is_empty() {

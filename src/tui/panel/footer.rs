@@ -6,6 +6,7 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
+use crate::command::redact;
 use crate::tui::keymap::{self, Context};
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::{Layer, Model, Notice};
@@ -47,7 +48,12 @@ impl Footer<'_> {
 
     fn draw_typed(&self, area: Rect, sign: &str, line: &LineEdit, buffer: &mut Buffer) {
         let styles = self.model.theme.styles;
-        let typed = text::visible(&line.text()).into_owned();
+        let typed = if self.model.layer == Layer::Prompt {
+            redact::starred(&line.text())
+        } else {
+            line.text()
+        };
+        let typed = text::visible(&typed);
         let before = text::width(sign) + text::width(&text::visible(&line.before_cursor()));
         let offset = scroll_offset(before, area.width);
         let shown: String = skip_cells(&format!("{sign}{typed}"), offset);

@@ -16,6 +16,7 @@ const EVENTS_MAX: usize = 20;
 pub(super) struct Changes {
     news: News,
     facts: u64,
+    occurrences: usize,
     warnings: Vec<Standing>,
 }
 
@@ -56,6 +57,9 @@ impl Changes {
         let mut lines: Vec<_> = oldest
             .map(|one| (one.at, sentence(&one.fact, scene.config())))
             .collect();
+        let printed = std::mem::replace(&mut self.occurrences, log.occurrences_seen());
+        let rows = log.occurrences(printed).filter(|row| !scene.hides_row(row));
+        lines.extend(rows.map(|row| (row.at, row.event.text(scene.config()))));
         if EVENTS_MAX < fresh.len() {
             lines.push((
                 scene.now(),

@@ -2,7 +2,7 @@
 //!
 //! Invariant: a change leaves everything else of the file as it was, comments too.
 
-use std::fs::{self, File};
+use std::fs::{self};
 use std::io::{self, ErrorKind, Read};
 use std::ops::Range;
 use std::path::Path;
@@ -12,6 +12,7 @@ use toml_edit::{Document, DocumentMut, Item, TableLike, Value};
 
 use super::{Setting, Settings, describe, meant, word, words};
 use crate::command::text::{escaped, is_harmless, listed, nearest};
+use crate::input::{self, FileKind};
 use crate::report::output::Destination;
 use crate::tui::key::Key;
 use crate::tui::keymap::ACTIONS;
@@ -19,8 +20,6 @@ use crate::tui::pane::Pane;
 use crate::tui::preset::Preset;
 use crate::tui::theme::parse_style;
 
-/// Bytes of a configuration file at most.
-const FILE_BYTES_MAX: u64 = 1 << 20;
 /// Problems that are shown at most.
 const PROBLEMS_MAX: usize = 20;
 /// Known words that a hint lists at most.
@@ -29,7 +28,8 @@ const LISTED_MAX: usize = 12;
 /// Reads a file over `settings`; the error is what to print.
 pub fn load(path: &Path, settings: Settings) -> Result<Settings, String> {
     let name = escaped(&path.display().to_string());
-    let text = text_of(path).map_err(|cause| format!("error: {name} cannot be read: {cause}"))?;
+    let text =
+        input::read(path, FileKind::Script).map_err(|cause| input::unreadable(path, &cause))?;
     parse(&name, &text, settings)
 }
 
@@ -58,7 +58,8 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
 
 /// Writes one setting into the file, which is made where there is none.
 pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()> {
-    let text = match text_of(path) {
+    let _lock = crate::home::lock(path)?;
+    let text = match input::read(path, FileKind::Script) {
         Err(error) if error.kind() == ErrorKind::NotFound => describe::template(),
         read => read?,
     };
@@ -80,14 +81,6 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
     Destination::file(path)
         .and_then(|file| file.write(text))
         .map_err(|error| error.cause)
-}
-
-fn text_of(path: &Path) -> io::Result<String> {
-    let text = io::read_to_string(File::open(path)?.take(FILE_BYTES_MAX + 1))?;
-    if FILE_BYTES_MAX < text.len() as u64 {
-        return Err(ErrorKind::FileTooLarge.into());
-    }
-    Ok(text)
 }
 
 type Place = Option<Range<usize>>;

@@ -41,6 +41,11 @@ fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
         Msg::Complete if !prompt.next_offer() => {
             return vec![Effect::Complete(prompt.line.before_cursor())];
         }
+        // A trailing backslash continues the command, as in a shell.
+        Msg::Accept if prompt.line.text().ends_with('\\') => {
+            prompt.edit(Edit::End);
+            prompt.edit(Edit::Backspace);
+        }
         Msg::Accept => match prompt.accept() {
             Some(line) => return vec![Effect::Command(line)],
             None => model.layer = Layer::None,

@@ -4,9 +4,10 @@
 //! `ServerTopicConfigSynonyms`. Simplification: unknown names are refused, where Kafka keeps them.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use super::super::values::Values;
-use super::super::{ConfigKey, ConfigProblem, Valid, ValueKind, nearest};
+use super::super::{ConfigKey, ConfigProblem, Valid, ValueKind, catalog, nearest};
 use super::{find, table};
 use crate::kafka::version::KafkaVersion;
 
@@ -34,14 +35,6 @@ const POOLS: [&str; 5] = [
     "log.cleaner.threads",
 ];
 
-/// Dynamic keys that are neither pools nor defaults of topics.
-const OTHERS: [&str; 4] = [
-    "log.cleaner.backoff.ms",
-    "log.cleaner.dedupe.buffer.size",
-    "producer.id.expiration.ms",
-    "transaction.partition.verification.enable",
-];
-
 const fn throttle(name: &'static str, help: &'static str) -> ConfigKey {
     ConfigKey::new(name, ValueKind::Long, "9223372036854775807", help).valid(Valid::AtLeast(0))
 }
@@ -60,9 +53,13 @@ pub fn synonym(of_topic: &str) -> Option<&'static ConfigKey> {
 
 /// Every key that can change while a broker runs.
 pub fn keys() -> impl Iterator<Item = &'static ConfigKey> {
-    let of_logs = super::super::topic::table().filter_map(|key| synonym(key.name));
-    let named = POOLS.into_iter().chain(OTHERS).filter_map(find);
-    of_logs.chain(named).chain(THROTTLES)
+    static KEYS: LazyLock<Vec<&ConfigKey>> = LazyLock::new(|| {
+        table()
+            .filter(|key| catalog::is_dynamic(key.name))
+            .chain(THROTTLES)
+            .collect()
+    });
+    KEYS.iter().copied()
 }
 
 /// Sets what has a value, and deletes what has none.
@@ -81,6 +78,7 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
     let set: Vec<_> = set.filter_map(|(key, value)| Some((key, value?))).collect();
     let mut fixed: Vec<&str> = set.iter().map(|(name, _)| name.as_str()).collect();
     fixed.retain(|name| keys().all(|key| key.name != *name));
+    fixed.retain(|name| find(name).is_some() || !catalog::Component::Broker.accepts(name));
     if let Some(name) = fixed.iter().find(|name| find(name).is_none()) {
         let near = nearest(name, table().chain(THROTTLES));
         return Err(ConfigProblem {

@@ -4,29 +4,45 @@
 //! Kafka's `ConfigException`; an unknown name is refused with the nearest known one.
 //!
 //! Simplifications: a real broker accepts unknown names and ignores them, which in a scenario
-//! would hide a slip; listeners, paths and security do not exist here.
+//! would hide a slip.
 //!
 //! Source: `AbstractKafkaConfig` and the `*Config` classes that it gathers.
 
 pub mod dynamic;
 mod table;
 
+use std::sync::LazyLock;
+
 use super::super::settings::{
     BrokerSettings, ControllerSettings, GroupSettings, ReplicationSettings, RequestSettings,
     TopicSettings, TransactionSettings,
 };
 use super::super::version::KafkaVersion;
+use super::catalog::Component;
 use super::definition::ConfigKey;
 use super::topic::{cleanup_policy, stored_compression, timestamp_type};
 use super::values::Values;
-use super::{ConfigProblem, Note, nearest, not_modelled};
+use super::{ConfigProblem, Note, NoteKind, all_but_modelled, nearest};
 
 /// Milliseconds in an hour.
 const MS_PER_HOUR: u64 = 3_600_000;
 
+/// Kafka accepts 0 for these, but simulated time must advance between their expiries.
+const POSITIVE_TIMERS: &[&str] = &[
+    "add.partitions.to.txn.retry.backoff.max.ms",
+    "broker.heartbeat.interval.ms",
+    "broker.session.timeout.ms",
+    "controller.quorum.election.timeout.ms",
+    "controller.quorum.fetch.timeout.ms",
+    "replica.fetch.wait.max.ms",
+    "request.timeout.ms",
+];
+
 /// Every key of a broker.
 pub fn table() -> impl Iterator<Item = &'static ConfigKey> {
-    table::KEYS.iter()
+    static ALL: LazyLock<Vec<&ConfigKey>> =
+        LazyLock::new(|| Component::Broker.complete(table::KEYS));
+    ALL.iter().copied()
 }
 
 /// The key with this name.
@@ -39,11 +55,23 @@ pub fn validate(
     version: KafkaVersion,
     pairs: &[(String, String)],
 ) -> Result<(BrokerSettings, Vec<Note>), Vec<ConfigProblem>> {
-    let (values, mut problems) = Values::read(table(), version, pairs);
+    let mut notes = all_but_modelled(pairs, find);
+    let mut pairs = pairs.to_vec();
+    for (key, value) in &mut pairs {
+        if value.trim() == "0" && POSITIVE_TIMERS.contains(&key.as_str()) {
+            "1".clone_into(value);
+            notes.push(Note::new(
+                key,
+                NoteKind::NotModelled,
+                "0 is simulated as 1 ms".to_owned(),
+            ));
+        }
+    }
+    let (values, mut problems) = Values::read(table(), version, &pairs);
     problems.extend(
         pairs
             .iter()
-            .filter(|(key, _)| find(key).is_none())
+            .filter(|(key, _)| !Component::Broker.accepts(key))
             .map(|(key, _)| {
                 let mut problem =
                     ConfigProblem::new(key, format!("{key} is no broker configuration"));
@@ -52,7 +80,7 @@ pub fn validate(
             }),
     );
     if problems.is_empty() {
-        Ok((settings(&values), not_modelled(pairs, find)))
+        Ok((settings(&values), notes))
     } else {
         Err(problems)
     }
@@ -149,7 +177,10 @@ fn topic_defaults(values: &Values) -> TopicSettings {
             .unsigned::<u64>(name)
             .map(|hours| hours * MS_PER_HOUR)
     };
-    let retention_ms = match values.integer("log.retention.ms") {
+    let minutes_ms = values
+        .integer("log.retention.minutes")
+        .map(|minutes| minutes * 60_000);
+    let retention_ms = match values.integer("log.retention.ms").or(minutes_ms) {
         Some(ms) => u64::try_from(ms).ok(),
         None => hours_ms("log.retention.hours"),
     };

@@ -62,14 +62,18 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "num.network.threads",
         "3",
         "Threads of a listener that read requests and write answers.",
-    ),
-    count("num.io.threads", "8", "Threads that handle requests.").high(),
+    )
+    .ignored(),
+    count("num.io.threads", "8", "Threads that handle requests.")
+        .high()
+        .ignored(),
     count(
         "queued.max.requests",
         "500",
         "Requests that may wait before reading stops.",
     )
-    .high(),
+    .high()
+    .ignored(),
     key(
         "queued.max.request.bytes",
         Long,
@@ -81,7 +85,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "socket.request.max.bytes",
         "104857600",
         "The largest request that is read.",
-    ),
+    )
+    .ignored(),
     int_ms(
         "request.timeout.ms",
         "30000",
@@ -92,7 +97,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Long,
         "600000",
         "How long an unused connection is kept.",
-    ),
+    )
+    .ignored(),
     count(
         "quota.window.num",
         "11",
@@ -116,12 +122,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "How long a follower's empty fetch waits for data.",
     )
     .high(),
-    count(
+    key(
         "replica.fetch.min.bytes",
+        Int,
         "1",
         "Bytes that a follower's fetch waits for.",
     )
-    .high(),
+    .high()
+    .ignored(),
     key(
         "replica.fetch.max.bytes",
         Int,
@@ -148,13 +156,16 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "1",
         "Threads that fetch from one broker.",
     )
-    .high(),
-    long_ms(
+    .high()
+    .ignored(),
+    key(
         "replica.high.watermark.checkpoint.interval.ms",
+        Long,
         "5000",
         "How often high watermarks are written to disk.",
     )
-    .high(),
+    .high()
+    .ignored(),
     // Liveness and leadership.
     int_ms(
         "broker.heartbeat.interval.ms",
@@ -171,7 +182,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Boolean,
         "true",
         "Whether a stopping broker hands leaderships over first.",
-    ),
+    )
+    .ignored(),
     key(
         "auto.leader.rebalance.enable",
         Boolean,
@@ -272,7 +284,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "transaction.remove.expired.transaction.cleanup.interval.ms",
         "3600000",
         "How often unused transactional ids are looked for.",
-    ),
+    )
+    .ignored(),
     key(
         "transaction.partition.verification.enable",
         Boolean,
@@ -365,6 +378,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
     )
     .high(),
     key(
+        "log.retention.minutes",
+        Int,
+        "",
+        "Retention time in minutes; overrides log.retention.hours.",
+    )
+    .null()
+    .high(),
+    key(
         "log.retention.ms",
         Long,
         "",
@@ -409,17 +430,20 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "CreateTime",
         "Whose clock stamps records.",
     )
-    .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"])),
+    .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"]))
+    .ignored(),
     long_ms(
         "log.message.timestamp.before.max.ms",
         FOREVER_MS,
         "How far a timestamp may lie in the past.",
-    ),
+    )
+    .ignored(),
     long_ms(
         "log.message.timestamp.after.max.ms",
         "3600000",
         "How far a timestamp may lie in the future.",
-    ),
+    )
+    .ignored(),
     key(
         "log.cleaner.min.cleanable.ratio",
         Double,

@@ -13,6 +13,7 @@ use super::super::settings::{
     TopicCreation,
 };
 use super::super::version::KafkaVersion;
+use super::catalog::Component;
 use super::definition::ConfigKey;
 use super::java::SECURITY;
 use super::values::Values;
@@ -71,6 +72,7 @@ pub fn validate(
 fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
     let ignores = "the client does not know this key and ignores it";
     let text = match find(name) {
+        None if Component::Consumer.accepts(name) => return Some(super::without_effect(name)),
         None => match nearest(name, table().filter(|key| key.is_known_to(version))) {
             Some(known) => format!("{ignores}; did you mean {known}?"),
             None => ignores.to_owned(),

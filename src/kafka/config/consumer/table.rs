@@ -23,7 +23,7 @@ const fn key(
 pub(super) const CONSUMER: &[ConfigKey] = &[
     key("bootstrap.servers", List, "", "Addresses to learn the cluster from, as host:port.").valid(Valid::DistinctItemsNotEmpty).required().high().checked(),
     key("client.dns.lookup", String, "use_all_dns_ips", "How a name with several addresses is used.").valid(Valid::OneOf(&["use_all_dns_ips","resolve_canonical_bootstrap_servers_only"])).medium().ignored(),
-    key("group.id", String, "", "The group that this consumer is a member of.").null().high().checked(),
+    key("group.id", String, "", "The group that this consumer is a member of.").null().high(),
     key("group.instance.id", String, "", "A name that makes a member static: it keeps its place over a restart.").null().valid(Valid::NonEmpty).medium().since(2, 3).ignored(),
     key("session.timeout.ms", Int, "45000", "How long a member may be silent before the group goes on without it.").high().before(3, 0, DefaultValue::Text("10000")),
     key("heartbeat.interval.ms", Int, "3000", "Every how long a member says that it lives.").high(),
@@ -63,7 +63,7 @@ pub(super) const CONSUMER: &[ConfigKey] = &[
     key("exclude.internal.topics", Boolean, "true", "Whether patterns leave internal topics out.").medium().ignored(),
     key("isolation.level", String, "read_uncommitted", "Whether records of open and aborted transactions are read.").valid(Valid::OneOf(&["read_committed","read_uncommitted"])).medium(),
     key("allow.auto.create.topics", Boolean, "true", "Whether asking for a topic may create it.").medium().since(2, 3),
-    key("group.protocol", String, "classic", "Which protocol the group speaks.").valid(Valid::OneOfIgnoringCase(&["CONSUMER","CLASSIC"])).high().since(3, 7).checked(),
+    key("group.protocol", String, "classic", "Which protocol the group speaks.").valid(Valid::OneOfIgnoringCase(&["CONSUMER","CLASSIC"])).high().since(3, 7),
     key("group.remote.assignor", String, "", "Which assignor of the broker the new protocol uses.").null().medium().since(3, 7).ignored(),
     key("metadata.recovery.strategy", String, "rebootstrap", "What happens when no known broker can be reached.").valid(Valid::OneOfIgnoringCase(&["NONE","REBOOTSTRAP"])).since(3, 8).ignored(),
     key("metadata.recovery.rebootstrap.trigger.ms", Long, "300000", "How long metadata may fail before the client bootstraps anew.").valid(AT_LEAST_0).since(4, 0).ignored(),

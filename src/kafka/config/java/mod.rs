@@ -21,6 +21,7 @@ pub(super) use security::SECURITY;
 
 use super::super::settings::JavaProducerSettings;
 use super::super::version::KafkaVersion;
+use super::catalog::Component;
 use super::class_names;
 use super::definition::ConfigKey;
 use super::values::Values;
@@ -79,6 +80,9 @@ pub fn validate(
 /// A note about a key that means nothing to this client.
 fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
     let Some(key) = find(name) else {
+        if Component::Producer.recorded().any(|key| key.name == name) {
+            return Some(super::without_effect(name));
+        }
         let suggestion = nearest(name, table().filter(|key| key.is_known_to(version)));
         let text = suggestion.map_or_else(
             || "the client does not know this key and ignores it".to_owned(),

@@ -221,7 +221,7 @@ fn warnings(written: &BTreeMap<&'static str, &str>) -> Vec<Note> {
         if property.role == Role::Consumer {
             let text = "a consumer property, which a producer ignores".to_owned();
             notes.push(Note::new(name, NoteKind::Warned, text));
-        } else if property.key.modelling == Modelling::Ignored {
+        } else if property.key.modelling != Modelling::Modelled {
             notes.push(super::without_effect(name));
         }
     }

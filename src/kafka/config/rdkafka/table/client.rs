@@ -100,7 +100,8 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (0, 2_147_483_647),
         "300000",
         "How long metadata may fail before the client starts over.",
-    ),
+    )
+    .ignored(),
     Property::integer(
         "topic.metadata.refresh.interval.ms",
         (-1, 3_600_000),
@@ -112,7 +113,8 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (1, 86_400_000),
         "900000",
         "How long metadata is believed; three refresh intervals where it is not set.",
-    ),
+    )
+    .ignored(),
     Property::integer(
         "topic.metadata.refresh.fast.interval.ms",
         (1, 60_000),
@@ -318,7 +320,8 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "allow.auto.create.topics",
         "true",
         "Whether a question for a missing topic makes it.",
-    ),
+    )
+    .ignored(),
     Property::flag(
         "enable_sasl_queue",
         "false",

@@ -196,7 +196,8 @@ pub(in super::super) const TOPIC: &[Property] = &[
     )
     .producer()
     .topic()
-    .standing(Standing::DeprecatedAndExperimental),
+    .standing(Standing::DeprecatedAndExperimental)
+    .ignored(),
     Property::flag("produce.offset.report", "false", "Without effect.")
         .producer()
         .topic()

@@ -1,0 +1,140 @@
+//! Every key of Kafka's `ConfigDef`s, simulated or not.
+//!
+//! `catalog.tsv` is generated from the `config-keys` recording by the conformance tests. Its
+//! columns are component, name, type, minimum and update mode.
+
+use std::sync::LazyLock;
+
+use super::{ConfigKey, Modelling, Valid, ValueKind, broker, consumer, java, rdkafka, topic};
+
+/// What a configuration is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Component {
+    Broker,
+    Topic,
+    /// The Java producer.
+    Producer,
+    /// The Java consumer.
+    Consumer,
+    Librdkafka,
+}
+
+/// Prefixes of broker keys that listeners, plugins and distributions read outside the `ConfigDef`.
+const BROKER_PREFIXES: &[&str] = &[
+    "listener.name.",
+    "config.providers.",
+    "remote.log.",
+    "rlmm.config.",
+    "rsm.config.",
+    "metrics.jmx.",
+    "kafka.csv.metrics.",
+    "super.users",
+    "allow.everyone.if.no.acl.found",
+    "replica.alter.log.dirs.io.max.bytes.per.second",
+    "confluent.",
+    "cruise.control.",
+    "strimzi.",
+];
+
+struct Row {
+    component: Component,
+    key: ConfigKey,
+    is_dynamic: bool,
+}
+
+static ROWS: LazyLock<Vec<Row>> = LazyLock::new(|| {
+    include_str!("catalog.tsv")
+        .lines()
+        .filter_map(row)
+        .collect()
+});
+
+fn row(line: &'static str) -> Option<Row> {
+    use ValueKind::{Boolean, Double, Int, Long, Password, Short};
+    let [component, name, kind, minimum, update] = line.split('\t').collect::<Vec<_>>()[..] else {
+        return None;
+    };
+    // Lists and classes count as strings: a broker's class path cannot be checked.
+    let kind = [Boolean, Short, Int, Long, Double, Password]
+        .into_iter()
+        .find(|it| it.name() == kind);
+    let key = ConfigKey::new(
+        name,
+        kind.unwrap_or(ValueKind::String),
+        "",
+        "Not simulated.",
+    );
+    Some(Row {
+        component: match component {
+            "broker" => Component::Broker,
+            "topic" => Component::Topic,
+            "producer" => Component::Producer,
+            _ => Component::Consumer,
+        },
+        key: key
+            .null()
+            .ignored()
+            .valid(minimum.parse().map_or(Valid::Any, Valid::AtLeast)),
+        is_dynamic: update == "dynamic",
+    })
+}
+
+/// Whether a running broker accepts a change of this key.
+pub(super) fn is_dynamic(name: &str) -> bool {
+    ROWS.iter()
+        .any(|row| row.is_dynamic && row.key.name == name)
+}
+
+impl Component {
+    pub(super) fn recorded(self) -> impl Iterator<Item = &'static ConfigKey> {
+        ROWS.iter()
+            .filter(move |row| row.component == self)
+            .map(|row| &row.key)
+    }
+
+    /// `table`, followed by the recorded keys that it lacks.
+    pub(super) fn complete(self, table: &'static [ConfigKey]) -> Vec<&'static ConfigKey> {
+        let missing = self
+            .recorded()
+            .filter(|key| table.iter().all(|it| it.name != key.name));
+        table.iter().chain(missing).collect()
+    }
+
+    /// Every name, aliases included, with its definition.
+    pub(crate) fn keys(self) -> Box<dyn Iterator<Item = (&'static str, &'static ConfigKey)>> {
+        let named = |key: &'static ConfigKey| (key.name, key);
+        match self {
+            Self::Broker => Box::new(broker::table().chain(broker::dynamic::THROTTLES).map(named)),
+            Self::Topic => Box::new(topic::table().map(named)),
+            Self::Producer => Box::new(
+                java::table()
+                    .chain(java::CUSTOM_CLASSES.iter().flat_map(|class| class.keys))
+                    .chain(self.recorded())
+                    .map(named),
+            ),
+            Self::Consumer => Box::new(consumer::table().chain(self.recorded()).map(named)),
+            Self::Librdkafka => Box::new(rdkafka::names().map(|(name, it)| (name, &it.key))),
+        }
+    }
+
+    pub(crate) fn find(self, name: &str) -> Option<&'static ConfigKey> {
+        self.keys()
+            .find_map(|(known, key)| (known == name).then_some(key))
+    }
+
+    /// Whether the real component reads this key.
+    pub(crate) fn accepts(self, name: &str) -> bool {
+        let prefixes = match self {
+            Self::Broker => BROKER_PREFIXES,
+            Self::Topic => &["confluent."],
+            _ => &[],
+        };
+        self.find(name).is_some() || prefixes.iter().any(|prefix| name.starts_with(prefix))
+    }
+
+    /// Whether the key can change a run.
+    pub(crate) fn simulates(self, name: &str) -> bool {
+        self.find(name)
+            .is_some_and(|key| key.modelling == Modelling::Modelled)
+    }
+}

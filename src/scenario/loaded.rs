@@ -1,0 +1,76 @@
+//! The extension point for [`Scenario`], which is exhaustive and never gains a field.
+
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use crate::sim::extension::Setup;
+
+use super::{Note, Scenario, open};
+
+/// Marks a [`Scenario`] that lacks part of its file.
+const INCOMPLETE: &str = "this scenario uses keys that `scenario::load` cannot return; \
+    use `scenario::open` and `Session::open`";
+
+/// A scenario with everything that its files specify.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Loaded {
+    pub(crate) scenario: Arc<Scenario>,
+    /// Shares its `Config` with `scenario`.
+    pub(crate) setup: Setup,
+    pub(super) files: Vec<PathBuf>,
+}
+
+impl Loaded {
+    /// What the engine is built from.
+    pub fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    /// The scenario file and every file that it refers to.
+    pub fn files(&self) -> &[PathBuf] {
+        &self.files
+    }
+
+    /// The released shape, with a note if that loses anything.
+    pub(crate) fn into_scenario(self) -> Scenario {
+        let mut scenario = Arc::unwrap_or_clone(self.scenario);
+        if self.setup != Setup::from(Arc::clone(&scenario.config)) {
+            scenario.notes.push(Note {
+                text: INCOMPLETE.to_owned(),
+                position: None,
+                rendered: format!("note: {INCOMPLETE}"),
+            });
+        }
+        scenario
+    }
+
+    /// Undoes [`Loaded::into_scenario`] for a value that came through a released callback.
+    pub(crate) fn restore(scenario: Scenario) -> Self {
+        if scenario.notes.iter().any(|note| note.text == INCOMPLETE)
+            && let Ok(loaded) = open(scenario.origin.source.clone(), &scenario.origin.overrides)
+        {
+            return loaded;
+        }
+        Arc::new(scenario).into()
+    }
+}
+
+impl From<Arc<Scenario>> for Loaded {
+    fn from(scenario: Arc<Scenario>) -> Self {
+        Self {
+            setup: Arc::clone(&scenario.config).into(),
+            files: scenario.path.iter().cloned().collect(),
+            scenario,
+        }
+    }
+}
+
+impl Deref for Loaded {
+    type Target = Scenario;
+
+    fn deref(&self) -> &Scenario {
+        &self.scenario
+    }
+}
