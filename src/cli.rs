@@ -1,6 +1,7 @@
 //! The command line: what can be written, and nothing else.
 
 mod diff;
+mod import;
 mod keys;
 mod outputs;
 mod record;
@@ -11,12 +12,14 @@ mod swarm;
 
 use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 
 use crate::command::units;
 use crate::sim::time::SimSpan;
 
 pub use diff::{DiffArgs, DiffFormatName};
+pub(crate) use import::ClientFileArgs;
+pub use import::{LintOptions, NewOptions};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
 pub use outputs::OutputArgs;
 pub use record::{AsciicastName, RecordArgs};
@@ -24,6 +27,25 @@ pub use rehearse::{DebriefFormatName, RehearseArgs};
 pub use screen::{ConfigAction, LooksArgs, ScreenArgs};
 pub use shot::{ShotArgs, StillFormatName};
 pub use swarm::SwarmArgs;
+
+/// The complete command line. [`Cli`] and its parts are exhaustive and released, so newer options
+/// and subcommands are added here.
+pub fn command() -> clap::Command {
+    let blank = |name, released: clap::Command| {
+        clap::Command::new(name).display_order(released.get_display_order())
+    };
+    let input_format = clap::Arg::new("input-format")
+        .long("input-format")
+        .value_name("FORMAT")
+        .value_parser(crate::import::keys::FORMATS.to_vec())
+        .help("The format of the key list; detected by default");
+    Cli::command()
+        .mut_subcommand("keys", |keys| keys.arg(input_format))
+        .mut_subcommand("new", |new| NewOptions::augment_args(blank("new", new)))
+        .mut_subcommand("lint", |lint| {
+            LintOptions::augment_args(blank("lint", lint))
+        })
+}
 
 /// Rehearse Kafka producer incidents in a terminal.
 ///
@@ -102,7 +124,7 @@ pub enum Action {
     },
 }
 
-/// Which configuration, and for which load.
+/// The released subset of [`LintOptions`].
 #[derive(Debug, Args)]
 pub struct LintArgs {
     /// A .properties file, as the client takes it.
@@ -125,7 +147,7 @@ pub struct LintArgs {
     pub partitions: u32,
 }
 
-/// What a new scenario is made of.
+/// The released subset of [`NewOptions`].
 #[derive(Debug, Args)]
 pub struct NewArgs {
     /// The producer's client configuration: a .properties file.
@@ -225,13 +247,12 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use clap::CommandFactory;
 
     use super::*;
 
     #[test]
     fn the_definition_is_consistent() {
-        Cli::command().debug_assert();
+        command().debug_assert();
     }
 
     #[test]

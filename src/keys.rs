@@ -26,7 +26,7 @@ pub use input::{Source, open};
 pub use lines::{LINE_BYTES_MAX, LineError, Lines};
 pub use pass::{Reading, pass};
 pub use place::{Hashes, Placed, Places};
-pub use rows::{NoRows, Rows, run};
+pub use rows::{NoRows, Rows, run, run_as};
 pub use tally::{Amount, Large, Spread, Tally};
 
 /// Partitions that can be asked about at most.

@@ -3,8 +3,11 @@
 pub mod cli;
 pub mod command;
 pub mod diff;
+#[cfg(any(test, fuzzing))]
+pub mod fuzzing;
 pub mod headless;
 pub mod home;
+mod import;
 mod input;
 pub mod insight;
 pub mod kafka;

@@ -9,16 +9,16 @@ mod rdkafka;
 
 use std::path::PathBuf;
 
+use crate::cli::{ClientFileArgs, LintOptions};
 use crate::command::text::{append, escaped};
-use crate::headless::{Exit, complain, paint_for};
-use crate::report::output::Destination;
-use crate::scenario::{Overrides, Scenario, Source, load};
+use crate::headless::{Exit, catalog, complain, paint_for};
+use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
 
 /// What is looked at, and for which load.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// A `.properties` file.
+    /// A configuration file.
     pub file: PathBuf,
     /// Whose configuration it is: `java` or `librdkafka`.
     pub client: &'static str,
@@ -50,69 +50,78 @@ struct Meaning {
 
 /// Cells of a line at most, and of what stands before its text.
 const LINE_CELLS: usize = 100;
-const TOPIC_CELLS: usize = 12;
+const TOPIC_CELLS: usize = 13;
 
-/// Says what is refused, what silently changes, and what the rest means.
+/// [`explain`] for a named client.
 pub fn run(request: &Request) -> Exit {
-    let scenario = match read(request) {
-        Ok(scenario) => scenario,
-        Err(problems) => {
-            complain(&problems);
-            return Exit::Usage;
-        }
-    };
-    match Destination::stdout().write(&text(&scenario, request)) {
-        Ok(()) => Exit::Held,
-        Err(error) => {
-            complain(&format!("error: {error}"));
-            Exit::Unwritten
+    match ClientFileArgs::of_client(request.client) {
+        Ok(client) => explain(&LintOptions {
+            file: request.file.clone(),
+            client: ClientFileArgs {
+                version: request.version.clone(),
+                ..client
+            },
+            rate: request.rate,
+            value_bytes: request.value_bytes,
+            partitions: request.partitions,
+        }),
+        Err(problem) => {
+            complain(&problem);
+            Exit::Usage
         }
     }
 }
 
-/// The smallest scenario with this client.
-fn read(request: &Request) -> Result<Scenario, String> {
-    let shown = escaped(&request.file.to_string_lossy());
-    let file = request
-        .file
-        .canonicalize()
-        .map_err(|error| format!("error: {shown} cannot be read: {error}"))?;
-    let string = |text: &str| toml::Value::String(text.to_owned()).to_string();
-    let version = request.version.as_deref().map_or(String::new(), |version| {
-        format!("version = {}\n", string(version))
-    });
-    let text = format!(
-        "# What does this configuration mean?\n[scenario]\nformat = 1\ntitle = \"lint\"\n\
-         duration = \"1s\"\n[cluster]\nbrokers = 1\n[[topic]]\nname = \"events\"\n\
-         [[producer]]\nname = \"client\"\nclient = \"{}\"\n{version}config-file = {}\n\
-         [[producer.load]]\ntopic = \"events\"\nrate = 1\n",
-        request.client,
-        string(&file.to_string_lossy()),
-    );
-    let name = request.file.to_string_lossy().into_owned();
-    load(Source::Text { name, text }, &Overrides::default())
-        .map_err(|problems| problems.render(paint_for(&std::io::stderr())))
+/// Prints what the client refuses, what it silently changes, and what the rest means.
+pub fn explain(options: &LintOptions) -> Exit {
+    match open_producer_file(
+        &options.file,
+        &options.client.selection(),
+        options.client.version.as_deref(),
+    ) {
+        Ok(file) => catalog::print(&text(&file, options)),
+        Err(problems) => {
+            complain(&problems.render(paint_for(&std::io::stderr())));
+            Exit::Usage
+        }
+    }
 }
 
-fn text(scenario: &Scenario, request: &Request) -> String {
+/// Separates what the file sets from the defaults.
+fn origin(file: &ProducerFile) -> Meaning {
+    let imported = &file.imported;
+    let own = imported
+        .settings
+        .iter()
+        .filter(|it| it.entry.is_some() && imported.component.simulates(&it.key));
+    let own: Vec<_> = own
+        .map(|it| escaped(&format!("{}={}", it.key, it.value)))
+        .collect();
+    let sets = if own.is_empty() {
+        "no simulated key, so every value below is a default".to_owned()
+    } else {
+        format!("{}. All other values below are defaults", own.join(", "))
+    };
+    meaning(
+        "file",
+        format!("read as {}. It sets {sets}.", imported.format),
+    )
+}
+
+fn text(file: &ProducerFile, request: &LintOptions) -> String {
     let load = Load {
         rate: request.rate,
         value_bytes: request.value_bytes,
         partitions: request.partitions,
     };
-    let (client, meanings) = match &scenario.config.producers[0].client {
-        ClientConfig::Java(settings) => (
-            format!("the Java client {}", settings.version),
-            java::meanings(settings, load),
-        ),
-        ClientConfig::Rdkafka(settings) => (
-            format!("librdkafka {}", settings.version),
-            rdkafka::meanings(settings, load),
-        ),
+    let client = file.client_name();
+    let meanings = match &file.client {
+        ClientConfig::Java(settings) => java::meanings(settings, load),
+        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, load),
     };
     let mut text = String::new();
-    for note in &scenario.notes {
-        text.push_str(note.rendered.trim_end());
+    for note in &file.notes {
+        text.push_str(note.trim_end());
         text.push_str("\n\n");
     }
     append(
@@ -125,6 +134,7 @@ fn text(scenario: &Scenario, request: &Request) -> String {
             load.partitions,
         ),
     );
+    paragraph(&origin(file), &mut text);
     for meaning in meanings {
         paragraph(&meaning, &mut text);
     }

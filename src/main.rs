@@ -10,10 +10,9 @@ mod shot;
 
 use std::process::ExitCode;
 
-use clap::Parser;
+use clap::{ArgMatches, FromArgMatches};
 use kdrill::cli::{
-    Action, Cli, ClientName, FormatName, KeysArgs, KeysFormat, LintArgs, ListedKeys, NewArgs,
-    RunArgs, SerializerName, SwarmArgs,
+    Action, Cli, FormatName, KeysArgs, KeysFormat, ListedKeys, RunArgs, SerializerName, SwarmArgs,
 };
 use kdrill::headless::{self, Exit, Request, catalog, complain, select};
 use kdrill::kafka::serializer::KeySerializer;
@@ -24,7 +23,24 @@ use kdrill::scaffold;
 use kdrill::swarm;
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let matches = kdrill::cli::command().get_matches();
+    match matches.subcommand() {
+        Some(("lint", options)) => lint::explain(&parsed(options)).into(),
+        Some(("new", options)) => scaffold::generate(&parsed(options)).into(),
+        Some(("keys", options)) => keys(
+            parsed(options),
+            options.get_one("input-format").map(String::as_str),
+        ),
+        _ => dispatch(parsed(&matches)),
+    }
+}
+
+fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
+    T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
+}
+
+/// Runs a subcommand whose options [`Cli`] holds in full.
+fn dispatch(cli: Cli) -> ExitCode {
     match cli.action {
         Some(Action::Run(args)) => run(args),
         Some(Action::Check { paths }) => catalog::check(&paths).into(),
@@ -34,9 +50,7 @@ fn main() -> ExitCode {
         Some(Action::Record(args)) => code(record::run(args)),
         Some(Action::Shot(args)) => code(shot::run(args)),
         Some(Action::Diff(args)) => code(compare::run(args)),
-        Some(Action::Keys(args)) => keys(args),
-        Some(Action::New(args)) => new(args).into(),
-        Some(Action::Lint(args)) => lint(args).into(),
+        Some(Action::Keys(_) | Action::New(_) | Action::Lint(_)) => unreachable!("run by main"),
         Some(Action::Swarm(args)) => swarm(args),
         Some(Action::Schema) => catalog::print(&kdrill::scenario::schema()).into(),
         Some(Action::Config { action }) => code(looks::configure(action)),
@@ -98,7 +112,7 @@ fn request(args: RunArgs) -> Request {
 }
 
 /// Where keys go.
-fn keys(args: KeysArgs) -> ExitCode {
+fn keys(args: KeysArgs, format: Option<&str>) -> ExitCode {
     if let Some(grow) = args.grow.filter(|grow| *grow <= args.partitions) {
         complain(&format!(
             "error: a topic with {} partitions cannot grow to {grow}: Kafka only adds partitions",
@@ -137,37 +151,7 @@ fn keys(args: KeysArgs) -> ExitCode {
         },
         output: args.output,
     };
-    keys::run(&request).into()
-}
-
-/// A scenario to start from.
-fn new(args: NewArgs) -> Exit {
-    scaffold::run(&scaffold::Request {
-        properties: args.properties,
-        client: client_word(args.client),
-        describe: args.describe,
-        output: args.output,
-    })
-}
-
-/// A client as scenarios name it.
-const fn client_word(client: ClientName) -> &'static str {
-    match client {
-        ClientName::Java => "java",
-        ClientName::Librdkafka => "librdkafka",
-    }
-}
-
-/// What a configuration means.
-fn lint(args: LintArgs) -> Exit {
-    lint::run(&lint::Request {
-        file: args.file,
-        client: client_word(args.client),
-        version: args.version,
-        rate: args.rate,
-        value_bytes: args.value_bytes,
-        partitions: args.partitions,
-    })
+    keys::run_as(&request, format).into()
 }
 
 /// Random runs, and what must hold in all of them.

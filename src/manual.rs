@@ -4,21 +4,20 @@
 use std::io;
 use std::path::Path;
 
-use clap::CommandFactory;
-use kdrill::cli::Cli;
+use kdrill::cli;
 use kdrill::headless::{Exit, catalog, complain};
 use kdrill::report::output::Destination;
 
 /// Prints the completions of a shell.
 pub fn completions(shell: clap_complete::Shell) -> Exit {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "kdrill", &mut script);
+    clap_complete::generate(shell, &mut cli::command(), "kdrill", &mut script);
     catalog::print(&String::from_utf8_lossy(&script))
 }
 
 /// Prints the manual page, or writes a page for each subcommand.
 pub fn pages(folder: Option<&Path>) -> Exit {
-    let command = Cli::command();
+    let command = cli::command();
     let written = match folder {
         None => page(&command).map(|page| catalog::print(&page)),
         Some(folder) => write_all(command, folder),

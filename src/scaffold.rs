@@ -1,18 +1,22 @@
-//! `kdrill new`: a commented scenario to start from, or one of a real client and real topics.
+//! `kdrill new`: a commented scenario, from a template or from a team's own files.
 //!
-//! What is printed is a scenario that kdrill accepts: it was loaded before it is shown.
+//! The scenario is loaded before it is written, and every value that no input gave is marked.
 
-mod topics;
+mod clients;
+mod cluster;
 
-use std::fs;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
+use crate::cli::{ClientFileArgs, NewOptions};
 use crate::command::text::{append, escaped};
 use crate::headless::{Exit, complain, paint_for};
+use crate::import::cluster::Cluster;
+use crate::import::cluster::offsets::{self, Traffic};
+use crate::input::{self, FileKind};
 use crate::report::output::Destination;
-use crate::scenario::{Overrides, Source, load};
-
-use topics::{Topic, described};
+use crate::scenario::{Overrides, Source, open};
+use crate::sim::time::SimSpan;
 
 /// What the new scenario is made of.
 #[derive(Clone, Debug)]
@@ -27,69 +31,164 @@ pub struct Request {
     pub output: Option<PathBuf>,
 }
 
-/// Writes a new scenario.
+/// [`generate`] for at most one file of each kind.
 pub fn run(request: &Request) -> Exit {
-    let text = match text(request) {
-        Ok(text) => text,
+    match ClientFileArgs::of_client(request.client) {
+        Ok(client) => generate(&NewOptions {
+            properties: Vec::from_iter(request.properties.clone()),
+            client,
+            describe: Vec::from_iter(request.describe.clone()),
+            output: request.output.clone(),
+            ..NewOptions::default()
+        }),
         Err(problem) => {
             complain(&problem);
-            return Exit::Usage;
+            Exit::Usage
         }
+    }
+}
+
+/// Writes a new scenario. Notes about its inputs go to standard error.
+pub fn generate(options: &NewOptions) -> Exit {
+    let output = options.output.as_deref().unwrap_or(Path::new("-"));
+    let is_stream = input::is_inherited(output) || output == Path::new("/dev/stdout");
+    let text = if output.exists() && !is_stream {
+        Err(about(
+            output,
+            "it already exists; choose another name, or remove it first",
+        ))
+    } else {
+        scenario(options)
     };
-    let destination = match &request.output {
-        None => Ok(Destination::stdout()),
-        Some(path) if path.exists() => {
-            let shown = escaped(&path.to_string_lossy());
-            complain(&format!(
-                "error: {shown} is there already\n\ngive it another name, or remove it first"
-            ));
-            return Exit::Usage;
-        }
-        Some(path) => Destination::file(path),
-    };
-    match destination.and_then(|destination| destination.write(&text)) {
-        Ok(()) => Exit::Held,
-        Err(error) => {
+    match text.map(|text| Destination::file(output)?.write(&text)) {
+        Ok(Ok(())) => Exit::Held,
+        Ok(Err(error)) => {
             complain(&format!("error: {error}"));
             Exit::Unwritten
         }
+        Err(problem) => {
+            complain(&problem);
+            Exit::Usage
+        }
     }
 }
 
-/// The scenario, or why there is none.
-fn text(request: &Request) -> Result<String, String> {
-    let topics = match &request.describe {
-        None => vec![Topic::usual()],
-        Some(path) => {
-            let shown = escaped(&path.to_string_lossy());
-            described(&read(path)?).map_err(|why| format!("error: {shown}: {why}"))?
-        }
+fn about(path: &Path, why: &str) -> String {
+    escaped(&format!("error: {}: {why}", path.display()))
+}
+
+fn read<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T, String>) -> Result<T, String> {
+    let text =
+        input::read(path, FileKind::Import).map_err(|error| input::unreadable(path, &error))?;
+    parse(&text).map_err(|why| about(path, &why))
+}
+
+fn scenario(options: &NewOptions) -> Result<String, String> {
+    let inputs = options
+        .properties
+        .iter()
+        .chain(&options.describe)
+        .chain(&options.offsets);
+    if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
+        return Err("error: only one input can be standard input".to_owned());
+    }
+    let mut cluster = Cluster::default();
+    for path in &options.describe {
+        let format = read(path, |text| cluster.read(&path.to_string_lossy(), text))?;
+        complain(&escaped(&format!(
+            "note: {}: read as {format}",
+            path.display()
+        )));
+    }
+    let traffic = match &options.offsets[..] {
+        [] => Traffic::new(),
+        [before, after] if options.interval > Some(SimSpan::ZERO) => offsets::traffic(
+            &mut cluster,
+            &read(before, offsets::parse)?,
+            &read(after, offsets::parse)?,
+        )
+        .map_err(|why| about(after, &why))?,
+        _ => return Err("error: --offsets takes two files, and an --interval above 0".to_owned()),
     };
-    let properties = match &request.properties {
-        None => None,
-        Some(path) => Some(
-            path.canonicalize()
-                .map_err(|error| unreadable(path, &error))?,
-        ),
+    let mut producers = clients::read(options)?;
+    clients::choose_topics(&mut producers, &mut cluster, &traffic, options)
+        .map_err(|why| escaped(&format!("error: {why}")))?;
+    let mut out = Writer {
+        text: HEAD.to_owned(),
     };
-    let text = scenario(&topics, properties.as_deref(), request.client);
+    for note in &cluster.notes {
+        out.note(note);
+    }
+    let is_transactional = producers.iter().any(clients::Producer::is_transactional);
+    let brokers = cluster::write(&mut out, &cluster, is_transactional)?;
+    clients::write(&mut out, &producers, &cluster, &traffic, options);
+    let topic = cluster
+        .topics
+        .iter()
+        .find(|it| it.name == producers[0].topic);
+    let leader = topic
+        .and_then(|it| it.partitions.get(&0))
+        .map_or(brokers[0], cluster::leader);
+    out.text
+        .push_str(&TAIL.replace("LINK", &format!("{} {leader}", producers[0].name)));
     let source = Source::Text {
         name: "the new scenario".to_owned(),
-        text: text.clone(),
+        text: out.text.clone(),
     };
-    match load(source, &Overrides::default()) {
-        Ok(_) => Ok(text),
-        Err(problems) => Err(problems.render(paint_for(&std::io::stderr()))),
+    open(source, &Overrides::default())
+        .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+    Ok(out.text)
+}
+
+/// The scenario's text so far.
+struct Writer {
+    text: String,
+}
+
+impl Writer {
+    fn line(&mut self, line: impl Display) {
+        append(&mut self.text, format_args!("{line}\n"));
+    }
+
+    fn set(&mut self, key: &str, value: impl Display) {
+        self.line(format_args!("{key} = {value}"));
+    }
+
+    fn guess(&mut self, key: &str, value: impl Display, hint: &str) {
+        self.line(format_args!(
+            "{:<39} # guessed: {hint}",
+            format!("{key} = {value}")
+        ));
+    }
+
+    fn set_or_guess<T: Display>(&mut self, key: &str, known: Option<T>, guess: T, hint: &str) {
+        match known {
+            Some(value) => self.set(key, value),
+            None => self.guess(key, guess, hint),
+        }
+    }
+
+    fn config(&mut self, key: &str, value: &str) {
+        // TOML would take librdkafka's `max.in.flight` for the parent of its longer alias.
+        let key = if key == "max.in.flight" {
+            quoted(key)
+        } else {
+            key.to_owned()
+        };
+        self.set(&format!("config.{key}"), quoted(value));
+    }
+
+    /// Says it both in the file and on standard error.
+    fn note(&mut self, note: &str) {
+        let note = format!("note: {}", escaped(note));
+        complain(&note);
+        self.line(format_args!("# {note}"));
     }
 }
 
-fn read(path: &Path) -> Result<String, String> {
-    fs::read_to_string(path).map_err(|error| unreadable(path, &error))
-}
-
-fn unreadable(path: &Path, error: &std::io::Error) -> String {
-    let shown = escaped(&path.to_string_lossy());
-    format!("error: {shown} cannot be read: {error}")
+/// A string as TOML writes it.
+fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
 }
 
 const HEAD: &str = r#"# What happens when the link from the application to one broker is cut for half a minute?
@@ -97,91 +196,26 @@ const HEAD: &str = r#"# What happens when the link from the application to one b
 # The first line is the question that this scenario answers. Change anything, then:
 #   kdrill check FILE    all problems at once      kdrill FILE               watch it
 #   kdrill schema        every key there is        kdrill FILE --headless    a report
+# Values marked "guessed" came from none of your files. The timeline is an example.
 
 [scenario]
 format = 1
 title = "A link is cut"
 duration = "120s"
 seed = 1                                # another seed, other random draws
+kafka = "4.3"                           # guessed: the version of brokers and Java clients
 "#;
 
-const CLUSTER: &str = r#"# link = { rtt = "1ms", bandwidth = "1Gbit/s" }   # between every pair; [[link]] overrides one
-# append-rate = "20MiB/s"               # what one broker's disk takes; without it a disk holds nothing up
-# config.replica.lag.time.max.ms = 30000          # broker configuration by its real names
-"#;
-
-const LOAD: &str = r#"rate = 1000                             # records/s; or "max", or [{ from = "60s", rate = 5000 }]
-key = { uniform = 5000, format = "rider-{n}" }    # or { zipf = 1.1, count = 5000, format = "tenant-{n}" }
-value = { bytes = 1024 }
-"#;
-
-const REST: &str = r#"
-# [[consumer]]
-# group = "timelines"
-# topic = "TOPIC"
-# rate = 2000                           # records/s that one member can process
-
+const TAIL: &str = r#"
 [[timeline]]                            # the same words as at the ':' prompt: broker kill 2
 at = "30s"
-do = "link cut app BROKER"
+do = "link cut LINK"
 
 [[timeline]]
 at = "60s"
-do = "link heal app BROKER"
+do = "link heal LINK"
 
 [[expect]]                              # what must hold; a headless run ends with 1 if it does not
 name = "nothing that was acknowledged is lost"
 no = ["acknowledged-loss"]
 "#;
-
-fn scenario(topics: &[Topic], properties: Option<&Path>, client: &str) -> String {
-    let mut text = HEAD.to_owned();
-    let mut brokers: Vec<u32> = topics
-        .iter()
-        .flat_map(|topic| topic.replicas.iter().flatten().copied())
-        .collect();
-    brokers.sort_unstable();
-    brokers.dedup();
-    let is_usual = brokers.iter().copied().eq(1..=brokers.len() as u32);
-    text.push_str("\n[cluster]\n");
-    if is_usual {
-        append(&mut text, format_args!("brokers = {}\n", brokers.len()));
-    }
-    text.push_str(CLUSTER);
-    if !is_usual {
-        for broker in &brokers {
-            append(&mut text, format_args!("\n[[broker]]\nid = {broker}\n"));
-        }
-    }
-    for topic in topics {
-        topic.write(&mut text);
-    }
-    append(
-        &mut text,
-        format_args!("\n[[producer]]\nname = \"app\"\nclient = \"{client}\"\n"),
-    );
-    match properties {
-        Some(path) => append(
-            &mut text,
-            format_args!("config-file = {}\n", quoted(&path.to_string_lossy())),
-        ),
-        None => text.push_str(
-            "config.linger.ms = 5                    # client configuration by its real names\n",
-        ),
-    }
-    let first = topics.first().map_or("events", |topic| topic.name.as_str());
-    append(
-        &mut text,
-        format_args!("\n[[producer.load]]\ntopic = {}\n{LOAD}", quoted(first)),
-    );
-    let victim = topics.first().and_then(|topic| topic.replicas.first());
-    let victim = victim.and_then(|replicas| replicas.first()).unwrap_or(&1);
-    let rest = REST.replace("BROKER", &victim.to_string());
-    text.push_str(&rest.replace("\"TOPIC\"", &quoted(first)));
-    text
-}
-
-/// A string as TOML writes it.
-fn quoted(text: &str) -> String {
-    toml::Value::String(text.to_owned()).to_string()
-}

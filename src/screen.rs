@@ -65,6 +65,14 @@ pub fn show(
     screen: &ScreenArgs,
     exporter: Option<Exporter>,
 ) -> Result<Outcome, Exit> {
+    if let Start::Run(session) = &start
+        && session.scenario().path.is_some()
+        && !session.scenario().is_blind()
+    {
+        for note in &session.scenario().notes {
+            complain(&note.rendered);
+        }
+    }
     let is_watched = has_terminal() || exporter.is_some();
     let options = Options {
         settings: looks::for_terminal(screen)?,

@@ -363,6 +363,15 @@ impl Session {
     /// What the outside is told: what the command does, or what Kafka's tool says.
     fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
         let simulation = &self.simulation;
+        if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
+            let earlier = self.typed[..self.given]
+                .iter()
+                .filter_map(|it| it.action.command());
+            simulation
+                .config()
+                .check_buffer_limit(earlier.chain([command]))
+                .map_err(|why| CommandProblem::new(why, 0..line.len()))?;
+        }
         if let Some(said) = tool::outcome(command, line, simulation) {
             return said;
         }

@@ -17,7 +17,15 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("rehearsal", &["insight", "command", "sim", "kafka"]),
     (
         "scenario",
-        &["input", "command", "rehearsal", "insight", "sim", "kafka"],
+        &[
+            "import",
+            "input",
+            "command",
+            "rehearsal",
+            "insight",
+            "sim",
+            "kafka",
+        ],
     ),
     (
         "session",
@@ -37,6 +45,7 @@ const LAYERS: &[(&str, &[&str])] = &[
         ],
     ),
     ("input", &["command"]),
+    ("import", &["command", "sim", "kafka"]),
     ("home", &["input", "report", "command"]),
     (
         "headless",
@@ -57,7 +66,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "keys",
         &[
-            "input", "headless", "report", "scenario", "command", "kafka",
+            "import", "input", "headless", "report", "scenario", "command", "kafka",
         ],
     ),
     (
@@ -95,12 +104,14 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "scaffold",
         &[
-            "input", "headless", "report", "scenario", "command", "kafka",
+            "import", "cli", "sim", "input", "headless", "report", "scenario", "command", "kafka",
         ],
     ),
     (
         "lint",
-        &["headless", "report", "scenario", "command", "sim", "kafka"],
+        &[
+            "import", "cli", "headless", "report", "scenario", "command", "sim", "kafka",
+        ],
     ),
     (
         "diff",
@@ -111,7 +122,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     (
         "cli",
         &[
-            "tui", "still", "session", "scenario", "command", "insight", "sim", "kafka",
+            "import", "tui", "still", "session", "scenario", "command", "insight", "sim", "kafka",
         ],
     ),
 ];

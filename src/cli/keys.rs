@@ -11,8 +11,8 @@ const PARTITIONS_MAX: i64 = 1_000_000;
 /// Which keys, how they become bytes, and how the answer looks.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Lines: a key, or a key, a tab and its count of records. An empty line is an \
-    empty key.\n\n\
+    after_help = "Lines: a key, or a key, a tab and its count of records. CSV, `uniq -c` and \
+    console consumer output are detected. An empty line between keys is an empty key.\n\n\
     Where no key decides (a NULL key, an empty one with consistent_random), the answer is \
     `random`: the partition is drawn, or sticks for a while. The Java client's choice is that of \
     murmur2_random.\n\n\

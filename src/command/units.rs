@@ -12,39 +12,37 @@ use crate::sim::time::SimSpan;
 /// Millionths in one whole: rates and shares keep this many.
 const MILLION: u128 = 1_000_000;
 
-const DURATION_UNITS: &[(&str, u128)] = &[
+/// Each unit's spellings, separated by spaces, and its factor.
+type Units = [(&'static str, u128)];
+
+const DURATION_UNITS: &Units = &[
     ("ns", 1),
-    ("us", 1_000),
-    ("µs", 1_000),
-    ("ms", 1_000_000),
-    ("s", 1_000_000_000),
-    ("m", 60_000_000_000),
-    ("min", 60_000_000_000),
-    ("h", 3_600_000_000_000),
-    ("d", 86_400_000_000_000),
+    ("us µs μs microsecond microseconds", 1_000),
+    ("ms msec millis millisecond milliseconds", 1_000_000),
+    ("s sec secs second seconds", 1_000_000_000),
+    ("m min mins minute minutes", 60_000_000_000),
+    ("h hr hrs hour hours", 3_600_000_000_000),
+    ("d day days", 86_400_000_000_000),
 ];
 
-const SIZE_UNITS: &[(&str, u128)] = &[
-    ("B", 1),
-    ("KiB", 1 << 10),
-    ("MiB", 1 << 20),
-    ("GiB", 1 << 30),
-    ("TiB", 1 << 40),
-    ("KB", 1_000),
-    ("kB", 1_000),
+const SIZE_UNITS: &Units = &[
+    ("B byte bytes", 1),
+    ("KiB Ki kib", 1 << 10),
+    ("MiB Mi mib", 1 << 20),
+    ("GiB Gi gib", 1 << 30),
+    ("TiB Ti tib", 1 << 40),
+    ("KB kB", 1_000),
     ("MB", 1_000_000),
     ("GB", 1_000_000_000),
     ("TB", 1_000_000_000_000),
 ];
 
-/// Bits per second, in bits.
-const BIT_UNITS: &[(&str, u128)] = &[
-    ("bit/s", 1),
-    ("kbit/s", 1_000),
-    ("Kbit/s", 1_000),
-    ("Mbit/s", 1_000_000),
-    ("Gbit/s", 1_000_000_000),
-    ("Tbit/s", 1_000_000_000_000),
+const BIT_UNITS: &Units = &[
+    ("bit b", 1),
+    ("kbit Kbit kb Kb", 1_000),
+    ("Mbit mbit Mb mb", 1_000_000),
+    ("Gbit gbit Gb gb", 1_000_000_000),
+    ("Tbit Tb", 1_000_000_000_000),
 ];
 
 /// What a text was meant to be.
@@ -130,7 +128,15 @@ pub fn duration(text: &str) -> Result<SimSpan, QuantityError> {
             .find(|c: char| c.is_ascii_digit())
             .unwrap_or(after.len());
         let (unit, next) = after.split_at(unit_end);
-        let factor = find_unit(DURATION_UNITS, unit).map_err(fail)?;
+        let factor = find_unit(
+            DURATION_UNITS,
+            &if unit.trim().len() > 1 {
+                unit.to_lowercase()
+            } else {
+                unit.to_owned()
+            },
+        )
+        .map_err(fail)?;
         let part = scaled(number, factor).ok_or_else(|| fail(Flaw::TooLarge))?;
         nanos = nanos
             .checked_add(part)
@@ -148,19 +154,29 @@ pub fn size(text: &str) -> Result<u64, QuantityError> {
     one_number(text, Quantity::Size, SIZE_UNITS).and_then(|bytes| whole(bytes, Quantity::Size))
 }
 
+/// Reads a size whose unit may be left out: `1024`, `1KiB`.
+pub(crate) fn bytes(text: &str) -> Result<u64, QuantityError> {
+    text.trim().parse().or_else(|_has_unit| size(text))
+}
+
 /// Reads a byte rate: a size per second, or bits per second.
 pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
     let quantity = Quantity::ByteRate;
-    if let Some(bytes) = text
-        .trim()
-        .strip_suffix("/s")
-        .filter(|size| !size.ends_with("bit"))
-    {
-        let size = one_number(bytes, quantity, SIZE_UNITS)?;
-        return whole(size, quantity);
-    }
-    let bits = one_number(text, quantity, BIT_UNITS)?;
-    whole(bits / 8, quantity)
+    let text = text.trim();
+    // `mb/s` is written for both megabits and megabytes.
+    let is_ambiguous = ["kb/s", "mb/s", "gb/s"]
+        .iter()
+        .any(|unit| text.contains(unit));
+    let amount = ["/s", "/sec", "ps"]
+        .iter()
+        .find_map(|per| text.strip_suffix(per));
+    let bytes = match amount.filter(|_| !is_ambiguous) {
+        Some(amount) => one_number(amount, quantity, BIT_UNITS)
+            .map(|bits| bits / 8)
+            .or_else(|_not_bits| one_number(amount, quantity, SIZE_UNITS)),
+        None => one_number(text, quantity, &[]),
+    };
+    whole(bytes?, quantity)
 }
 
 /// Reads records per second, in millionths; `max` is the highest rate there is.
@@ -174,10 +190,13 @@ pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
     }
     let number = positive(text).map_err(fail)?;
     let (number, unit) = split_number(number).map_err(fail)?;
-    if !unit.is_empty() {
-        return Err(fail(Flaw::UnknownUnit));
-    }
-    let micro = scaled(number, MILLION).ok_or_else(|| fail(Flaw::TooLarge))?;
+    let factor = match unit.strip_suffix("/s").unwrap_or(unit) {
+        "" => 1,
+        "k" | "K" => 1_000,
+        "M" => MILLION,
+        _ => return Err(fail(Flaw::UnknownUnit)),
+    };
+    let micro = scaled(number, factor * MILLION).ok_or_else(|| fail(Flaw::TooLarge))?;
     match u64::try_from(micro) {
         Ok(micro) if micro <= RATE_MAX * MILLION as u64 => Ok(micro),
         _ => Err(fail(Flaw::TooLarge)),
@@ -269,20 +288,19 @@ fn split_number(text: &str) -> Result<(&str, &str), Flaw> {
     Ok((number, rest.trim_start()))
 }
 
-fn find_unit(units: &[(&str, u128)], written: &str) -> Result<u128, Flaw> {
+fn find_unit(units: &Units, written: &str) -> Result<u128, Flaw> {
     let written = written.trim_end();
-    match units.iter().find(|(name, _)| *name == written) {
+    match units
+        .iter()
+        .find(|(names, _)| names.split(' ').any(|name| name == written))
+    {
         Some((_, factor)) => Ok(*factor),
         None if written.is_empty() => Err(Flaw::NoUnit),
         None => Err(Flaw::UnknownUnit),
     }
 }
 
-fn one_number(
-    text: &str,
-    quantity: Quantity,
-    units: &[(&str, u128)],
-) -> Result<u128, QuantityError> {
+fn one_number(text: &str, quantity: Quantity, units: &Units) -> Result<u128, QuantityError> {
     let fail = |flaw| QuantityError { quantity, flaw };
     let text = positive(text).map_err(fail)?;
     let (number, unit) = split_number(text).map_err(fail)?;
@@ -331,6 +349,7 @@ mod tests {
         assert_eq!(nanos("5ms"), 5_000_000);
         assert_eq!(nanos("1.5s"), 1_500_000_000);
         assert_eq!(nanos("1m30s"), nanos("90s"));
+        assert_eq!(nanos("1 minute 30 sec"), nanos("90s"));
         assert_eq!(nanos("2 h"), 7_200_000_000_000);
         assert_eq!(nanos("250µs"), nanos("0.25ms"));
     }
@@ -339,7 +358,7 @@ mod tests {
     fn a_duration_says_what_is_wrong_with_it() {
         let flaw = |text| duration(text).unwrap_err().flaw;
         assert_eq!(flaw("5"), Flaw::NoUnit);
-        assert_eq!(flaw("5 sec"), Flaw::UnknownUnit);
+        assert_eq!(flaw("5 fortnights"), Flaw::UnknownUnit);
         assert_eq!(flaw("-5s"), Flaw::Negative);
         assert_eq!(flaw("soon"), Flaw::NotANumber);
         assert_eq!(flaw(""), Flaw::NotANumber);
@@ -360,6 +379,9 @@ mod tests {
     fn byte_rates_count_bytes_or_bits() {
         assert_eq!(byte_rate("2MiB/s"), Ok(2_097_152));
         assert_eq!(byte_rate("1Gbit/s"), Ok(125_000_000));
+        assert_eq!(byte_rate("8Mbps"), Ok(1_000_000));
+        assert_eq!(byte_rate("8MBps"), Ok(8_000_000));
+        assert!(byte_rate("8mb/s").is_err());
         assert_eq!(byte_rate("100Mbit/s"), Ok(12_500_000));
         assert_eq!(byte_rate("2MiB").unwrap_err().flaw, Flaw::UnknownUnit);
     }

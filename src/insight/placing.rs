@@ -27,7 +27,11 @@ impl<'a> Placing<'a> {
         if let Some(number) = load.keys.explicit_partition {
             return Self::Named(number);
         }
-        match &producer.client {
+        Self::of_client(&producer.client)
+    }
+
+    pub(crate) fn of_client(client: &'a ClientConfig) -> Self {
+        match client {
             ClientConfig::Java(settings) => Self::Java(&settings.partitioner),
             ClientConfig::Rdkafka(settings) => Self::Librdkafka(settings.partitioner),
         }

@@ -1,8 +1,10 @@
 //! Where keys come from.
 
-use std::fs::File;
 use std::io::{self, IsTerminal, Read};
 use std::path::{Path, PathBuf};
+
+use crate::command::text::escaped;
+use crate::input;
 
 /// Where keys come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,16 +37,12 @@ pub fn open(source: &Source) -> Result<Option<Input>, String> {
 }
 
 fn of_file(path: &Path) -> Result<Input, String> {
-    let name = path.display().to_string();
+    let name = escaped(&path.to_string_lossy());
     let failed = |error: &io::Error| format!("could not read {name}: {error}");
-    let file = File::open(path).map_err(|error| failed(&error))?;
-    let metadata = file.metadata().map_err(|error| failed(&error))?;
-    if metadata.is_dir() {
-        return Err(format!("could not read {name}: it is a folder"));
-    }
+    let metadata = path.metadata().map_err(|error| failed(&error))?;
     Ok(Input {
         bytes: metadata.is_file().then_some(metadata.len()),
-        reader: Box::new(file),
+        reader: input::open(path).map_err(|error| failed(&error))?,
         name,
     })
 }
@@ -57,7 +55,7 @@ fn of_stdin() -> Result<Input, String> {
             .to_owned());
     }
     Ok(Input {
-        reader: Box::new(stdin),
+        reader: input::open(Path::new("-")).map_err(|error| error.to_string())?,
         bytes: None,
         name: "standard input".to_owned(),
     })

@@ -2,6 +2,7 @@
 
 use std::io::{self, Read};
 
+use crate::import::keys::{KeyReader, Row};
 use crate::kafka::serializer::{KeySerializer, Unfit};
 
 use super::lines::{LINE_BYTES_MAX, LineError, Lines};
@@ -74,8 +75,27 @@ impl Problems {
     }
 }
 
-/// Places every line of `lines`, which people know as `name`.
+/// Places every line of `lines`, taken literally. `input` is its name and size.
 pub fn pass<R: Read>(
+    lines: &mut Lines<'_, R>,
+    request: &Request,
+    rows: &mut dyn Rows,
+    input: (&str, Option<u64>),
+) -> Ended {
+    pass_with(&mut literal_reader(request), lines, request, rows, input)
+}
+
+pub(super) fn literal_reader(request: &Request) -> KeyReader {
+    let separator = match request.separator {
+        Separator::Byte(byte) => Some(byte),
+        Separator::None => None,
+    };
+    KeyReader::lines(separator, request.null_marker.as_deref())
+}
+
+/// Places the keys that `reader` finds in `lines`.
+pub(super) fn pass_with<R: Read>(
+    reader: &mut KeyReader,
     lines: &mut Lines<'_, R>,
     request: &Request,
     rows: &mut dyn Rows,
@@ -100,7 +120,14 @@ pub fn pass<R: Read>(
             Err(LineError::Unread(error)) => return Ended::Unread(error),
             Err(LineError::Interrupted) => return Ended::Interrupted,
         };
-        if let Some(placed) = reading.place(line, number)
+        let row = reader.row(line).unwrap_or_else(|why| {
+            reading
+                .problems
+                .push(|| format!("error: {name}:{number}: {why}"));
+            None
+        });
+        if let Some(row) = &row
+            && let Some(placed) = reading.place(row, number)
             && let Err(error) = rows.take(&placed, &mut tally)
         {
             return Ended::Unwritten(error);
@@ -120,8 +147,11 @@ pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -
     let mut reading = Reading::new(request, "argument");
     let mut tally = Tally::new(request.partitions, request.grow);
     for (number, key) in (1..).zip(keys) {
-        if let Some(placed) = reading.placed(key.as_bytes(), 1, number)
-            && let Err(error) = rows.take(&placed, &mut tally)
+        if let Some(placed) = reading.placed(
+            (key.as_bytes(), request.null_marker.as_ref() == Some(key)),
+            1,
+            number,
+        ) && let Err(error) = rows.take(&placed, &mut tally)
         {
             return Ended::Unwritten(error);
         }
@@ -149,14 +179,11 @@ impl<'a> Reading<'a> {
     }
 
     /// A line with its key and count; nothing when it does not fit, or when another did not.
-    fn place<'s>(&'s mut self, line: &'s [u8], number: u64) -> Option<Placed<'s>> {
-        let Separator::Byte(separator) = self.request.separator else {
-            return self.placed(line, 1, number);
+    fn place<'s>(&'s mut self, row: &'s Row<'_>, number: u64) -> Option<Placed<'s>> {
+        let text = (&*row.key, row.is_null);
+        let Some(count) = &row.count else {
+            return self.placed(text, 1, number);
         };
-        let Some(at) = memchr::memrchr(separator, line) else {
-            return self.placed(line, 1, number);
-        };
-        let (text, count) = (&line[..at], &line[at + 1..]);
         if let Some(records) = whole(count) {
             return self.placed(text, records, number);
         }
@@ -164,7 +191,7 @@ impl<'a> Reading<'a> {
         self.problems.push(|| {
             format!(
                 "error: {name}:{number}: {} is not a count of records; --separator says what \
-                 stands between key and count",
+                 stands between key and count, and --input-format console ignores values",
                 quoted(count)
             )
         });
@@ -172,12 +199,14 @@ impl<'a> Reading<'a> {
     }
 
     /// Where a key goes; nothing when it does not fit, or when another did not.
-    fn placed<'s>(&'s mut self, text: &'s [u8], records: u64, number: u64) -> Option<Placed<'s>> {
+    fn placed<'s>(
+        &'s mut self,
+        (text, is_null): (&'s [u8], bool),
+        records: u64,
+        number: u64,
+    ) -> Option<Placed<'s>> {
         let request = self.request;
-        let is_null = request
-            .null_marker
-            .as_ref()
-            .is_some_and(|marker| marker.as_bytes() == text);
+
         self.key.clear();
         if !is_null && let Err(unfit) = request.serializer.serialize(text, &mut self.key) {
             let name = self.name;

@@ -1,17 +1,21 @@
 //! Where placed keys go, and the command as a whole.
 
+use std::io::Read;
 use std::io::{self, BufWriter};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use crate::headless::open_output;
 use crate::headless::{Exit, complain, paint_for};
-use crate::report::output::{Destination, Stream, Tap};
+use crate::import::keys::HEAD_BYTES;
+use crate::report::output::{Stream, Tap};
 
 use super::csv_rows::CsvRows;
 use super::input::{self, Input, Source};
 use super::json_rows::JsonRows;
 use super::lines::Lines;
-use super::pass::{Ended, pass, pass_arguments};
+use super::pass::{Ended, literal_reader, pass_arguments, pass_with};
 use super::place::Placed;
 use super::tally::Tally;
 use super::text::TextRows;
@@ -60,6 +64,11 @@ struct Writing<'a> {
 
 /// Answers a request.
 pub fn run(request: &Request) -> Exit {
+    run_as(request, None)
+}
+
+/// Like [`run`], with a value of `--input-format` instead of detection.
+pub fn run_as(request: &Request, format: Option<&str>) -> Exit {
     let interrupted = Arc::new(AtomicBool::new(false));
     if request.output.is_some() {
         // A half written file has to be taken away; a second Ctrl+C does not wait for that.
@@ -78,16 +87,14 @@ pub fn run(request: &Request) -> Exit {
             return Exit::Usage;
         }
     };
-    let destination = match &request.output {
-        None => Ok(Destination::stdout()),
-        Some(path) => Destination::file(path),
+    let file = match &request.source {
+        Source::Arguments(_) => None,
+        Source::File(path) => Some(path.clone()),
+        Source::Stdin => Some(PathBuf::from("-")),
     };
-    let stream = match destination {
+    let stream = match open_output(request.output.as_deref(), &file) {
         Ok(destination) => destination.stream(),
-        Err(error) => {
-            complain(&format!("error: {error}"));
-            return Exit::Unwritten;
-        }
+        Err(exit) => return exit,
     };
     let mut writing = match Writing::new(stream, request) {
         Ok(writing) => writing,
@@ -95,7 +102,7 @@ pub fn run(request: &Request) -> Exit {
     };
     let ended = match (&request.source, input) {
         (Source::Arguments(keys), _) => pass_arguments(keys, request, &mut writing),
-        (_, Some(input)) => read(input, request, &mut writing, &interrupted),
+        (_, Some(input)) => read(input, format, request, &mut writing, &interrupted),
         (_, None) => return Exit::Usage,
     };
     if !matches!(ended, Ended::Whole(_)) {
@@ -121,13 +128,40 @@ pub fn run(request: &Request) -> Exit {
 }
 
 fn read(
-    input: Input,
+    mut input: Input,
+    format: Option<&str>,
     request: &Request,
     writing: &mut Writing<'_>,
     interrupted: &AtomicBool,
 ) -> Ended {
-    let mut lines = Lines::new(input.reader, interrupted);
-    pass(&mut lines, request, writing, (&input.name, input.bytes))
+    let mut head = Vec::new();
+    if let Err(error) = input
+        .reader
+        .by_ref()
+        .take(HEAD_BYTES as u64)
+        .read_to_end(&mut head)
+    {
+        return Ended::Unread(error);
+    }
+    let mut reader = literal_reader(request).detect(format, &input.name, &head);
+    reader.keep_empty_keys(&head);
+    if !head.contains(&b'\n') && head.trim_ascii().contains(&b'\r') {
+        return Ended::Unread(io::Error::other(
+            "lines end with CR alone; save the file with LF or CRLF",
+        ));
+    }
+    let mut lines = Lines::new(head.chain(input.reader), interrupted);
+    let ended = pass_with(
+        &mut reader,
+        &mut lines,
+        request,
+        writing,
+        (&input.name, input.bytes),
+    );
+    for note in reader.notes() {
+        complain(&format!("note: {}: {note}", input.name));
+    }
+    ended
 }
 
 fn unwritten(request: &Request, error: &io::Error) -> Exit {

@@ -16,7 +16,7 @@ mod loaded;
 mod lower;
 mod parse;
 mod problem;
-mod properties;
+
 mod read;
 mod reference;
 mod render;
@@ -43,6 +43,7 @@ use crate::sim::time::SimSpan;
 pub use check::{Checked, Verdict, check};
 pub use extend::EXTENDS_DEPTH_MAX;
 pub use loaded::Loaded;
+pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
 pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};
 pub use problem::{PROBLEMS_MAX, Paint, Position, Problem, Problems};
 pub use reference::reference;

@@ -70,16 +70,23 @@ impl<'a> Fields<'a> {
     /// A string: free text, a name, one of some words.
     pub(crate) fn text(&self, name: &str) -> Option<&'a str> {
         match self.valid(name) {
-            Some(node) => node.as_text(),
+            Some(node) => self
+                .spec
+                .field(name)?
+                .kind
+                .word(node.as_text()?)
+                .or(node.as_text()),
             None => self.default_of(name),
         }
     }
 
     pub(crate) fn whole<T: TryFrom<i128>>(&self, name: &str) -> Option<T> {
-        self.scalar(name)?
-            .parse::<i128>()
-            .ok()
-            .and_then(|number| T::try_from(number).ok())
+        let text = self.scalar(name)?;
+        let number = match self.spec.field(name)?.kind {
+            Kind::Bytes(_) => units::bytes(&text).ok()?.into(),
+            _ => text.parse::<i128>().ok()?,
+        };
+        T::try_from(number).ok()
     }
 
     /// `true` or `false`; absent is `false`.

@@ -78,6 +78,9 @@ fn kind(of: &'static Kind, definitions: &mut Definitions) -> Value {
         }
         Kind::Name => json!({ "type": "string", "pattern": "^[A-Za-z0-9._-]+$" }),
         Kind::Word(words) => json!({ "enum": words }),
+        Kind::Bytes(most) => {
+            json!({ "type": ["integer", "string"], "minimum": 0, "maximum": most })
+        }
         Kind::Flag => json!({ "type": "boolean" }),
         Kind::Whole(least, most) => {
             let mut schema = json!({ "type": "integer", "minimum": *least as i64 });
@@ -116,7 +119,7 @@ fn kind(of: &'static Kind, definitions: &mut Definitions) -> Value {
 fn quantity_schema(quantity: crate::command::units::Quantity, of: &Kind) -> Value {
     use crate::command::units::Quantity;
     match quantity {
-        Quantity::RecordRate => json!({ "type": "number", "minimum": 0 }),
+        Quantity::RecordRate => json!({ "type": ["number", "string"], "minimum": 0 }),
         Quantity::Share => json!({ "type": ["number", "string"] }),
         _ => json!({ "type": "string", "title": described(of) }),
     }

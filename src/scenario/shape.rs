@@ -202,8 +202,16 @@ fn wrong_type(field: &Field, kind: &Kind, node: &Node) -> Problem {
 /// The form that a value is written in: one that it is valid in, or else one that has its type.
 fn one_of(kinds: &'static [Kind], node: &Node) -> Option<&'static Kind> {
     let is_valid = |kind: &&'static Kind| is_scalar(kind) && is_valid(kind, node);
+    let is_near = |kind: &&Kind| match (kind, node.as_text()) {
+        (Kind::Word(words), Some(text)) => nearest(text, words.iter().copied()).is_some(),
+        _ => false,
+    };
     let fits = |kind: &&'static Kind| fits(kind, &node.value);
-    kinds.iter().find(is_valid).or(kinds.iter().find(fits))
+    kinds
+        .iter()
+        .find(is_valid)
+        .or_else(|| kinds.iter().find(is_near))
+        .or(kinds.iter().find(fits))
 }
 
 /// Whether a value has a TOML type that a kind can be written with.
@@ -218,12 +226,11 @@ fn fits(kind: &Kind, value: &Value) -> bool {
         | Kind::Call => matches!(value, Value::Text(_)),
         Kind::Flag => matches!(value, Value::Boolean(_)),
         Kind::Whole(..) => matches!(value, Value::Integer(_)),
-        Kind::Number(..) | Kind::Quantity(Quantity::RecordRate) => {
+        Kind::Bytes(_) => matches!(value, Value::Integer(_) | Value::Text(_)),
+        Kind::Number(..) => {
             matches!(value, Value::Integer(_) | Value::Float(_))
         }
-        Kind::Quantity(Quantity::Share) => {
-            matches!(value, Value::Integer(_) | Value::Float(_) | Value::Text(_))
-        }
+
         // A bare number gets a better answer than its type: the unit is missing.
         Kind::Quantity(_) => {
             matches!(value, Value::Text(_) | Value::Integer(_) | Value::Float(_))
@@ -259,6 +266,11 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
             Some(number) if number < least => bad(format!("`{name}` is too small")),
             _ => bad(format!("`{name}` is too large")),
         },
+        (Kind::Bytes(most), value) => match units::bytes(&written(value)) {
+            Ok(bytes) if bytes <= u64::from(*most) => Ok(()),
+            Ok(_) => bad(format!("`{name}` is too large")),
+            Err(error) => bad(format!("`{name}`: {}", flaw(error))),
+        },
         (Kind::Number(least, most), value) => match number(value) {
             Some(number) if *least <= number && number <= *most => Ok(()),
             Some(number) if number < *least => bad(format!("`{name}` is too small")),
@@ -276,7 +288,7 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
             }
             Err(error) => bad(format!("`{name}`: {}", flaw(error))),
         },
-        (Kind::Word(words), Value::Text(text)) if !words.contains(&text.as_str()) => {
+        (Kind::Word(words), Value::Text(text)) if kind.word(text).is_none() => {
             let problem = Problem::new(format!("unknown `{name}` \"{text}\""));
             let near = nearest(text, words.iter().copied());
             Err(problem.at(node.place, expected(whole)).maybe(near))
@@ -402,6 +414,7 @@ pub(crate) fn described(kind: &Kind) -> String {
             let quoted: Vec<String> = words.iter().map(|word| format!("\"{word}\"")).collect();
             listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>(), "or")
         }
+        Kind::Bytes(most) => format!("bytes from 0 to {most}, such as 1024 or \"1KiB\""),
         Kind::Flag => "true or false".to_owned(),
         Kind::Whole(least, most) if *most >= i128::from(i64::MAX) => {
             format!("a whole number of at least {least}")

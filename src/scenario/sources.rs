@@ -5,7 +5,6 @@
 //! limits; each text is read once; paths are escaped before anybody sees them.
 
 use std::fs::{self};
-use std::io::Read;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -51,10 +50,9 @@ pub(crate) enum Location {
 
 struct Text {
     path: String,
-    /// As it may be shown; the places of a tree are in it.
-    shown: String,
-    /// As it was read, where that is not to be shown.
-    original: Option<String>,
+    /// The places of a tree are in it.
+    content: String,
+
     /// Stretches of `shown` that hold secrets, in order and apart from each other.
     secrets: Vec<Range<usize>>,
     location: Location,
@@ -95,12 +93,12 @@ impl Sources {
     pub(crate) fn text(&self, source: SourceId) -> &str {
         self.list
             .get(usize::from(source.0))
-            .map_or("", |text| &text.shown)
+            .map_or("", |text| &text.content)
     }
 
     /// All texts, in the order in which they were opened.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &str> {
-        self.list.iter().map(|text| text.shown.as_str())
+        self.list.iter().map(|text| text.content.as_str())
     }
 
     pub(crate) fn location(&self, source: SourceId) -> Location {
@@ -138,8 +136,8 @@ impl Sources {
     pub(crate) fn give(&mut self, path: &str, text: String) -> SourceId {
         self.add(Text {
             path: escaped(path),
-            shown: text,
-            original: None,
+            content: text,
+
             secrets: Vec::new(),
             location: Location::Given,
             canonical: None,
@@ -226,8 +224,8 @@ impl Sources {
         }
         Ok(self.add(Text {
             path: escaped(&path),
-            shown: text,
-            original: None,
+            content: text,
+
             secrets: Vec::new(),
             location,
             canonical,
@@ -259,20 +257,6 @@ impl Sources {
         self.list
             .get(usize::from(source.0))
             .map_or(&[], |text| &text.secrets)
-    }
-
-    /// A text as it was read, secrets included: for readers, not for messages.
-    pub(crate) fn original(&self, source: SourceId) -> &str {
-        let text = self.list.get(usize::from(source.0));
-        text.map_or("", |text| text.original.as_deref().unwrap_or(&text.shown))
-    }
-
-    /// Replaces a text by one that may be shown: secrets masked.
-    pub(crate) fn mask(&mut self, source: SourceId, shown: String) {
-        if let Some(text) = self.list.get_mut(usize::from(source.0)) {
-            let original = std::mem::replace(&mut text.shown, shown);
-            text.original.get_or_insert(original);
-        }
     }
 }
 

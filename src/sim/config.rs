@@ -4,6 +4,7 @@
 //! (names unique, counts within the named limits, leaders among the replicas, times in order).
 
 mod added;
+mod buffer_limit;
 mod cluster;
 
 use std::sync::Arc;

@@ -7,6 +7,7 @@ use ratatui::buffer::Buffer;
 
 use crate::command::redact;
 use crate::home::State;
+use crate::insight::sentence::count;
 use crate::report::serve::Exporter;
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};
@@ -83,8 +84,19 @@ impl Options {
             scenario.name,
             scenario.config.seed
         ));
+        let notes = scenario
+            .path
+            .as_ref()
+            .filter(|_| !scenario.is_blind())
+            .map_or(0, |_| scenario.notes.len());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
         run.model.prompt = Prompt::after(self.state.history());
+        if notes > 0 {
+            run.model.notice = Some(Notice::Done(format!(
+                "this scenario has {}; `kdrill check` lists them",
+                count(notes as u64, "note")
+            )));
+        }
         if let Some(exporter) = &self.exporter {
             run.model.notice = Some(Notice::Done(format!("metrics are at {}", exporter.url())));
         }

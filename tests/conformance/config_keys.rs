@@ -117,3 +117,10 @@ fn the_catalog_is_generated_from_the_recording() {
     }
     assert_eq!(std::fs::read_to_string(path).unwrap(), catalog);
 }
+
+#[test]
+fn no_real_key_is_refused_or_silent() {
+    let mut wrong = compare();
+    wrong.retain(|comparison| !comparison.holds());
+    assert!(wrong.is_empty(), "{wrong:?}");
+}

@@ -326,14 +326,12 @@ fn ctrl_c_ends_a_long_run_with_130_and_no_report() {
         .replace("rate = 100", "rate = 10000");
     let folder = Folder::new(&[("long.toml", &long)]);
     let mut child = folder
-        .command(&["long.toml", "-o", "report.txt"])
-        .stdout(Stdio::null())
+        .command(&["long.toml", "-o", "report.txt", "--trace", "-"])
+        .stdout(Stdio::piped())
         .spawn()
         .unwrap();
-    // The report's place is taken once the run begins, so its appearance is the signal.
-    while folder.names().len() < 2 {
-        std::thread::yield_now();
-    }
+    // The first byte of the trace shows that the run has begun.
+    std::io::Read::read_exact(&mut child.stdout.take().unwrap(), &mut [0]).unwrap();
     let pid = child.id().to_string();
     assert!(
         Command::new("kill")

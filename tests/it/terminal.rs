@@ -377,3 +377,46 @@ fn a_dumb_terminal_gets_lines_and_takes_commands() {
     );
     assert!(pty.child.wait().expect("it ends").success());
 }
+
+#[test]
+fn a_quit_signal_restores_the_terminal() {
+    let mut pty = Pty::run(&["full-buffer"]);
+    pty.wait_for_dashboard();
+    pty.signal("-QUIT");
+    pty.assert_given_back(128 + 3);
+}
+
+#[test]
+fn raw_mode_returns_after_a_shell_reset_the_stopped_terminal() {
+    let mut pty = Pty::run(&["full-buffer"]);
+    pty.wait_for_dashboard();
+    let raw = mode_of(pty.master.as_ref());
+    pty.signal("-STOP");
+    pty.wait_until_stopped();
+    let terminal = std::fs::File::open(pty.master.tty_name().unwrap()).unwrap();
+    assert!(
+        Command::new("stty")
+            .arg("sane")
+            .stdin(terminal)
+            .status()
+            .unwrap()
+            .success()
+    );
+    pty.signal("-CONT");
+    pty.wait_for_dashboard();
+    assert_eq!(mode_of(pty.master.as_ref()), raw);
+    pty.signal("-TERM");
+    pty.assert_given_back(128 + 15);
+}
+
+#[test]
+fn the_colors_flag_wins_over_no_color() {
+    let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kdrill"));
+    command.args(["full-buffer", "--colors", "256"]);
+    command.env("TERM", "xterm-256color");
+    command.env("NO_COLOR", "1");
+    let mut pty = Pty::spawn(command, new_home());
+    pty.wait_for("38;5;");
+    pty.signal("-TERM");
+    pty.assert_given_back(128 + 15);
+}

@@ -196,7 +196,8 @@ fn not_modelled(
         .collect()
 }
 
-/// Notes for a component that has refused unknown keys: one for each key that `find` does not model.
+/// Notes for a component that has refused unknown keys: one for each key that `find` does not
+/// model.
 fn all_but_modelled(
     pairs: &[(String, String)],
     find: fn(&str) -> Option<&'static ConfigKey>,

@@ -65,11 +65,17 @@ impl<'a> Values<'a> {
                 problem.hint = class_names::nearest_class(raw, version)
                     .map(|class| format!("did you mean {class}?"));
             }
-let older = [KafkaVersion::new(3, 9, 0), KafkaVersion::new(2, 8, 0)];
-let accepts = |old: &KafkaVersion| *old < version && key.is_known_to(*old) && grammar::read(key, *old, raw).is_ok();
-if let Some(KafkaVersion { major, minor, .. }) = older.into_iter().find(accepts) {
-problem.hint = Some(format!("a {major}.{minor} client accepts this: pass --version {major}.{minor}, or set the client's `version` in the scenario"));
-}
+            let older = [KafkaVersion::new(3, 9, 0), KafkaVersion::new(2, 8, 0)];
+            let accepts = |old: &KafkaVersion| {
+                *old < version && key.is_known_to(*old) && grammar::read(key, *old, raw).is_ok()
+            };
+            if let Some(KafkaVersion { major, minor, .. }) = older.into_iter().find(accepts) {
+                problem.hint = Some(format!(
+                    "a {major}.{minor} client accepts this: \
+                     pass --version {major}.{minor}, \
+                     or set the client's `version` in the scenario"
+                ));
+            }
             problem
         })
     }

@@ -1,6 +1,9 @@
 //! The members of one consumer group.
 
-use super::{DURATION, Kind, RECORD_RATE, TableSpec, default, optional, required};
+use super::{
+    CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, RECORD_RATE,
+    TableSpec, default, optional, required,
+};
 use crate::sim::config::CONSUMERS_MAX;
 
 pub(crate) static CONSUMER: TableSpec = TableSpec {
@@ -41,11 +44,10 @@ pub(crate) static CONSUMER: TableSpec = TableSpec {
             "when the application constructs the consumer",
         ),
         optional("rack", Kind::Name, "client.rack"),
-        optional(
-            "config-file",
-            Kind::Path,
-            "a .properties file; keys under config win over it",
-        ),
+        CONFIG_FILE,
+        CONFIG_FORMAT,
+        CONFIG_PROFILE,
+        CONFIG_SECTION,
         optional(
             "config",
             Kind::Kafka,

@@ -36,6 +36,16 @@ pub(crate) static KEY: TableSpec = TableSpec {
             "a text file with a key in each line, drawn equally often, or by a weight behind a tab",
         ),
         optional(
+            "file-format",
+            Kind::Word(crate::import::keys::FORMATS),
+            "the format of file; detected by default",
+        ),
+        optional(
+            "null-marker",
+            Kind::Payload,
+            "the text in file that means a record without a key",
+        ),
+        optional(
             "count",
             Kind::Whole(1, KEYS_MAX as i128),
             "how many keys, for zipf",
@@ -140,17 +150,17 @@ pub(crate) static VALUE: TableSpec = TableSpec {
     fields: &[
         optional(
             "bytes",
-            Kind::Whole(0, VALUE_BYTES_MAX as i128),
+            Kind::Bytes(VALUE_BYTES_MAX),
             "always this many bytes",
         ),
         optional(
             "min",
-            Kind::Whole(0, VALUE_BYTES_MAX as i128),
+            Kind::Bytes(VALUE_BYTES_MAX),
             "smallest of a uniform spread",
         ),
         optional(
             "max",
-            Kind::Whole(0, VALUE_BYTES_MAX as i128),
+            Kind::Bytes(VALUE_BYTES_MAX),
             "largest of a uniform spread",
         ),
         optional(
@@ -161,7 +171,7 @@ pub(crate) static VALUE: TableSpec = TableSpec {
         optional(
             "as",
             Kind::Word(&["text", "base64"]),
-            "how a line of the sample stands for its payload: text by default",
+            "how each line of the sample is decoded; by default text, unless the file is a JSON array or indented JSON",
         ),
         optional(
             "compresses-to",

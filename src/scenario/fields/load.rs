@@ -87,6 +87,11 @@ pub(crate) static LOAD: TableSpec = TableSpec {
             Kind::Whole(0, PARTITIONS_MAX as i128 - 1),
             "the partition that every record names; by default the partitioner chooses",
         ),
+        optional(
+            "partition-weights",
+            Kind::List(&Kind::Number(0.0, 1e19)),
+            "each partition's relative share of the records; keys are generated to match",
+        ),
         default(
             "await",
             Kind::Either(&[Kind::Word(&["none", "each"]), Kind::Table(&AWAIT)]),

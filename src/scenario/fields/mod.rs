@@ -77,6 +77,8 @@ pub(crate) enum Kind {
     Flag,
     /// A whole number within bounds, both included.
     Whole(i128, i128),
+    /// A number of bytes up to a bound, bare or with a unit.
+    Bytes(u32),
     /// Any number within bounds, both included.
     Number(f64, f64),
     /// A number with its unit.
@@ -104,6 +106,20 @@ pub(crate) enum Kind {
     /// The first of these that the value is one of; what is none of them is judged by the first
     /// that has its TOML type.
     Either(&'static [Kind]),
+}
+
+impl Kind {
+    /// The keyword that `text` spells, in any case.
+    pub(crate) fn word(&self, text: &str) -> Option<&'static str> {
+        match self {
+            Self::Word(words) => words
+                .iter()
+                .copied()
+                .find(|word| word.eq_ignore_ascii_case(text)),
+            Self::Either(kinds) => kinds.iter().find_map(|kind| kind.word(text)),
+            _ => None,
+        }
+    }
 }
 
 /// What `extends` does with an array of tables that parent and child both have.
@@ -160,3 +176,24 @@ pub(crate) const DURATION: Kind = Kind::Quantity(Quantity::Duration);
 pub(crate) const BYTE_RATE: Kind = Kind::Quantity(Quantity::ByteRate);
 pub(crate) const RECORD_RATE: Kind = Kind::Quantity(Quantity::RecordRate);
 pub(crate) const SHARE: Kind = Kind::Quantity(Quantity::Share);
+
+const CONFIG_FILE: Field = optional(
+    "config-file",
+    Kind::Path,
+    "a configuration file (properties, YAML, JSON, env, Python or a log); keys under config override it",
+);
+const CONFIG_FORMAT: Field = optional(
+    "config-format",
+    Kind::Word(crate::import::config::FORMATS),
+    "the format of config-file; detected by default",
+);
+const CONFIG_PROFILE: Field = optional(
+    "config-profile",
+    Kind::Text,
+    "the active profiles of config-file, separated by commas",
+);
+const CONFIG_SECTION: Field = optional(
+    "config-section",
+    Kind::Text,
+    "which client or broker to read, if config-file has several",
+);

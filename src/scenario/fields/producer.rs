@@ -1,6 +1,9 @@
 //! One producer and its scripted thread.
 
-use super::{DURATION, Kind, LOAD, Merge, TableSpec, default, optional, required};
+use super::{
+    CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, LOAD, Merge,
+    TableSpec, default, optional, required,
+};
 use crate::sim::config::PRODUCERS_MAX;
 
 pub(crate) static PRODUCER: TableSpec = TableSpec {
@@ -16,7 +19,7 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
             "client",
             Kind::Word(&["java", "librdkafka"]),
             "java",
-            "which client library",
+            "which client library; detected if there is a config-file",
         ),
         optional(
             "version",
@@ -39,11 +42,10 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
             Kind::Name,
             "the rack it stands in; client.rack too, for clients that know it (4.4)",
         ),
-        optional(
-            "config-file",
-            Kind::Path,
-            "a .properties file; keys under config win over it",
-        ),
+        CONFIG_FILE,
+        CONFIG_FORMAT,
+        CONFIG_PROFILE,
+        CONFIG_SECTION,
         optional(
             "config",
             Kind::Kafka,

@@ -1,8 +1,9 @@
 //! The run, the cluster, its links and topics, the timeline.
 
 use super::{
-    ALERT, BYTE_RATE, CONSUMER, DURATION, EXPECT, Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE,
-    STEP, TableSpec, VICTORY, default, optional, required,
+    ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
+    Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default, optional,
+    required,
 };
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 
@@ -176,6 +177,9 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
             "100us",
             "time a broker spends on one Produce request; others take none",
         ),
+        CONFIG_FILE,
+        CONFIG_FORMAT,
+        CONFIG_SECTION,
         optional(
             "config",
             Kind::Kafka,
@@ -221,6 +225,9 @@ static BROKER: TableSpec = TableSpec {
             DURATION,
             "time it spends on one Produce request",
         ),
+        CONFIG_FILE,
+        CONFIG_FORMAT,
+        CONFIG_SECTION,
         optional(
             "config",
             Kind::Kafka,
@@ -308,6 +315,16 @@ static TOPIC: TableSpec = TableSpec {
             "leaders",
             Kind::List(&Kind::Whole(0, i32::MAX as i128)),
             "the preferred leader of each partition by broker id; a shorter list repeats",
+        ),
+        optional(
+            "replicas",
+            Kind::List(&Kind::List(&Kind::Whole(0, i32::MAX as i128))),
+            "each partition's broker ids, preferred leader first; further partitions are placed round robin",
+        ),
+        optional(
+            "initial-leaders",
+            Kind::List(&Kind::Whole(0, i32::MAX as i128)),
+            "each partition's leader at the start; the preferred leader by default",
         ),
         optional(
             "start-offsets",

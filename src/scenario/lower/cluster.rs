@@ -1,7 +1,9 @@
 //! Brokers and links.
 
-use crate::command::text::{listed, nearest};
+use crate::command::text::{escaped, listed, nearest};
+use crate::import::config::Selection;
 use crate::kafka::config;
+use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::BrokerSettings;
 use crate::kafka::transaction::TransactionVersion;
 use crate::scenario::fields::CLUSTER;
@@ -10,14 +12,13 @@ use crate::scenario::read::Fields;
 use crate::scenario::shape::written;
 use crate::scenario::tree::Table;
 use crate::sim::config::{
-    BROKERS_MAX, BrokerConfig, LATENCY_MIN, LinkConfig, LinkOverride, MovedLeader, Peer,
-    TransactionConfig,
+    BrokerConfig, LATENCY_MIN, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig,
 };
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 
 use super::settings::Settings;
-use super::{World, too_many};
+use super::{World, config_file};
 
 /// `[cluster] brokers` and the `[[broker]]` tables.
 pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
@@ -61,15 +62,22 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
     if ids.is_empty() {
         ids.push(1); // Stands in, so that the rest can be checked.
     }
-    if ids.len() > BROKERS_MAX {
-        world.problem(too_many("brokers", BROKERS_MAX, own[own.len() - 1].place));
-        ids.truncate(BROKERS_MAX);
-    }
+
+    let mut shared = Settings::default();
+    config_file::import(
+        world,
+        &cluster,
+        &Selection::of(Component::Broker),
+        &mut shared,
+    );
+    // One broker's file stands for all of them, but its rack does not.
+    shared.list.retain(|setting| setting.key != "broker.rack");
+    shared.put_table(&cluster);
     for id in ids {
         let fields = own
             .iter()
             .find(|broker| broker.whole::<u32>("id") == Some(id));
-        let broker = broker(world, cluster, fields, id);
+        let broker = broker(world, cluster, fields, id, shared.clone());
         world.brokers.push(broker);
     }
 }
@@ -79,6 +87,7 @@ fn broker(
     cluster: Fields<'_>,
     own: Option<&Fields<'_>>,
     id: u32,
+    mut settings: Settings,
 ) -> BrokerConfig {
     // The broker's own value where it has one, else the cluster's.
     let of = |name: &str| own.filter(|own| own.has(name)).copied().unwrap_or(cluster);
@@ -88,25 +97,21 @@ fn broker(
         let problem = Problem::new("`append-rate` is zero");
         world.problem(problem.at(rate.place_of("append-rate"), "expected more than nothing"));
     }
-    let mut settings = Settings::default();
-    settings.put_table(&cluster);
+
     if let Some(own) = own {
+        config_file::import(world, own, &Selection::of(Component::Broker), &mut settings);
         settings.put_table(own);
     }
     let checked = config::broker::validate(world.kafka, &settings.pairs());
-    let effective = match checked {
-        Ok((effective, notes)) => {
-            settings.noted(notes, cluster.place, world.findings);
-            effective
-        }
-        Err(problems) => {
-            settings.refused(problems, cluster.place, world.findings);
-            BrokerSettings::defaults(world.kafka)
-        }
-    };
+    let effective = settings
+        .report(checked, cluster.place, world.findings)
+        .unwrap_or_else(|| BrokerSettings::defaults(world.kafka));
     BrokerConfig {
         id,
-        rack: own.and_then(|own| own.text("rack")).map(str::to_owned),
+        rack: own
+            .and_then(|own| own.text("rack"))
+            .map(str::to_owned)
+            .or_else(|| Some(escaped(&settings.get("broker.rack")?.value))),
         append_rate,
         request_time: of("request-time")
             .duration("request-time")

@@ -1,6 +1,8 @@
 //! Consumer groups: the client's configuration, and the application around it.
 
+use crate::import::config::Selection;
 use crate::kafka::config;
+use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::ConsumerSettings;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -8,7 +10,7 @@ use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
 use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-use super::producer::import;
+use super::config_file::import;
 use super::settings::{Setting, Settings};
 use super::{World, is_reserved, too_many};
 
@@ -140,7 +142,14 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
 fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ConsumerSettings {
     let version = fields.version("version").unwrap_or(world.kafka);
     let mut settings = Settings::default();
-    import(world, fields, &mut settings);
+    import(
+        world,
+        fields,
+        &Selection::of(Component::Consumer),
+        &mut settings,
+    );
+    // The table's `group` wins over the file's, as its `config` does.
+    settings.list.retain(|setting| setting.key != "group.id");
     settings.put_table(fields);
     if let Some(rack) = fields.text("rack")
         && settings.get("client.rack").is_none()
@@ -171,14 +180,11 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ConsumerSettings {
         let label = "leave it out: `group` is group.id";
         world.problem(problem.at(id.place, label));
     }
-    match config::consumer::validate(version, &settings.pairs()) {
-        Ok((effective, notes)) => {
-            settings.noted(notes, fields.place, world.findings);
-            effective
-        }
-        Err(problems) => {
-            settings.refused(problems, fields.place, world.findings);
-            ConsumerSettings::defaults(version)
-        }
-    }
+    settings
+        .report(
+            config::consumer::validate(version, &settings.pairs()),
+            fields.place,
+            world.findings,
+        )
+        .unwrap_or_else(|| ConsumerSettings::defaults(version))
 }

@@ -1,7 +1,5 @@
 //! Which client library a producer uses, and what follows from it for the application around it.
 
-use std::fmt::Display;
-
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::settings::DeliveryReports;
 use crate::kafka::version::KafkaVersion;
@@ -44,12 +42,8 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
     let Some(version) = fields.version("version") else {
         return world.kafka;
     };
-    if !version.is_supported_client() {
-        let (oldest, newest) = (KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);
-        let problem = unknown_version(fields, "Java client", &version);
-        world.problem(problem.hint(format!(
-            "clients from {oldest} to {newest} are known, and librdkafka is another `client`"
-        )));
+    if let Err(problem) = check_java(version) {
+        world.problem(problem.at(fields.place_of("version"), "not known"));
     }
     version
 }
@@ -65,16 +59,26 @@ pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> Rdk
         return RdkafkaVersion::DEFAULT;
     };
     let version = RdkafkaVersion::new(major, minor, patch);
-    if version.is_supported() {
+    let Err(problem) = check_rdkafka(version) else {
         return version;
-    }
-    let (oldest, newest) = (RdkafkaVersion::OLDEST, RdkafkaVersion::NEWEST);
-    let problem = unknown_version(fields, "librdkafka", &version);
-    world.problem(problem.hint(format!("releases from {oldest} to {newest} are known")));
+    };
+    world.problem(problem.at(fields.place_of("version"), "not known"));
     RdkafkaVersion::DEFAULT
 }
 
-fn unknown_version(fields: &Fields<'_>, client: &str, version: &dyn Display) -> Problem {
-    Problem::new(format!("{client} {version} cannot be simulated"))
-        .at(fields.place_of("version"), "not known")
+pub(super) fn check_java(version: KafkaVersion) -> Result<(), Problem> {
+    let (oldest, newest) = (KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);
+    version.is_supported_client().then_some(()).ok_or_else(|| {
+        Problem::new(format!("Java client {version} cannot be simulated")).hint(format!(
+            "clients from {oldest} to {newest} are known, and librdkafka is another `client`"
+        ))
+    })
+}
+
+pub(super) fn check_rdkafka(version: RdkafkaVersion) -> Result<(), Problem> {
+    let (oldest, newest) = (RdkafkaVersion::OLDEST, RdkafkaVersion::NEWEST);
+    version.is_supported().then_some(()).ok_or_else(|| {
+        Problem::new(format!("librdkafka {version} cannot be simulated"))
+            .hint(format!("releases from {oldest} to {newest} are known"))
+    })
 }

@@ -1,5 +1,7 @@
 //! The keys of a load, as serialized bytes.
 
+mod file;
+pub(super) mod partitions;
 mod spread;
 
 use crate::command::text::escaped;
@@ -13,8 +15,6 @@ use crate::sim::config::{KEYS_MAX, KeyChoice, KeyConfig};
 
 use super::World;
 
-/// The largest weight of a key.
-const WEIGHT_MAX: f64 = 1e15;
 /// What in a format is replaced by a key's number.
 const NUMBER: &str = "{n}";
 
@@ -78,7 +78,7 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
         "cycle" => numbered(world, fields, "cycle", serializer, KeyChoice::Cycle),
         "zipf" => zipf(world, fields, serializer),
         "weighted" => weighted(world, fields.items("weighted"), serializer, fields.place),
-        _ => from_file(world, fields),
+        _ => file::keys(world, fields),
     };
     let texts = texts.and_then(|texts| spread::spread(world, fields, texts));
     serialized(world, texts, serializer)
@@ -88,10 +88,10 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
 fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerializer) -> KeyConfig {
     let Some(texts) = texts else { return none() };
     let mut keys = Vec::with_capacity(texts.keys.len());
-    for text in &texts.keys {
+    for text in texts.keys {
         let mut key = Vec::with_capacity(text.len());
         if let Err(unfit) = serializer.serialize(text.as_bytes(), &mut key) {
-            world.problem(unfit_key(text, unfit, texts.place));
+            world.problem(unfit_key(&text, unfit, texts.place));
             return none();
         }
         keys.push(key);
@@ -146,6 +146,13 @@ fn numbered(
     } else {
         format(world, fields, count)
     };
+    world.take_key_bytes(
+        format
+            .replace(NUMBER, &count.to_string())
+            .len()
+            .saturating_mul(count as usize),
+        place,
+    )?;
     let numbers = (1..=count).map(|n| n.to_string());
     Some(Texts {
         keys: numbers.map(|n| format.replace(NUMBER, &n)).collect(),
@@ -260,47 +267,6 @@ fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoic
     } else {
         KeyChoice::Weighted(weights)
     }
-}
-
-/// One key in each line of a file, and behind a tab its weight where it has one.
-fn from_file(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> {
-    let place = fields.place_of("file");
-    let text = super::values::neighbour(world, fields, "file")?;
-    let lines = text.lines().enumerate();
-    let lines: Vec<(usize, &str)> = lines.filter(|(_, line)| !line.is_empty()).collect();
-    if lines.is_empty() {
-        world
-            .problem(Problem::new("the file has no keys").at(place, "expected a key in each line"));
-    }
-    if lines.len() > KEYS_MAX as usize {
-        let problem = Problem::new("the file has too many keys");
-        world.problem(problem.at(place, format!("a load has at most {KEYS_MAX}")));
-        return None;
-    }
-    if !world.take_entries(lines.len(), place) {
-        return None;
-    }
-    let mut texts = Vec::with_capacity(lines.len());
-    let mut weights = Vec::with_capacity(lines.len());
-    for (number, line) in lines {
-        let (key, weight) = line.rsplit_once('\t').unwrap_or((line, "1"));
-        let weight = weight.trim().parse().ok();
-        let Some(weight) = weight.filter(|weight| (0.0..=WEIGHT_MAX).contains(weight)) else {
-            let title = format!(
-                "line {} of the file has no weight behind its tab",
-                number + 1
-            );
-            world.problem(Problem::new(title).at(place, "expected a number of at least 0"));
-            return None;
-        };
-        texts.push(key.to_owned());
-        weights.push(weight);
-    }
-    Some(Texts {
-        keys: texts,
-        choice: choice_by(world, weights, place),
-        place,
-    })
 }
 
 fn unfit_key(text: &str, unfit: Unfit, place: Place) -> Problem {

@@ -6,8 +6,8 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{
-    Arrival, AtEnd, AwaitAcks, LoadConfig, LoadTransaction, OnFailed, OnFenced, OnRefused, Pacing,
-    Rate, RateStep, Throttle, TransactionEnd,
+    Arrival, AtEnd, AwaitAcks, ClientConfig, LoadConfig, LoadTransaction, OnFailed, OnFenced,
+    OnRefused, Pacing, Rate, RateStep, Throttle, TransactionEnd,
 };
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -16,10 +16,16 @@ use super::dialect::Dialect;
 use super::{World, keys, rdkafka, values};
 
 /// One `[[producer.load]]`.
-pub(super) fn load(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> LoadConfig {
+pub(super) fn load(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    dialect: Dialect,
+    client: &ClientConfig,
+) -> LoadConfig {
     let name = fields.text("topic").unwrap_or("?");
     let topic = world.topic(name, fields.place_of("topic"), dialect);
-    let mut keys = keys::keys(world, fields);
+    let mut keys = keys::partitions::keys(world, fields, topic, client)
+        .unwrap_or_else(|| keys::keys(world, fields));
     keys.explicit_partition = fields.whole("partition");
     explicit_partition(world, fields, topic.index(), dialect);
     let polling = rdkafka::polling(world, fields, dialect);

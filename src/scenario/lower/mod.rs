@@ -5,6 +5,7 @@
 
 mod cluster;
 mod compression;
+pub(super) mod config_file;
 mod consumer;
 mod dialect;
 mod expect;
@@ -15,6 +16,7 @@ mod producer;
 mod quota;
 mod rdkafka;
 mod rehearsal;
+mod replicas;
 mod script;
 mod settings;
 mod timeline;
@@ -27,7 +29,9 @@ use std::sync::Arc;
 use crate::insight::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::plan::Plan;
-use crate::sim::config::{Added, BrokerConfig, Config, DURATION_MAX, TopicConfig};
+use crate::sim::config::{
+    Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
+};
 use crate::sim::extension::{Setup, commands_of};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -41,6 +45,8 @@ use dialect::Dialect;
 
 /// Keys and sampled sizes of all producers together at most.
 pub const LOAD_ENTRIES_MAX: usize = 4_000_000;
+/// Bytes of the keys of all loads together at most.
+const KEY_BYTES_MAX: usize = 256 << 20;
 /// The finest sampling of figures.
 pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
@@ -67,6 +73,7 @@ struct World<'w> {
     groups: Vec<(String, u16)>,
     /// Keys and sampled values that may still be used, of [`LOAD_ENTRIES_MAX`].
     entries_left: usize,
+    key_bytes_left: usize,
     /// Payload samples that were read: loads share them.
     samples: Vec<values::ReadSample>,
 }
@@ -79,6 +86,13 @@ pub(crate) fn lower(
     findings: &mut Findings,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
+    // Checked first, because lowering compares these tables with each other.
+    for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
+        if let Some(extra) = root.items(key).get(most) {
+            findings.problem(too_many(&format!("{key}s"), most, extra.place));
+            return None;
+        }
+    }
     let mut world = World::new(&scenario, (sources, main), findings);
     let sample = world.times(&scenario);
     world.broker_line(&scenario);
@@ -117,6 +131,9 @@ pub(crate) fn lower(
     };
     let timeline = timeline::timeline(&mut world, root, &mut config);
     config.timeline = commands_of(&timeline);
+    if let Err(why) = config.check_buffer_limit([]) {
+        world.problem(Problem::new(why));
+    }
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let plan = rehearsal::plan(&mut world, root, &config);
@@ -149,6 +166,7 @@ impl<'w> World<'w> {
             producers: Vec::new(),
             groups: Vec::new(),
             entries_left: LOAD_ENTRIES_MAX,
+            key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
         }
     }
@@ -224,6 +242,14 @@ impl<'w> World<'w> {
         if let Some(at) = self.topics.iter().position(|topic| topic.name == name) {
             return TopicIndex(at as u16);
         }
+        if self.topics.len() >= 2 * TOPICS_MAX {
+            self.problem(too_many(
+                "topic names, declared or not",
+                2 * TOPICS_MAX,
+                place,
+            ));
+            return TopicIndex(0);
+        }
         let known = self.topics.iter().filter(|topic| topic.existing.is_some());
         let near = crate::command::text::nearest(name, known.map(|topic| topic.name.as_str()));
         let note = Problem::new(format!("the cluster has no topic `{name}`"))
@@ -251,6 +277,24 @@ impl<'w> World<'w> {
         );
         self.entries_left = 0;
         false
+    }
+
+    /// Reserves memory for keys before they are generated.
+    fn take_key_bytes(&mut self, bytes: usize, place: Place) -> Option<()> {
+        let left = self.key_bytes_left.checked_sub(bytes);
+        if left.is_none() {
+            let problem = Problem::new(format!(
+                "the keys of a scenario have at most {} MiB together",
+                KEY_BYTES_MAX >> 20
+            ));
+            self.problem(
+                problem
+                    .at(place, format!("these need {} MiB", bytes >> 20))
+                    .hint("use fewer or shorter keys"),
+            );
+        }
+        self.key_bytes_left = left?;
+        Some(())
     }
 
     /// The file that a value stands in, as the start of relative paths.

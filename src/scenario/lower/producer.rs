@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::input::FileKind;
+use crate::import::config::Selection;
 use crate::kafka::config;
+use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::Problem;
@@ -14,7 +15,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::dialect::{self, Dialect};
 use super::settings::{Setting, Settings};
-use super::{World, is_reserved, load, rdkafka, script, too_many};
+use super::{World, config_file, is_reserved, load, rdkafka, script, too_many};
 
 /// The shortest time between two looks of a monitoring agent.
 const MONITOR_EVERY_MIN: SimSpan = SimSpan::from_millis(100);
@@ -77,7 +78,8 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
     let loads: Vec<_> = fields
         .tables("load")
         .iter()
-        .map(|load| load::load(world, load, dialect))
+        .take(THREADS_MAX as usize + 1)
+        .map(|load| load::load(world, load, dialect, &client))
         .collect();
     let script = script::script(world, &fields, dialect);
     let start = world.moment(&fields, "start").unwrap_or(SimTime::ZERO);
@@ -156,15 +158,28 @@ type Given = Vec<(String, String)>;
 /// The client with its effective configuration and what was given for it.
 fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, Dialect) {
     let mut settings = Settings::default();
-    import(world, fields, &mut settings);
+    let selection = Selection {
+        client: stated_client(fields),
+        ..Selection::of(Component::Producer)
+    };
+    let imported = config_file::import(world, fields, &selection, &mut settings);
     settings.put_table(fields);
-    if fields.text("client") == Some("librdkafka") {
+    if imported
+        .as_ref()
+        .map(|it| it.component)
+        .or(selection.client)
+        == Some(Component::Librdkafka)
+    {
         let (client, given) = rdkafka::client(world, fields, &settings);
         let dialect = Dialect::Librdkafka(client.delivery_reports);
         return (ClientConfig::Rdkafka(Box::new(client)), given, dialect);
     }
     rdkafka::no_delivery_report(world, fields);
-    let (client, given) = java(world, fields, settings);
+    let logged = imported
+        .and_then(|it| it.version)
+        .filter(|_| !fields.has("version"));
+    let version = logged.unwrap_or_else(|| dialect::java_version(world, fields));
+    let (client, given) = java(world, fields, version, settings);
     (ClientConfig::Java(Arc::new(client)), given, Dialect::Java)
 }
 
@@ -172,22 +187,19 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, D
 fn java(
     world: &mut World<'_>,
     fields: &Fields<'_>,
+    version: KafkaVersion,
     mut settings: Settings,
 ) -> (JavaProducerSettings, Given) {
-    let version = dialect::java_version(world, fields);
     let defaults = || (JavaProducerSettings::defaults(version), Vec::new());
     rack(world, fields, version, &mut settings);
     let pairs = settings.pairs();
-    match config::java::validate(version, &pairs) {
-        Ok((effective, notes)) => {
-            settings.noted(notes, fields.place, world.findings);
-            (effective, pairs)
-        }
-        Err(problems) => {
-            settings.refused(problems, fields.place, world.findings);
-            defaults()
-        }
-    }
+    settings
+        .report(
+            config::java::validate(version, &pairs),
+            fields.place,
+            world.findings,
+        )
+        .map_or_else(defaults, |effective| (effective, pairs))
 }
 
 /// Loads of a transactional producer say when their transactions end, and alike; others have none.
@@ -235,32 +247,25 @@ fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientCo
     world.findings.note(note.hint(hint));
 }
 
-/// `config-file`.
-pub(super) fn import(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) {
-    let Some(path) = fields.text("config-file") else {
-        return;
-    };
-    let place = fields.place_of("config-file");
-    let home = world.home(place);
-    match world.sources.follow(home, path, FileKind::Import) {
-        Ok(source) => {
-            for setting in super::super::properties::read(world.sources, source, world.findings) {
-                settings.put(setting.into());
-            }
-        }
-        Err(problem) => world.problem(problem.at(place, "")),
+/// The client that the table names, or that its other keys imply. Otherwise `config-file` decides.
+fn stated_client(fields: &Fields<'_>) -> Option<Component> {
+    if fields.text("client") == Some("librdkafka") {
+        return Some(Component::Librdkafka);
     }
-}
-
-impl From<crate::scenario::properties::Property> for Setting {
-    fn from(property: crate::scenario::properties::Property) -> Self {
-        Self {
-            key: property.key,
-            value: property.value,
-            key_place: property.key_place,
-            place: property.place,
-        }
-    }
+    let mut inline = Settings::default();
+    inline.put_table(fields);
+    let is_java = ["client", "version", "monitor"]
+        .iter()
+        .any(|key| fields.has(key))
+        || fields
+            .tables("load")
+            .iter()
+            .any(|load| load.has("throttle"))
+        || inline
+            .list
+            .iter()
+            .any(|it| !Component::Librdkafka.accepts(&it.key));
+    is_java.then_some(Component::Producer)
 }
 
 /// `rack` is `client.rack`, for a client that knows it.

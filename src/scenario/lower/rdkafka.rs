@@ -25,16 +25,13 @@ pub(super) fn client(
         world.findings.note(note.at(place, "client.rack"));
     }
     let pairs = settings.pairs();
-    let mut effective = match rdkafka::validate(version, &pairs) {
-        Ok((effective, notes)) => {
-            settings.noted(notes, fields.place, world.findings);
-            effective
-        }
-        Err(problems) => {
-            settings.refused(problems, fields.place, world.findings);
-            RdkafkaProducerSettings::defaults(version)
-        }
-    };
+    let mut effective = settings
+        .report(
+            rdkafka::validate(version, &pairs),
+            fields.place,
+            world.findings,
+        )
+        .unwrap_or_else(|| RdkafkaProducerSettings::defaults(version));
     if fields.text("delivery-report") == Some("none") {
         effective.delivery_reports = DeliveryReports::None;
     }

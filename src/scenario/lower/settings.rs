@@ -9,6 +9,7 @@ use crate::scenario::shape::{CONFIG_KEYS_MAX, written};
 use crate::scenario::tree::{Node, Place, Value};
 
 /// One configured key.
+#[derive(Clone)]
 pub(super) struct Setting {
     pub(super) key: String,
     pub(super) value: String,
@@ -17,7 +18,7 @@ pub(super) struct Setting {
 }
 
 /// Configuration of one component, in the order in which later ones win.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Settings {
     pub(super) list: Vec<Setting>,
 }
@@ -64,13 +65,22 @@ impl Settings {
         self.list.iter().find(|setting| setting.key == key)
     }
 
-    /// Says what Kafka refuses, at the keys at fault; `otherwise` is where nothing was set.
-    pub(super) fn refused(
+    /// Reports the notes or problems of a validation, and returns its result.
+    pub(super) fn report<T>(
         &self,
-        problems: Vec<ConfigProblem>,
+        checked: Result<(T, Vec<Note>), Vec<ConfigProblem>>,
         otherwise: Place,
         findings: &mut Findings,
-    ) {
+    ) -> Option<T> {
+        let (effective, notes) = checked
+            .map_err(|problems| self.refused(problems, otherwise, findings))
+            .ok()?;
+        self.noted(notes, otherwise, findings);
+        Some(effective)
+    }
+
+    /// Says what Kafka refuses, at the keys at fault; `otherwise` is where nothing was set.
+    fn refused(&self, problems: Vec<ConfigProblem>, otherwise: Place, findings: &mut Findings) {
         for refused in problems {
             let (error, text) = (refused.error.name(), &refused.text);
             let problem = Problem::new(format!("{error}: {}", text.trim_end_matches('.')));
@@ -94,7 +104,7 @@ impl Settings {
     }
 
     /// Passes on what Kafka silently changes or ignores.
-    pub(super) fn noted(&self, notes: Vec<Note>, otherwise: Place, findings: &mut Findings) {
+    fn noted(&self, notes: Vec<Note>, otherwise: Place, findings: &mut Findings) {
         for note in notes {
             let place = self
                 .get(&note.key)

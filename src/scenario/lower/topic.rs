@@ -21,7 +21,11 @@ pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
         if at >= TOPICS_MAX {
             return world.problem(too_many("topics", TOPICS_MAX, fields.place));
         }
-        let partitions = fields.whole::<u32>("partitions").unwrap_or(1);
+        let listed = fields.items("replicas").len().max(1) as u32;
+        let partitions = fields
+            .whole("partitions")
+            .filter(|_| fields.has("partitions"))
+            .unwrap_or(listed);
         if partitions > partitions_left {
             let most = PARTITIONS_MAX as usize;
             let place = fields.place_of("partitions");
@@ -42,7 +46,7 @@ fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Exis
     let copies = replication_factor(world, fields);
     let brokers = world.brokers.len();
     // Followers are the next brokers in a ring, as Kafka places them.
-    let replicas = leaders
+    let mut replicas: Vec<_> = leaders
         .iter()
         .map(|leader| {
             (0..copies)
@@ -50,6 +54,7 @@ fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Exis
                 .collect()
         })
         .collect();
+    super::replicas::assign(world, fields, &mut replicas);
     let mut given = Settings::default();
     given.put_table(fields);
     ExistingTopic {
@@ -66,8 +71,15 @@ fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Exis
 }
 
 fn replication_factor(world: &mut World<'_>, fields: &Fields<'_>) -> usize {
+    let listed = fields
+        .items("replicas")
+        .first()
+        .and_then(Node::as_array)
+        .map(<[Node]>::len);
     let copies = fields
         .whole::<usize>("replication-factor")
+        .filter(|_| fields.has("replication-factor"))
+        .or(listed)
         .unwrap_or(1)
         .max(1);
     let brokers = world.brokers.len();
@@ -146,16 +158,13 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
         .map_or_else(TopicSettings::defaults, |broker| {
             broker.settings.topic_defaults.clone()
         });
-    match config::topic::validate(world.kafka, &defaults, &settings.pairs()) {
-        Ok((effective, notes)) => {
-            settings.noted(notes, fields.place, world.findings);
-            effective
-        }
-        Err(problems) => {
-            settings.refused(problems, fields.place, world.findings);
-            defaults
-        }
-    }
+    settings
+        .report(
+            config::topic::validate(world.kafka, &defaults, &settings.pairs()),
+            fields.place,
+            world.findings,
+        )
+        .unwrap_or(defaults)
 }
 
 /// Keeps every record where somebody will ask for it: scripts, traced keys, compaction, logs

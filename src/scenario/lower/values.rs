@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD as BASE64;
+use serde_json::value::RawValue;
 
 use crate::input::FileKind;
 use crate::scenario::problem::Problem;
@@ -11,7 +12,7 @@ use crate::scenario::read::Fields;
 use crate::scenario::tree::SourceId;
 use crate::sim::config::ValueConfig;
 
-use super::World;
+use super::{LOAD_ENTRIES_MAX, World};
 
 /// `value`, in whichever form it is written.
 pub(super) fn values(world: &mut World<'_>, load: &Fields<'_>) -> ValueConfig {
@@ -84,6 +85,8 @@ fn fits(world: &mut World<'_>, fields: &Fields<'_>, name: &str) {
 /// How a line of a sample stands for its payload.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Line {
+    /// Indented JSON if it is that, and otherwise text.
+    Detected,
     Text,
     Base64,
 }
@@ -102,7 +105,8 @@ fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
     };
     let line = match fields.text("as") {
         Some("base64") => Line::Base64,
-        _ => Line::Text,
+        Some(_) => Line::Text,
+        None => Line::Detected,
     };
     let is_it = |read: &&ReadSample| read.source == source && read.line == line;
     if let Some(read) = world.samples.iter().find(is_it) {
@@ -127,11 +131,42 @@ fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
     }
 }
 
-fn read(world: &World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<[u8]>]>, Problem> {
-    let lines = (1..).zip(world.sources.text(source).lines());
+fn read(world: &mut World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<[u8]>]>, Problem> {
+    let text = world.sources.text(source);
+    if text
+        .lines()
+        .filter(|line| !line.is_empty())
+        .nth(LOAD_ENTRIES_MAX)
+        .is_some()
+    {
+        return Err(Problem::new(format!(
+            "a sample has at most {LOAD_ENTRIES_MAX} lines"
+        )));
+    }
+    if line == Line::Detected {
+        let mut note = |what: &str| {
+            world.findings.note(Problem::new(format!(
+                "{}: {what}; as = \"text\" reads one payload per line",
+                world.sources.path(source)
+            )));
+        };
+        if let Some(values) = json_payloads(text) {
+            note(&format!(
+                "read {} JSON payloads without their indentation",
+                values.len()
+            ));
+            return Ok(values.into());
+        } else if matches!(
+            text.trim_start().lines().next().map(str::trim),
+            Some("[" | "{")
+        ) {
+            note("this looks like indented JSON but is not valid, so check it with `jq -c '.[]'`");
+        }
+    }
+    let lines = (1..).zip(text.lines());
     let values = lines.filter(|(_, text)| !text.is_empty());
     let values = values.map(|(number, text)| match line {
-        Line::Text => Ok(text.as_bytes().into()),
+        Line::Detected | Line::Text => Ok(text.as_bytes().into()),
         Line::Base64 => BASE64
             .decode(text)
             .map(Vec::into_boxed_slice)
@@ -146,13 +181,8 @@ fn read(world: &World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<[u8]
     Ok(values.into())
 }
 
-/// The text of a file that a key names.
-pub(super) fn neighbour(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<String> {
-    let source = source(world, fields, name)?;
-    Some(world.sources.text(source).to_owned())
-}
-
-fn source(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<SourceId> {
+/// Opens the data file that a field names.
+pub(super) fn source(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<SourceId> {
     let place = fields.place_of(name);
     let home = world.home(place);
     match world
@@ -165,4 +195,45 @@ fn source(world: &mut World<'_>, fields: &Fields<'_>, name: &str) -> Option<Sour
             None
         }
     }
+}
+
+/// The items of one JSON array, or a sequence of values that span lines, as `jq` prints them.
+fn json_payloads(text: &str) -> Option<Vec<Box<[u8]>>> {
+    let text = text.trim();
+    let first = text
+        .lines()
+        .next()
+        .filter(|line| line.starts_with(['[', '{']))?;
+    let is_array_of_objects =
+        first == text && text.starts_with('[') && text[1..].trim_start().starts_with('{');
+    if !is_array_of_objects && serde_json::from_str::<&RawValue>(first).is_ok() {
+        return None;
+    }
+    let stream = || {
+        serde_json::Deserializer::from_str(text)
+            .into_iter()
+            .collect()
+    };
+    let values: Vec<&RawValue> = serde_json::from_str(text)
+        .or_else(|_not_an_array| stream())
+        .ok()?;
+    (!values.is_empty()).then(|| {
+        values
+            .iter()
+            .take(LOAD_ENTRIES_MAX + 1)
+            .map(|value| compact(value.get()))
+            .collect()
+    })
+}
+
+/// Valid JSON without whitespace between tokens. Key order and number spellings stay.
+fn compact(json: &str) -> Box<[u8]> {
+    let (mut in_string, mut is_escaped) = (false, false);
+    json.bytes()
+        .filter(|&byte| {
+            in_string ^= byte == b'"' && !is_escaped;
+            is_escaped = byte == b'\\' && !is_escaped;
+            in_string || !byte.is_ascii_whitespace()
+        })
+        .collect()
 }

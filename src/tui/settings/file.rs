@@ -3,7 +3,7 @@
 //! Invariant: a change leaves everything else of the file as it was, comments too.
 
 use std::fs::{self};
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::Path;
 

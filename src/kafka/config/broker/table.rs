@@ -57,6 +57,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Whether asking for a topic makes it.",
     )
     .high(),
+    key("broker.rack", String, "", "The rack of the broker.").null(),
     // Requests.
     count(
         "num.network.threads",

@@ -88,6 +88,20 @@ fn divided(
         KeyChoice::Uniform | KeyChoice::Cycle => vec![1.0; keys],
     };
     let is_hot = heaviest(&weights, hottest);
+    let (around, copies) = (
+        division
+            .format
+            .replace(NUMBER, &division.parts.len().to_string())
+            .len(),
+        division.format.matches(KEY).count(),
+    );
+    let hot = texts
+        .keys
+        .iter()
+        .zip(&is_hot)
+        .filter(|(_, is_hot)| **is_hot);
+    let bytes: usize = hot.map(|(key, _)| around + copies * key.len()).sum();
+    world.take_key_bytes(bytes.saturating_mul(division.parts.len()), division.place)?;
     let sum: f64 = division.parts.iter().sum();
     let mut divided = Texts {
         keys: Vec::with_capacity(total),

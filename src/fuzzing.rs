@@ -1,0 +1,152 @@
+//! The fuzz targets of `fuzz/`, which `cargo test` also runs on seeded mutations.
+//!
+//! No input may make a parser panic.
+
+use std::sync::LazyLock;
+
+use crate::command::{self, Names, redact};
+use crate::import::cluster::{Cluster, offsets};
+use crate::import::config::{self, Selection};
+use crate::import::keys::KeyReader;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::{java, rdkafka, shown};
+use crate::kafka::rdkafka_version::RdkafkaVersion;
+use crate::kafka::version::KafkaVersion;
+use crate::scenario::{Overrides, Paint, Source, open, secrets};
+use crate::tui::settings::{Settings, file};
+
+/// Scenario files, their diagnostics and `--set`.
+pub fn scenario(text: &str) {
+    // An absolute path would read a real file.
+    if text.contains("\"/") || text.contains("'/") || text.contains("=/") {
+        return;
+    }
+    let source = Source::Text {
+        name: "fuzz".to_owned(),
+        text: text.to_owned(),
+    };
+    if let Err(problems) = open(source, &Overrides::default()) {
+        assert!(!problems.render(Paint::Plain).contains('\u{1b}'));
+    }
+    secrets::redact_override(text);
+}
+
+/// Configuration files of every syntax, and the clients' validation.
+pub fn properties(text: &str) {
+    let Ok(imported) = config::read(
+        ("-", text),
+        &Selection::of(Component::Producer),
+        &mut |_| None,
+    ) else {
+        return;
+    };
+    let pairs: Vec<_> = imported
+        .settings
+        .into_iter()
+        .map(|it| (it.key, it.value))
+        .collect();
+    assert!(pairs.iter().all(|(key, value)| shown(key, value) == value));
+    let _java = java::validate(KafkaVersion::DEFAULT, &pairs);
+    let _rdkafka = rdkafka::validate(RdkafkaVersion::DEFAULT, &pairs);
+}
+
+/// Cluster descriptions, offsets and key lists.
+pub fn importers(text: &str) {
+    let mut cluster = Cluster::default();
+    if cluster.read("-", text).is_ok() {
+        for partition in cluster.topics.iter().flat_map(|it| it.partitions.values()) {
+            assert!(
+                !partition.replicas.is_empty()
+                    && partition
+                        .replicas
+                        .iter()
+                        .all(|id| cluster.brokers.contains(id))
+            );
+        }
+    }
+    let _offsets = offsets::parse(text);
+    let mut reader = KeyReader::lines(Some(b'\t'), None).detect(None, "-", text.as_bytes());
+    for line in text.lines() {
+        let _row = reader.row(line.as_bytes());
+    }
+}
+
+/// Lines at the prompt.
+pub fn commands(text: &str) {
+    static NAMES: LazyLock<Names> = LazyLock::new(|| {
+        open(
+            Source::Embedded("full-buffer".to_owned()),
+            &Overrides::default(),
+        )
+        .expect("in the library")
+        .names()
+    });
+    match command::parse(text, &NAMES) {
+        Ok(parsed) => assert!(!command::render(&parsed, &NAMES).is_empty()),
+        Err(problem) => assert!(text.get(problem.range).is_some()),
+    }
+    let _others = (
+        command::screen::parse(text),
+        command::pipe::split(text),
+        redact::masked(text),
+    );
+}
+
+/// Rehearsal scripts, key scripts and `config.toml`.
+pub fn scripts(text: &str) {
+    let _rehearsal = crate::rehearsal::script::parse(text);
+    let _keys = crate::recording::Script::parse(text);
+    let _settings = file::parse("fuzz", text, Settings::default());
+}
+
+#[cfg(test)]
+mod tests {
+    use std::path::Path;
+
+    use proptest::prelude::*;
+    use proptest::sample::{Index, select};
+    use proptest::test_runner::RngSeed;
+
+    use super::*;
+
+    fn fixtures(folders: &[&str]) -> Vec<String> {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
+        let files = folders
+            .iter()
+            .flat_map(|folder| root.join(folder).read_dir().unwrap());
+        let mut texts: Vec<_> = files
+            .filter_map(|file| std::fs::read_to_string(file.unwrap().path()).ok())
+            .filter(|text| text.len() < 10_000)
+            .collect();
+        texts.sort();
+        texts
+    }
+
+    fn parse_as_everything(text: &str) {
+        for target in [scenario, properties, importers, scripts] {
+            target(text);
+        }
+        text.lines().take(6).for_each(commands);
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            cases: 500,
+            rng_seed: RngSeed::Fixed(1),
+            ..ProptestConfig::default()
+        })]
+
+        #[test]
+        fn mutated_fixtures_never_panic(
+            text in select(fixtures(&["format-1", "import", "import/java", "import/librdkafka"])),
+            edits in prop::collection::vec((any::<Index>(), 0..9_usize, "[ -~\n\té]{0,3}"), 1..4),
+        ) {
+            let mut chars: Vec<_> = text.chars().collect();
+            for (at, removed, inserted) in edits {
+                let at = at.index(chars.len() + 1);
+                chars.splice(at..chars.len().min(at + removed), inserted.chars());
+            }
+            parse_as_everything(&String::from_iter(chars));
+        }
+    }
+}

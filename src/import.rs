@@ -1,0 +1,34 @@
+//! Parsers for the files that teams already have. They take text and do no I/O.
+//!
+//! `document` flattens any configuration syntax to keys and values, and `config` picks one
+//! client's or broker's settings from them. `cluster` reads the output of Kafka's tools, and `keys`
+//! reads key lists. No error or note quotes a value from a configuration file.
+
+pub(crate) mod cluster;
+pub(crate) mod config;
+pub(crate) mod document;
+pub(crate) mod keys;
+
+/// A regular expression that is compiled once.
+macro_rules! pattern {
+    ($pattern:literal) => {{
+        static COMPILED: std::sync::LazyLock<regex::Regex> =
+            std::sync::LazyLock::new(|| regex::Regex::new($pattern).expect("a valid pattern"));
+        &*COMPILED
+    }};
+}
+use pattern;
+
+/// The first few items, and how many more there are.
+pub(crate) fn abridged(items: &[impl ToString]) -> String {
+    const SHOWN_MAX: usize = 8;
+    let shown: Vec<_> = items
+        .iter()
+        .take(SHOWN_MAX)
+        .map(ToString::to_string)
+        .collect();
+    match items.len() - shown.len() {
+        0 => shown.join(", "),
+        more => format!("{} and {more} more", shown.join(", ")),
+    }
+}

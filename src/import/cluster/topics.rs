@@ -1,0 +1,134 @@
+//! Topic listings: `kafka-topics.sh --describe` of any version, and `kcat -L`.
+
+use std::collections::BTreeMap;
+
+use crate::import::pattern;
+
+use super::{Cluster, Partition, each_line, number};
+
+pub(super) fn describe(cluster: &mut Cluster, text: &str) -> Result<bool, String> {
+    let mut follows_header = false;
+    each_line(text, |line| {
+        let (head, configs) = line.split_once("Configs:").unwrap_or((line, ""));
+        let cells = if line.contains("opic:") {
+            cells(head)
+        } else {
+            BTreeMap::new()
+        };
+        let cell = |name: &str| cells.get(name).copied();
+        let is_header = cell("partitioncount").is_some();
+        let was_header = std::mem::replace(&mut follows_header, is_header);
+        let Some(name) = cell("topic").filter(|_| is_header || cell("partition").is_some()) else {
+            let is_wrapped = was_header && pattern!(r"^[^ \t`]+$|Configs:").is_match(line.trim());
+            return if is_wrapped {
+                Err("the line before is wrapped; redirect the tool's output to a file".to_owned())
+            } else {
+                Ok(false)
+            };
+        };
+        if let Some(partition) = cell("partition") {
+            let isr = cell("isr").ok_or("the line is cut off or wrapped before `Isr:`")?;
+            let list = |name| ids(cell(name).unwrap_or(""));
+            cluster.add_partition(
+                name,
+                number(partition, "the partition")?,
+                Partition {
+                    leader: cell("leader").and_then(|id| id.parse().ok()),
+                    replicas: list("replicas")?,
+                    isr: ids(isr)?,
+                    left_out: [list("adding replicas")?, list("observers")?].concat(),
+                },
+            )?;
+        } else {
+            let topic = cluster.topic(name)?;
+            topic.count = cell("partitioncount")
+                .map(|it| number(it, "PartitionCount"))
+                .transpose()?;
+            topic.factor = cell("replicationfactor")
+                .map(|it| number(it, "ReplicationFactor"))
+                .transpose()?;
+            let configs = configs
+                .split("MarkedForDeletion")
+                .next()
+                .unwrap_or_default();
+            // A value can hold commas, so only a comma before `key=` separates two settings.
+            let settings = labelled(configs.trim(), pattern!(r"(?:^|,) *[a-z][a-z0-9._]*="));
+            topic.configs.extend(settings.map(|(key, value)| {
+                (
+                    key.trim_matches([',', ' ', '=']).to_owned(),
+                    value.to_owned(),
+                )
+            }));
+        }
+        Ok(true)
+    })
+}
+
+/// Each match of `label`, with the text up to the next one.
+fn labelled<'a>(
+    text: &'a str,
+    label: &'a regex::Regex,
+) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let mut labels = label.find_iter(text).peekable();
+    std::iter::from_fn(move || {
+        let this = labels.next()?;
+        Some((
+            this.as_str(),
+            text[this.end()..labels.peek().map_or(text.len(), regex::Match::start)].trim(),
+        ))
+    })
+}
+
+fn cells(line: &str) -> BTreeMap<String, &str> {
+    labelled(line, pattern!(r"(Adding |Removing )?[A-Za-z]+:"))
+        .map(|(label, value)| (label.trim_end_matches(':').to_lowercase(), value))
+        .collect()
+}
+
+fn ids(list: &str) -> Result<Vec<u32>, String> {
+    list.split([',', ' '])
+        .filter(|id| !id.is_empty())
+        .map(|id| number(id, "a broker id"))
+        .collect()
+}
+
+pub(super) fn kcat(cluster: &mut Cluster, text: &str) -> Result<bool, String> {
+    let mut topic = None;
+    each_line(text, |line| {
+        if let Some(found) = pattern!(r"^\s*broker +([0-9]+) +at ").captures(line) {
+            cluster.brokers.insert(number(&found[1], "a broker id")?);
+        } else if let Some(found) =
+            pattern!(r#"^\s*topic +"(.*)" +with +([0-9]+) +partitions"#).captures(line)
+        {
+            match number(&found[2], "the partition count")? {
+                0 => cluster.notes.push(format!(
+                    "topic {} has no partitions and is left out",
+                    &found[1]
+                )),
+                count => cluster.topic(&found[1])?.count = Some(count),
+            }
+            topic = Some(found[1].to_owned());
+        } else if let Some(found) = pattern!(
+            r"^\s*partition +([0-9]+), +leader +(-?[0-9]+), +replicas: *([0-9, ]*)isrs: *([0-9, ]*)"
+        )
+        .captures(line)
+        {
+            let partition = Partition {
+                leader: found[2].parse().ok(),
+                replicas: ids(&found[3])?,
+                isr: ids(&found[4])?,
+                left_out: Vec::new(),
+            };
+            cluster.add_partition(
+                topic
+                    .as_deref()
+                    .ok_or("a partition comes before its topic")?,
+                number(&found[1], "the partition")?,
+                partition,
+            )?;
+        } else {
+            return Ok(false);
+        }
+        Ok(true)
+    })
+}

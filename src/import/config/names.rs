@@ -1,0 +1,87 @@
+//! Recognises Kafka's keys in any spelling: `linger.ms`, `linger-ms`, `LINGER_MS`, `LingerMs`.
+
+use std::collections::BTreeMap;
+
+use crate::kafka::config::catalog::Component;
+
+/// Not a client key: the topic that an application writes to.
+pub(super) const TOPIC: &str = "topic";
+/// Not a client key: what a Quarkus channel is attached to.
+pub(super) const CONNECTOR: &str = "connector";
+/// Not a client key: makes a Streams application transactional.
+pub(super) const GUARANTEE: &str = "processing.guarantee";
+
+/// Frameworks' own names, without separators.
+const ALIASES: &[(&str, &str)] = &[
+    ("brokers", "bootstrap.servers"),
+    ("bootstrapserver", "bootstrap.servers"),
+    ("requiredacks", "acks"),
+    ("transactionidprefix", "transactional.id"),
+    ("fetchmaxwait", "fetch.max.wait.ms"),
+    ("fetchminsize", "fetch.min.bytes"),
+    ("heartbeatinterval", "heartbeat.interval.ms"),
+    ("autocommitinterval", "auto.commit.interval.ms"),
+    ("maxpollinterval", "max.poll.interval.ms"),
+    ("topic", TOPIC),
+    ("topicname", TOPIC),
+    ("defaulttopic", TOPIC),
+    ("connector", CONNECTOR),
+    ("processingguarantee", GUARANTEE),
+];
+
+/// Lower-case words joined by dots.
+pub(super) fn normalized(key: &str) -> String {
+    let (mut text, mut previous) = (String::new(), '.');
+    for c in key.chars() {
+        if c.is_alphanumeric() {
+            let starts_word =
+                !previous.is_alphanumeric() || (c.is_uppercase() && previous.is_lowercase());
+            if starts_word && !text.is_empty() {
+                text.push('.');
+            }
+            text.push(c.to_ascii_lowercase());
+        }
+        previous = c;
+    }
+    text
+}
+
+/// Lower-case words without separators.
+pub(super) fn squashed(key: &str) -> String {
+    normalized(key).replace('.', "")
+}
+
+/// Whether a key is spelled as an environment variable.
+pub(super) fn is_variable(key: &str) -> bool {
+    !key.contains('.') && key.starts_with(char::is_uppercase)
+}
+
+/// The keys of one kind of component.
+pub(super) struct Names(BTreeMap<String, &'static str>);
+
+impl Names {
+    pub(super) fn of(role: Component) -> Self {
+        let rdkafka = Component::Librdkafka
+            .keys()
+            .filter(|_| role == Component::Producer);
+        let keys = rdkafka
+            .chain(role.keys())
+            .map(|(name, _)| (squashed(name), name));
+        let aliases = ALIASES
+            .iter()
+            .filter(|_| role != Component::Broker)
+            .map(|(alias, name)| ((*alias).to_owned(), *name));
+        Self(keys.chain(aliases).collect())
+    }
+
+    /// Splits a key into a normalized prefix and the longest Kafka key that it ends with.
+    pub(super) fn split(&self, key: &str) -> Option<(String, &'static str)> {
+        const WORDS_MAX: usize = 12;
+        let key = normalized(key);
+        let words: Vec<_> = key.split('.').collect();
+        (words.len().saturating_sub(WORDS_MAX)..words.len()).find_map(|at| {
+            let name = self.0.get(&words[at..].concat())?;
+            Some((words[..at].join("."), *name))
+        })
+    }
+}

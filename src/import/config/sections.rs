@@ -1,0 +1,139 @@
+//! Separates the clients of a file that configures several: channels, containers, dicts, log
+//! blocks.
+
+use std::collections::BTreeMap;
+
+use crate::import::document::{Entry, Syntax};
+use crate::kafka::config::catalog::Component;
+
+use super::Selection;
+use super::layout::{Binding, Layout, is_foreign};
+use super::names::{self, Names, normalized};
+
+/// Clients in one file at most.
+const SECTIONS_MAX: usize = 100;
+
+/// One client's entries, in ascending precedence. There is at least one.
+pub(super) struct Section<'a> {
+    pub(super) name: String,
+    pub(super) layout: Layout,
+    pub(super) bindings: Vec<Binding<'a>>,
+}
+
+/// The clients of the selected kind, in file order.
+pub(super) fn find<'a>(
+    entries: &'a [Entry],
+    syntax: Syntax,
+    selection: &Selection,
+) -> Result<Vec<Section<'a>>, String> {
+    let (role, names) = (selection.role, Names::of(selection.role));
+    let mut groups: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
+    for entry in entries {
+        groups.entry(&entry.group).or_default().push(entry);
+    }
+    let mut groups = Vec::from_iter(groups);
+    groups.retain(|(group, _)| syntax != Syntax::Python || !is_foreign(&normalized(group), role));
+    groups.sort_by_key(|(group, entries)| (group.is_empty(), entries[0].line));
+    let mut sections = Vec::new();
+    for (group, entries) in groups {
+        let layout = match selection.format.as_deref() {
+            Some("properties") => Layout::Plain,
+            Some("spring") => Layout::Spring,
+            Some("quarkus") => Layout::Quarkus,
+            Some("connect") => Layout::Connect,
+            Some("streams") => Layout::Streams,
+            _ => Layout::detect(&entries, syntax, role, &names),
+        };
+        let bindings = layout.bind(&entries, role, &names);
+        if !configures(role, &entries, &bindings) {
+            continue;
+        }
+        for own in section_names(&bindings) {
+            if sections.len() == SECTIONS_MAX {
+                return Err(format!("a file configures at most {SECTIONS_MAX} clients"));
+            }
+            let is_streams = layout == Layout::Spring && own == "streams";
+            let applies = |it: &&Binding<'_>| {
+                it.section == own
+                    || (is_parent(&it.section, own)
+                        && (it.is_shared || (layout == Layout::Spring && !is_streams)))
+            };
+            let mut bindings: Vec<_> = bindings.iter().filter(applies).cloned().collect();
+            bindings.sort_by_key(|it| it.rank);
+            let name = match (group, own) {
+                ("", "") => "default".to_owned(),
+                (name, "") | ("", name) => name.to_owned(),
+                _ => format!("{group}-{own}"),
+            };
+            sections.push(Section {
+                name,
+                layout: if is_streams { Layout::Streams } else { layout },
+                bindings,
+            });
+        }
+    }
+    Ok(sections)
+}
+
+fn is_parent(parent: &str, child: &str) -> bool {
+    child
+        .strip_prefix(parent)
+        .is_some_and(|rest| rest.starts_with('-') || (parent.is_empty() && !rest.is_empty()))
+}
+
+/// Every section except those that only hold what others inherit.
+fn section_names<'a>(bindings: &'a [Binding<'_>]) -> Vec<&'a str> {
+    let mut all: Vec<&str> = Vec::new();
+    for binding in bindings {
+        if all.len() <= 2 * SECTIONS_MAX && !all.contains(&binding.section.as_str()) {
+            all.push(&binding.section);
+        }
+    }
+    let is_client = |name: &&str| {
+        !all.iter().any(|child| is_parent(name, child))
+            || bindings
+                .iter()
+                .any(|it| it.section == *name && !it.is_shared)
+    };
+    all.iter().copied().filter(is_client).collect()
+}
+
+fn is_client_key(key: &str) -> bool {
+    [
+        Component::Producer,
+        Component::Consumer,
+        Component::Librdkafka,
+    ]
+    .iter()
+    .any(|it| it.accepts(key))
+}
+
+/// How many keys only a broker has.
+pub(super) fn broker_keys(entries: &[&Entry]) -> usize {
+    let keys = entries.iter().map(|entry| normalized(&entry.key));
+    keys.filter(|key| {
+        let key = ["spec.kafka.config.", "kafka.cfg.", "kafka."]
+            .iter()
+            .find_map(|prefix| key.strip_prefix(prefix))
+            .unwrap_or(key);
+        !matches!(key, "port" | "host.name" | "log.dir")
+            && Component::Broker.find(key).is_some()
+            && !is_client_key(key)
+    })
+    .count()
+}
+
+/// Brokers and clients share some keys, so the exclusive ones decide whose file it is.
+fn configures(role: Component, entries: &[&Entry], bindings: &[Binding<'_>]) -> bool {
+    if role == Component::Broker {
+        return broker_keys(entries) > 0 || bindings.iter().all(|it| role.accepts(it.key));
+    }
+    let is_known = |key: &str| {
+        role.accepts(key)
+            || key == names::CONNECTOR
+            || (role == Component::Producer && Component::Librdkafka.accepts(key))
+    };
+    let mut known = bindings.iter().filter(|it| is_known(it.key)).peekable();
+    known.peek().is_some()
+        && (known.any(|it| !Component::Broker.accepts(it.key)) || broker_keys(entries) < 2)
+}

@@ -1,0 +1,231 @@
+//! Detects a configuration file's syntax and flattens it to dotted keys with values.
+
+mod lines;
+mod log;
+mod nested;
+mod python;
+
+use std::path::Path;
+
+use super::pattern;
+
+pub(super) use log::client_version;
+
+/// Values in one document at most, after YAML aliases are expanded.
+const ENTRIES_MAX: usize = 200_000;
+/// Bytes of all its flattened keys and values at most.
+const FLAT_BYTES_MAX: usize = 16 << 20;
+/// Levels of nesting at most.
+const DEPTH_MAX: usize = 64;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Syntax {
+    Properties,
+    Env,
+    Yaml,
+    Json,
+    Python,
+    Log,
+}
+
+/// One value, with the path that leads to it. List items are numbered from 0.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Entry {
+    pub(crate) key: String,
+    pub(crate) value: String,
+    /// From 1.
+    pub(crate) line: usize,
+    /// 0 for the main file, then its profile files.
+    pub(crate) file: usize,
+    /// Which `---` document of the file.
+    pub(super) document: usize,
+    /// Names an independent configuration in the file: a container, a dict or a log block.
+    pub(super) group: String,
+}
+
+/// Entries so far, within the limits.
+#[derive(Default)]
+struct Entries {
+    list: Vec<Entry>,
+    bytes: usize,
+    document: usize,
+    group: String,
+}
+
+impl Entries {
+    fn push(&mut self, key: &str, value: &str, line: usize) -> Result<(), String> {
+        self.bytes += key.len() + value.len() + self.group.len();
+        if self.list.len() >= ENTRIES_MAX || self.bytes > FLAT_BYTES_MAX {
+            return Err(format!(
+                "it expands to more than {ENTRIES_MAX} values or {} MiB",
+                FLAT_BYTES_MAX >> 20
+            ));
+        }
+        self.list.push(Entry {
+            key: key.to_owned(),
+            value: value.to_owned(),
+            line,
+            file: 0,
+            document: self.document,
+            group: self.group.clone(),
+        });
+        Ok(())
+    }
+}
+
+fn joined(path: &str, key: &str) -> String {
+    if path.is_empty() {
+        key.to_owned()
+    } else {
+        format!("{path}.{key}")
+    }
+}
+
+fn deeper(depth: usize) -> Result<usize, String> {
+    (depth < DEPTH_MAX)
+        .then_some(depth + 1)
+        .ok_or_else(|| format!("it is nested more than {DEPTH_MAX} levels deep"))
+}
+
+impl Syntax {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Properties => "properties",
+            Self::Env => "environment variables",
+            Self::Yaml => "YAML",
+            Self::Json => "JSON",
+            Self::Python => "Python",
+            Self::Log => "a log",
+        }
+    }
+
+    /// Goes by the extension where that is conclusive, and otherwise by the content.
+    pub(crate) fn detect(name: &str, text: &str) -> Self {
+        let extension = Path::new(name)
+            .extension()
+            .unwrap_or_default()
+            .to_ascii_lowercase();
+        let lines = text
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.is_empty() && !line.starts_with(['#', '/', '!']));
+        let first = lines.clone().next().unwrap_or_default();
+        let count = |pattern: &regex::Regex| {
+            lines
+                .clone()
+                .take(1_000)
+                .filter(|line| pattern.is_match(line))
+                .count()
+        };
+        let properties = count(pattern!(
+            r"^[%a-z][a-zA-Z0-9_-]*\.[^ =:]+ *=|^(acks|retries) *="
+        ));
+        match extension.to_str() {
+            Some("yml" | "yaml") => Self::Yaml,
+            Some("py") => Self::Python,
+            _ if pattern!(r"(?m)^[^#\n]*Config values:|^[ \t]*key.serializer = class ")
+                .is_match(text) =>
+            {
+                Self::Log
+            }
+            Some("json") => Self::Json,
+            _ if (first.starts_with('{')
+                && !first.starts_with("{{")
+                && !first.starts_with("{%"))
+                || first == "[" =>
+            {
+                if pattern!(r"(?m)'[ \t]*:|: (True|False|None)|, *#").is_match(text) {
+                    Self::Python
+                } else {
+                    Self::Json
+                }
+            }
+            Some("properties") if properties > 0 => Self::Properties,
+            _ if count(pattern!(
+                r#"^['"][a-z._]+['"] *:|^[a-zA-Z_]+ *= *(\{ *['"]|[a-zA-Z_.]*(Producer|dict)\()"#
+            )) > 0 =>
+            {
+                Self::Python
+            }
+            _ if pattern!(r"(?m)^---|^ *[a-zA-Z0-9._-]+: *(#.*)?\n\s*[ -]").is_match(text)
+                && !first.contains('=') =>
+            {
+                Self::Yaml
+            }
+            _ if count(pattern!(r"^(export |set |ENV |- )?[A-Z][A-Za-z0-9_]* *=")) > properties => {
+                Self::Env
+            }
+            _ => Self::Properties,
+        }
+    }
+
+    /// `class` is the configuration class to look for in a log, such as `ProducerConfig`.
+    pub(crate) fn parse(self, text: &str, class: &str) -> Result<Vec<Entry>, String> {
+        let mut entries = Entries::default();
+        match self {
+            Self::Properties => lines::properties(text, &mut entries),
+            Self::Env => lines::env(text, &mut entries),
+            Self::Yaml => nested::yaml(text, &mut entries),
+            Self::Json => nested::json(text, &mut entries),
+            Self::Python => python::dicts(text, &mut entries),
+            Self::Log => log::blocks(text, class, &mut entries),
+        }?;
+        Ok(entries.list)
+    }
+}
+
+/// Lifts out what deployment manifests wrap: the environment of Compose services and Kubernetes
+/// containers, and the files in a `ConfigMap`.
+pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String> {
+    let mut out = Entries::default();
+    let (mut variable, mut container) = (String::new(), String::new());
+    let mut embedded = ENTRIES_MAX;
+    for entry in entries {
+        let (mut key, mut value) = (entry.key.as_str(), entry.value.as_str());
+        (out.document, out.group) = (entry.document, String::new());
+        if let Some(found) =
+            pattern!(r"^(?:services\.)?(?:(.+)\.)?environment\.([A-Z0-9][^.]*)$").captures(key)
+        {
+            found
+                .get(1)
+                .map_or("", |it| it.as_str())
+                .clone_into(&mut out.group);
+            key = found.get(2).map_or(key, |it| it.as_str());
+            if key.parse::<u32>().is_ok() {
+                (key, value) = value.split_once('=').unwrap_or((value, "${unset}"));
+            }
+        } else if let Some(found) =
+            pattern!(r"(?:^|\.)env\.[0-9]+\.(name|valueFrom|value)").captures(key)
+        {
+            match &found[1] {
+                "name" => {
+                    value.clone_into(&mut variable);
+                    continue;
+                }
+                "valueFrom" => value = "${reference}",
+                _ => {}
+            }
+            key = &variable;
+            out.group = format!(
+                "{container}{}",
+                pattern!(r"containers(\.[1-9][0-9]*)")
+                    .captures(&entry.key)
+                    .map_or(String::new(), |it| it[1].to_owned())
+            );
+        } else if key == "metadata.name" {
+            value.clone_into(&mut container);
+        } else if pattern!(r"^data\..+\.(properties|ya?ml|json|conf|env)$").is_match(key) {
+            key["data.".len()..].clone_into(&mut out.group);
+            embedded += ENTRIES_MAX;
+            for inner in Syntax::detect(key, value).parse(value, "")? {
+                out.document = embedded + inner.document;
+                out.push(&inner.key, &inner.value, entry.line + inner.line - 1)?;
+            }
+            continue;
+        } else if pattern!(r"^data\.[A-Z]").is_match(key) {
+            key = &key["data.".len()..];
+        }
+        out.push(key, value, entry.line)?;
+    }
+    Ok(out.list)
+}

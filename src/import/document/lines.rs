@@ -1,0 +1,63 @@
+//! Line-based syntaxes: Java properties and env files.
+
+use crate::import::pattern;
+use crate::kafka::properties::{self, MalformedEscape};
+
+use super::{ENTRIES_MAX, Entries, joined};
+
+/// Also takes Spring's `#---` document separators and INI section headers.
+pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
+    if text.lines().count() > ENTRIES_MAX {
+        return Err(format!("it has more than {ENTRIES_MAX} lines"));
+    }
+    let parsed = properties::parse(text)
+        .map_err(|errors| format!("line {}: {}", errors[0].line, MalformedEscape::TEXT))?;
+    let separators: Vec<u32> = (1..)
+        .zip(text.lines())
+        .filter(|(_, line)| matches!(line.trim_end(), "#---" | "!---"))
+        .map(|(number, _)| number)
+        .collect();
+    let mut section = "";
+    for property in &parsed {
+        out.document = separators.partition_point(|line| *line < property.line);
+        match property
+            .key
+            .strip_prefix('[')
+            .and_then(|key| key.strip_suffix(']'))
+        {
+            Some(name) => section = name,
+            None => out.push(
+                &joined(section, &property.key),
+                &property.value,
+                property.line as usize,
+            )?,
+        }
+    }
+    Ok(())
+}
+
+/// Takes both Docker's unquoted values and a shell's quoted ones. The dotenv crates refuse the
+/// former, and substitute variables from kdrill's own environment.
+pub(super) fn env(text: &str, out: &mut Entries) -> Result<(), String> {
+    let assignment = pattern!(
+        r#"(?m)^[ \t]*(?:export +|set +|ENV +|- +)?([A-Za-z_][A-Za-z0-9_.]*)[ \t]*=[ \t]*("(?s:[^"\\]|\\.)*"|'[^']*'|(?:.*\\\n)*.*)"#
+    );
+    let (mut line, mut counted) = (1, 0);
+    for found in assignment.captures_iter(text) {
+        let start = found.get(0).map_or(0, |it| it.start());
+        line += text[counted..start].matches('\n').count();
+        counted = start;
+        let value = if found[2].starts_with(['"', '\'']) {
+            shell_words::split(&found[2])
+                .map_err(|_unclosed| format!("line {line}: a quote is not closed"))?
+                .concat()
+        } else {
+            pattern!(r"[ \t]+#.*")
+                .replace(&found[2], "")
+                .trim()
+                .to_owned()
+        };
+        out.push(&found[1], &value, line)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,283 @@
+//! `config-file`, and the same files on the command line of `lint` and `new`.
+//!
+//! Diagnostics never point into the file itself. They point into a copy that holds only the
+//! settings that were read, on their original lines and with secrets masked.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use crate::command::text::escaped;
+use crate::import::config::{self, Imported, Selection};
+use crate::import::document::Entry;
+use crate::input::FileKind;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::{java, rdkafka};
+use crate::kafka::rdkafka_version::RdkafkaVersion;
+use crate::kafka::version::KafkaVersion;
+use crate::scenario::problem::{Findings, Paint, Problem, Problems};
+use crate::scenario::read::Fields;
+use crate::scenario::render;
+use crate::scenario::shape::CONFIG_KEYS_MAX;
+use crate::scenario::sources::{Location, Sources};
+use crate::scenario::tree::{Place, SourceId};
+use crate::sim::config::ClientConfig;
+
+use super::World;
+use super::settings::{Setting, Settings};
+
+/// Adds the settings of a table's `config-file`, if it has one.
+pub(super) fn import(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    selection: &Selection,
+    settings: &mut Settings,
+) -> Option<Imported> {
+    let (path, place) = (fields.text("config-file")?, fields.place_of("config-file"));
+    let option = |name| {
+        fields
+            .spec
+            .field(name)
+            .and_then(|_| fields.text(name))
+            .map(str::to_owned)
+    };
+    let selection = Selection {
+        format: option("config-format"),
+        profile: option("config-profile"),
+        section: option("config-section"),
+        ..*selection
+    };
+    let source = world
+        .sources
+        .follow(world.home(place), path, FileKind::Import);
+    let imported = source
+        .and_then(|source| read(world.sources, source, &selection, settings))
+        .map_err(|problem| world.problem(problem.at(place, "")))
+        .ok()?;
+    let is_expected = imported.format == "properties"
+        && imported.component == selection.client.unwrap_or(selection.role);
+    let client = if imported.component == Component::Librdkafka {
+        ", for librdkafka"
+    } else {
+        ""
+    };
+    let summary = match &imported.mismatch {
+        // Not an error, because format 1 loads such a scenario.
+        Some(why) => Some(format!("NOT APPLIED, the defaults hold: {why}")),
+        None => (!is_expected).then(|| format!("read as {}{client}", imported.format)),
+    };
+    for note in summary.iter().chain(&imported.notes) {
+        world.findings.note(Problem::new(format!("{path}: {note}")));
+    }
+    Some(imported)
+}
+
+fn read(
+    sources: &mut Sources,
+    source: SourceId,
+    selection: &Selection,
+    settings: &mut Settings,
+) -> Result<Imported, Problem> {
+    let (name, text) = (
+        sources.path(source).to_owned(),
+        sources.text(source).to_owned(),
+    );
+    let (mut files, mut unreadable) = (vec![source], None);
+    let imported = config::read((&name, &text), selection, &mut |profile| {
+        let Location::File(path) = sources.location(source) else {
+            return None;
+        };
+        let file = sources
+            .read(
+                Location::File(profile_file(&path, profile)?),
+                FileKind::Import,
+            )
+            .map_err(|problem| unreadable = Some(problem))
+            .ok()?;
+        files.push(file);
+        Some((sources.path(file).to_owned(), sources.text(file).to_owned()))
+    });
+    unreadable.map_or(Ok(()), Err)?;
+    let imported = imported.map_err(|why| Problem::new(format!("{name}: {why}")))?;
+    if imported.settings.len() > CONFIG_KEYS_MAX {
+        return Err(Problem::new(format!(
+            "{name}: a configuration has at most {CONFIG_KEYS_MAX} keys"
+        )));
+    }
+    let mut places = vec![None; imported.settings.len()];
+    for (index, file) in files.into_iter().enumerate() {
+        sources.check_capacity()?;
+        let entries = imported
+            .settings
+            .iter()
+            .zip(&mut places)
+            .filter_map(|(it, place)| {
+                Some((it.entry.as_ref().filter(|it| it.file == index)?, place))
+            });
+        add_masked_copy(sources, file, entries.collect());
+    }
+    for (setting, places) in imported.settings.iter().zip(places) {
+        let (key, value) = (setting.key.clone(), setting.value.clone());
+        let (key_place, place) = places.unwrap_or_else(|| {
+            let place = Place::new(
+                sources.give("the framework's default", format!("{key}={value}")),
+                &(0..key.len()),
+            );
+            (place, place)
+        });
+        settings.put(Setting {
+            key,
+            value,
+            key_place,
+            place,
+        });
+    }
+    Ok(imported)
+}
+
+/// `application-prod.yml` beside `application.yml`, or `appsettings.Production.json`.
+fn profile_file(path: &Path, profile: &str) -> Option<PathBuf> {
+    let stem = path
+        .file_stem()
+        .filter(|_| !profile.contains(['/', '\\']))?
+        .display();
+    let names = [
+        ("-", "properties"),
+        ("-", "yml"),
+        ("-", "yaml"),
+        (".", "json"),
+    ]
+    .map(|(separator, extension)| format!("{stem}{separator}{profile}.{extension}"));
+    names
+        .into_iter()
+        .map(|name| path.with_file_name(name))
+        .find(|path| path.is_file())
+}
+
+/// The places of a key and of its whole setting.
+type Places = Option<(Place, Place)>;
+
+fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Entry, &mut Places)>) {
+    entries.sort_by_key(|(entry, _)| entry.line);
+    let bare = |text: &str| text.replace([' ', '\t', '=', ':', '"', '\'', ','], "");
+    let mut lines = sources.text(file).lines();
+    let (mut copy, mut number, mut ranges) = (String::new(), 0, Vec::new());
+    for (entry, _) in &entries {
+        let original = entry
+            .line
+            .checked_sub(number + 1)
+            .and_then(|skipped| lines.nth(skipped))
+            .unwrap_or_default()
+            .trim();
+        if entry.line == number {
+            copy.push_str("  ");
+        }
+        copy.extend((number.max(1)..entry.line).map(|_| '\n'));
+        number = entry.line;
+        let rebuilt = escaped(&format!("{}={}", entry.key, entry.value));
+        // The user's own line is quoted if it holds nothing but this setting.
+        let is_same =
+            original.len() > entry.value.len() && bare(&rebuilt).ends_with(&bare(original));
+        let line = if is_same { original } else { &rebuilt };
+        let (start, key_bytes) = (copy.len(), line.find(['=', ':', ' ']).unwrap_or(line.len()));
+        ranges.push((start..start + key_bytes, start..start + line.len()));
+        copy.push_str(line);
+    }
+    let path = sources.path(file).to_owned();
+    let copy = sources.give(&path, copy);
+    for ((_, places), (key, whole)) in entries.into_iter().zip(ranges) {
+        *places = Some((Place::new(copy, &key), Place::new(copy, &whole)));
+    }
+}
+
+/// A producer's configuration file, validated as its client would.
+pub(crate) struct ProducerFile {
+    pub(crate) imported: Imported,
+    pub(crate) client: ClientConfig,
+    /// Ready to print.
+    pub(crate) notes: Vec<String>,
+}
+
+impl ProducerFile {
+    pub(crate) fn client_name(&self) -> String {
+        match &self.client {
+            ClientConfig::Java(settings) => format!("the Java client {}", settings.version),
+            ClientConfig::Rdkafka(settings) => format!("librdkafka {}", settings.version),
+        }
+    }
+}
+
+/// Reads a producer's file outside any scenario.
+pub(crate) fn open_producer_file(
+    path: &Path,
+    selection: &Selection,
+    version: Option<&str>,
+) -> Result<ProducerFile, Problems> {
+    let (mut sources, mut findings, mut settings) =
+        (Sources::default(), Findings::default(), Settings::default());
+    let read = sources
+        .read(Location::File(path.to_owned()), FileKind::Import)
+        .and_then(|source| {
+            let imported = read(&mut sources, source, selection, &mut settings)?;
+            let about = |text: &String| Problem::new(format!("{}: {text}", path.display()));
+            imported.mismatch.as_ref().map(about).map_or(Ok(()), Err)?;
+            for note in &imported.notes {
+                findings.note(about(note));
+            }
+            let version = version
+                .map(str::parse::<KafkaVersion>)
+                .transpose()
+                .map_err(|error| Problem::new(error.to_string()))?;
+            let unset = Place::new(
+                sources.give("the client's defaults", String::new()),
+                &(0..0),
+            );
+            let client = validate(
+                imported.component,
+                version.or(imported.version),
+                &settings,
+                unset,
+                &mut findings,
+            )?;
+            Ok(client.map(|client| (imported, client)))
+        });
+    let read = read
+        .map_err(|problem| findings.problem(problem))
+        .ok()
+        .flatten();
+    let sources = Arc::new(sources);
+    let notes = findings.finish(&sources)?;
+    let (imported, client) = read.ok_or_else(|| Problems::unexplained(&sources))?;
+    Ok(ProducerFile {
+        imported,
+        client,
+        notes: notes
+            .iter()
+            .map(|note| render::note(note, &sources, Paint::Plain))
+            .collect(),
+    })
+}
+
+fn validate(
+    component: Component,
+    version: Option<KafkaVersion>,
+    settings: &Settings,
+    unset: Place,
+    findings: &mut Findings,
+) -> Result<Option<ClientConfig>, Problem> {
+    if component == Component::Librdkafka {
+        let version = version.map_or(RdkafkaVersion::DEFAULT, |it| {
+            RdkafkaVersion::new(it.major, it.minor, it.patch)
+        });
+        super::dialect::check_rdkafka(version)?;
+        let checked = settings.report(
+            rdkafka::validate(version, &settings.pairs()),
+            unset,
+            findings,
+        );
+        return Ok(checked.map(|it| ClientConfig::Rdkafka(Box::new(it))));
+    }
+    let version = version.unwrap_or(KafkaVersion::DEFAULT);
+    super::dialect::check_java(version)?;
+    let checked = settings.report(java::validate(version, &settings.pairs()), unset, findings);
+    Ok(checked.map(|it| ClientConfig::Java(Arc::new(it))))
+}

@@ -1,0 +1,78 @@
+//! `key = { file = … }`.
+
+use crate::import::keys::KeyReader;
+use crate::scenario::lower::values::source;
+use crate::scenario::problem::Problem;
+use crate::scenario::read::Fields;
+use crate::sim::config::KEYS_MAX;
+
+use super::{Texts, World, choice_by};
+
+/// The largest weight of a key.
+const WEIGHT_MAX: f64 = 1e15;
+
+#[derive(Default)]
+struct List {
+    keys: Vec<String>,
+    weights: Vec<f64>,
+    null_weight: f64,
+}
+
+pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> {
+    let (source, place) = (source(world, fields, "file")?, fields.place_of("file"));
+    world.take_key_bytes(world.sources.text(source).len(), place)?;
+    let (name, text) = (world.sources.path(source), world.sources.text(source));
+    let mut reader = KeyReader::lines(Some(b'\t'), fields.text("null-marker")).detect(
+        fields.text("file-format"),
+        name,
+        text.as_bytes(),
+    );
+    let list = read(&mut reader, text)
+        .map_err(|why| world.problem(Problem::new(why).at(place, "")))
+        .ok()?;
+    let mut notes = reader.notes();
+    if list.null_weight > 0.0 {
+        let percent =
+            100.0 * list.null_weight / (list.null_weight + list.weights.iter().sum::<f64>());
+        notes.push(format!("{percent:.0}% of the records have no key and are left out; send them with a second load that has key = \"none\""));
+    }
+    for note in notes {
+        world.findings.note(Problem::new(note).at(place, ""));
+    }
+    world.take_entries(list.keys.len(), place).then(|| Texts {
+        keys: list.keys,
+        choice: choice_by(world, list.weights, place),
+        place,
+    })
+}
+
+fn read(reader: &mut KeyReader, text: &str) -> Result<List, String> {
+    let mut list = List::default();
+    for (number, line) in (1_usize..).zip(text.lines()) {
+        let Some(row) = reader
+            .row(line.as_bytes())
+            .map_err(|why| format!("line {number} of the file: {why}"))?
+        else {
+            continue;
+        };
+        let weight = row.count.map_or(Some(1.0), |count| {
+            String::from_utf8_lossy(&count).trim().parse().ok()
+        });
+        let weight = weight.filter(|weight| (0.0..=WEIGHT_MAX).contains(weight)).ok_or_else(|| format!("line {number} of the file has no weight of at least 0; for keys with values set file-format = \"console\""))?;
+        if row.is_null {
+            list.null_weight += weight;
+        } else if list.keys.len() == KEYS_MAX as usize {
+            return Err(format!(
+                "the file has too many keys: a load has at most {KEYS_MAX}"
+            ));
+        } else {
+            list.keys
+                .push(String::from_utf8_lossy(&row.key).into_owned());
+            list.weights.push(weight);
+        }
+    }
+    if list.keys.is_empty() {
+        return Err("the file has no keys".to_owned());
+    }
+    Ok(list)
+}
