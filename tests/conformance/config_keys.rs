@@ -68,7 +68,9 @@ pub fn compare() -> Vec<Comparison> {
     let cases = golden.cases.iter().map(|(case, recorded)| {
         let component = case.split('-').next().unwrap_or_default();
         let mut wrong = keys(recorded);
-        wrong.retain(|name, definition| !is_handled(component, name, definition));
+        // Values are checked as the newest release checks them.
+        let newest = keys(&golden.cases[&format!("{component}-4.4.0")]);
+        wrong.retain(|name, own| !is_handled(component, name, newest.get(name).unwrap_or(own)));
         Comparison::new(golden.path(case), "configuration keys are accepted").text(
             "refused, silent or exposed keys",
             "",

@@ -155,7 +155,7 @@ fn a_scenario_and_a_saved_session_load_whole() {
         timeline,
         [
             "10 broker kill 2",
-            "10 set producer app batch.size=32768",
+            "10 set producer app 'batch.size=32768'",
             "10 producer clone app",
             "30 link cut app 1",
             "60 link heal app 1"

@@ -53,7 +53,7 @@ fn wrong_types_units_and_bounds() {
         "wrong_types_units_and_bounds",
         &all(&[
             replaced("duration = \"60s\"", "duration = 60"),
-            replaced("duration = \"60s\"", "duration = \"60 sec\""),
+            replaced("duration = \"60s\"", "duration = \"60 fortnights\""),
             replaced("duration = \"60s\"", "duration = \"-1s\""),
             replaced("duration = \"60s\"", "duration = \"9000000h\""),
             replaced("duration = \"60s\"", "duration = \"0s\""),
