@@ -1,9 +1,7 @@
 //! The command line: what can be written, and nothing else.
 
 mod diff;
-mod import;
 mod keys;
-mod outputs;
 mod record;
 mod rehearse;
 mod screen;
@@ -17,11 +15,11 @@ use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 use crate::command::units;
 use crate::sim::time::SimSpan;
 
+pub use crate::app::headless::options::OutputArgs;
+
+pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
 pub use diff::{DiffArgs, DiffFormatName};
-pub(crate) use import::ClientFileArgs;
-pub use import::{LintOptions, NewOptions};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
-pub use outputs::OutputArgs;
 pub use record::{AsciicastName, RecordArgs};
 pub use rehearse::{DebriefFormatName, RehearseArgs};
 pub use screen::{ConfigAction, LooksArgs, ScreenArgs};
@@ -162,16 +160,6 @@ pub struct NewArgs {
     /// Write the scenario to a file that is not there yet.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-}
-
-/// Whose configuration a file is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum ClientName {
-    /// Apache Kafka's own client.
-    #[default]
-    Java,
-    /// The C library, and what is built on it.
-    Librdkafka,
 }
 
 /// What to run, and how.

@@ -20,12 +20,14 @@ mod snapshot;
 
 use std::sync::Arc;
 
-use crate::command::{self, CommandProblem, Names, completed, redact, tool};
+use crate::command::tools::output;
+use crate::command::{self, CommandProblem, Names, completed, redact};
 use crate::insight::Insight;
-use crate::insight::event_log::Marker;
-use crate::insight::metric::Metric;
-use crate::insight::sampler::TooManySeries;
-use crate::insight::{deed, sampler};
+use crate::insight::events::action;
+use crate::insight::events::log::Marker;
+use crate::insight::metrics::metric::Metric;
+use crate::insight::metrics::sampler;
+use crate::insight::metrics::sampler::TooManySeries;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::continued::TypedAction;
@@ -372,11 +374,11 @@ impl Session {
                 .check_buffer_limit(earlier.chain([command]))
                 .map_err(|why| CommandProblem::new(why, 0..line.len()))?;
         }
-        if let Some(said) = tool::outcome(command, line, simulation) {
+        if let Some(said) = output::outcome(command, line, simulation) {
             return said;
         }
         match command {
-            Command::Inquire(inquiry) => Ok(tool::answer(inquiry, simulation)),
+            Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
             Command::Follow { key, record } => {
                 let told = self.insight.follow(simulation, key, *record);
                 told.map_err(|text| CommandProblem::new(text, 0..line.trim_end().len()))
@@ -385,13 +387,13 @@ impl Session {
             &Command::AddPartitions { topic, partitions } => simulation
                 .check_growth(topic, partitions)
                 .map(|()| String::new())
-                .map_err(|text| tool::refusal(&text, line)),
+                .map_err(|text| output::refusal(&text, line)),
             Command::PlacePartitions { topic, replicas } => simulation
                 .check_placement(*topic, replicas)
                 .map(|()| String::new())
-                .map_err(|text| tool::refusal(&text, line)),
+                .map_err(|text| output::refusal(&text, line)),
             _ => Ok(completed(command, simulation.config())
-                .unwrap_or_else(|| deed::words(command, simulation.config()))),
+                .unwrap_or_else(|| action::words(command, simulation.config()))),
         }
     }
 

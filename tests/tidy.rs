@@ -5,127 +5,10 @@
     reason = "a file that cannot be read fails the test"
 )]
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What each layer may use, besides itself. `docs/architecture.md` has the picture.
-const LAYERS: &[(&str, &[&str])] = &[
-    ("kafka", &[]),
-    ("sim", &["kafka"]),
-    ("insight", &["sim", "kafka"]),
-    ("command", &["sim", "kafka"]),
-    ("rehearsal", &["insight", "command", "sim", "kafka"]),
-    (
-        "scenario",
-        &[
-            "import",
-            "input",
-            "command",
-            "rehearsal",
-            "insight",
-            "sim",
-            "kafka",
-        ],
-    ),
-    (
-        "session",
-        &[
-            "scenario",
-            "command",
-            "rehearsal",
-            "insight",
-            "sim",
-            "kafka",
-        ],
-    ),
-    (
-        "report",
-        &[
-            "input", "session", "scenario", "command", "insight", "sim", "kafka",
-        ],
-    ),
-    ("input", &["command"]),
-    ("import", &["command", "sim", "kafka"]),
-    ("home", &["input", "report", "command"]),
-    (
-        "headless",
-        &[
-            "input",
-            "home",
-            "cli",
-            "report",
-            "session",
-            "scenario",
-            "command",
-            "rehearsal",
-            "insight",
-            "sim",
-            "kafka",
-        ],
-    ),
-    (
-        "keys",
-        &[
-            "import", "input", "headless", "report", "scenario", "command", "kafka",
-        ],
-    ),
-    (
-        "swarm",
-        &[
-            "headless", "report", "scenario", "command", "insight", "sim", "kafka",
-        ],
-    ),
-    (
-        "tui",
-        &[
-            "input",
-            "home",
-            "report",
-            "session",
-            "scenario",
-            "command",
-            "rehearsal",
-            "insight",
-            "sim",
-            "kafka",
-        ],
-    ),
-    (
-        "recording",
-        &[
-            "input", "still", "tui", "headless", "report", "session", "scenario", "command",
-            "insight", "sim",
-        ],
-    ),
-    (
-        "still",
-        &["tui", "headless", "report", "session", "scenario", "sim"],
-    ),
-    (
-        "scaffold",
-        &[
-            "import", "cli", "sim", "input", "headless", "report", "scenario", "command", "kafka",
-        ],
-    ),
-    (
-        "lint",
-        &[
-            "import", "cli", "headless", "report", "scenario", "command", "sim", "kafka",
-        ],
-    ),
-    (
-        "diff",
-        &[
-            "headless", "report", "session", "scenario", "command", "sim",
-        ],
-    ),
-    (
-        "cli",
-        &[
-            "import", "tui", "still", "session", "scenario", "command", "insight", "sim", "kafka",
-        ],
-    ),
-];
 /// What engine and arithmetic must not know.
 const FENCED: &[&str] = &[
     "std::fs",
@@ -176,19 +59,6 @@ fn files(folder: &Path, ending: &str) -> Vec<PathBuf> {
     found
 }
 
-/// The top-level module that a source file belongs to.
-fn layer_of(path: &Path) -> String {
-    let inside = path.strip_prefix(root().join("src")).unwrap();
-    let first = inside
-        .components()
-        .next()
-        .unwrap()
-        .as_os_str()
-        .to_string_lossy()
-        .into_owned();
-    first.trim_end_matches(".rs").to_string()
-}
-
 fn report(problems: &[String]) {
     assert!(
         problems.is_empty(),
@@ -206,26 +76,64 @@ fn lines(path: &Path) -> Vec<(usize, String)> {
         .collect()
 }
 
+/// The modules directly under `folder`, each with the siblings that it imports through `prefix`.
+fn imports(folder: &str, prefix: &str) -> BTreeMap<String, BTreeSet<String>> {
+    let folder = root().join(folder);
+    let path_pattern = regex::Regex::new(&format!(r"{prefix}(?:(\w+)|\{{([^}}]*))")).unwrap();
+    let mut imports = BTreeMap::<String, BTreeSet<String>>::new();
+    for path in files(&folder, "rs") {
+        let relative = path.strip_prefix(&folder).unwrap().with_extension("");
+        let module = relative.iter().next().unwrap().to_str().unwrap();
+        let text = fs::read_to_string(&path).unwrap();
+        let code: String = text
+            .lines()
+            .filter(|line| !line.trim_start().starts_with("//"))
+            .collect();
+        let used = imports.entry(module.to_owned()).or_default();
+        for found in path_pattern.captures_iter(&code) {
+            let names = found.get(1).or(found.get(2)).unwrap().as_str().split(',');
+            used.extend(names.map(|name| name.split("::").next().unwrap().trim().to_owned()));
+        }
+        used.retain(|name| name != module && !name.is_empty());
+    }
+    imports
+}
+
 #[test]
-fn layers_use_only_what_is_below_them() {
+fn the_documented_layers_match_the_imports_and_have_no_cycle() {
+    let page = fs::read_to_string(root().join("docs/architecture.md")).unwrap();
+    let section = page
+        .split("\n## ")
+        .find(|it| it.starts_with("Layers"))
+        .unwrap();
+    let mut documented = BTreeMap::new();
+    for row in section.lines().filter(|line| line.starts_with("| `")) {
+        let cells: Vec<_> = row
+            .split('|')
+            .map(|cell| cell.trim_matches([' ', '`']))
+            .collect();
+        let used: BTreeSet<_> = cells[3].split_terminator(", ").map(str::to_owned).collect();
+        for name in &used {
+            assert!(
+                documented.contains_key(name),
+                "{} imports {name}, which is not an earlier row",
+                cells[1]
+            );
+        }
+        documented.insert(cells[1].to_owned(), used);
+    }
+    let mut actual = imports("src", "crate::");
+    actual.retain(|module, _| module != "lib" && module != "bin");
+    assert_eq!(actual, documented, "update docs/architecture.md");
+}
+
+#[test]
+fn only_the_simulation_imports_the_actors() {
     let mut problems = Vec::new();
-    for path in files(&root().join("src"), "rs") {
-        let layer = layer_of(&path);
-        let Some((_, below)) = LAYERS.iter().find(|(name, _)| *name == layer) else {
-            continue;
-        };
-        for (number, line) in lines(&path) {
-            let code = line.split("//").next().unwrap_or("");
-            for (at, _) in code.match_indices("crate::") {
-                let rest = &code[at + "crate::".len()..];
-                let used: String = rest
-                    .chars()
-                    .take_while(|c| c.is_alphanumeric() || *c == '_')
-                    .collect();
-                let is_layer = LAYERS.iter().any(|(name, _)| *name == used);
-                if is_layer && used != layer && !below.contains(&used.as_str()) {
-                    problems.push(format!("{}:{number}: {layer} uses {used}", path.display()));
-                }
+    for (module, used) in imports("src/sim", "crate::sim::") {
+        for actor in ["producer", "consumer", "cluster", "simulation"] {
+            if used.contains(actor) && module != "simulation" && module != "tests" {
+                problems.push(format!("sim::{module} imports sim::{actor}"));
             }
         }
     }
@@ -302,16 +210,4 @@ fn every_scenario_opens_with_the_question_that_it_answers() {
         }
     }
     report(&problems);
-}
-
-#[test]
-fn the_map_names_every_room() {
-    let map = fs::read_to_string(root().join("docs/architecture.md")).unwrap();
-    let missing: Vec<_> = LAYERS
-        .iter()
-        .map(|(layer, _)| *layer)
-        .filter(|layer| !map.contains(&format!("src/{layer}")))
-        .map(ToString::to_string)
-        .collect();
-    report(&missing);
 }

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
+use crate::app::screenshot::Background;
 use crate::sim::time::SimSpan;
-use crate::still::Background;
 use crate::tui::pane::Pane;
 
 use super::LooksArgs;

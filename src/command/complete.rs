@@ -8,9 +8,9 @@ use crate::kafka::config::{ConfigKey, broker, topic};
 use crate::kafka::error::ErrorCode;
 
 use super::grammar::Line;
-use super::inspect::LOG_DIR;
 use super::names::Names;
 use super::setting::{self, ClientVersion};
+use super::tools::inspect::LOG_DIR;
 use super::words;
 
 /// Completions offered at once at most.

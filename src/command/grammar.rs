@@ -3,21 +3,18 @@
 //! Names stay strings here; `parse` looks them up. An argument's id says what it names, which is
 //! how completion knows what to offer.
 
-mod configs;
-mod groups;
-mod inspect;
-mod topics;
-
 use clap::{Parser, Subcommand};
 
 use crate::sim::time::SimSpan;
 
 use super::units;
 
-pub(super) use configs::{KafkaConfigs, TopicVerb};
-pub(super) use groups::{KafkaConsumerGroups, KafkaGetOffsets};
-pub(super) use inspect::{KafkaDumpLog, KafkaFeatures, KafkaMetadataQuorum, QuorumVerb};
-pub(super) use topics::KafkaTopics;
+pub(super) use super::tools::configs::flags::{KafkaConfigs, TopicVerb};
+pub(super) use super::tools::consumer_groups::flags::{KafkaConsumerGroups, KafkaGetOffsets};
+pub(super) use super::tools::inspect::flags::{
+    KafkaDumpLog, KafkaFeatures, KafkaMetadataQuorum, QuorumVerb,
+};
+pub(super) use super::tools::topics::flags::KafkaTopics;
 
 /// One line.
 #[derive(Debug, Parser)]

@@ -24,9 +24,9 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::CommandProblem;
 use super::reference::usage;
-use super::text::{listed, nearest};
 use super::words::{self, Word};
 use super::{redact, setting};
+use crate::text::strings::{listed, nearest};
 
 /// The longest line that is read, in bytes.
 const LINE_BYTES_MAX: usize = 4096;

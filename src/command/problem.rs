@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-use super::text::escaped;
+use crate::text::strings::escaped;
 
 /// A line that is no command, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]

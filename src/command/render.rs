@@ -12,11 +12,11 @@ use crate::sim::extension::Action;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use super::names::Names;
+use super::tools::configs::brokers;
+use super::tools::reassign_partitions::{self, proposal};
+use super::tools::topics::create;
+use super::tools::{consumer_groups, get_offsets, inspect, leader_election, transactions};
 use super::units::{show_byte_rate, show_duration, show_millionths};
-use super::{
-    broker_configs, election, groups, inspect, new_topics, offsets, proposal, reassign,
-    transactions,
-};
 
 /// The line that [`super::parse`] reads as this command.
 pub fn render(command: &Command, names: &Names) -> String {
@@ -109,12 +109,12 @@ fn tool_line(command: &Command, names: &Names) -> String {
         Command::ElectLeaders {
             election,
             partition,
-        } => election::line(*election, *partition, names),
-        Command::Reassign(reassign) => reassign::line(reassign, names),
+        } => leader_election::line(*election, *partition, names),
+        Command::Reassign(reassign) => reassign_partitions::line(reassign, names),
         Command::AbortTransaction(abort) => transactions::abort_line(abort, names),
         Command::ForceTerminate(id) => transactions::terminate_line(id),
-        Command::CreateTopic(new) => new_topics::create_line(new, names),
-        Command::DeleteTopic(name, if_needless) => new_topics::delete_line(name, *if_needless),
+        Command::CreateTopic(new) => create::create_line(new, names),
+        Command::DeleteTopic(name, if_needless) => create::delete_line(name, *if_needless),
         _ => configs_line(command, names),
     }
 }
@@ -137,11 +137,11 @@ fn configs_line(command: &Command, names: &Names) -> String {
             }
         }
         Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
-            groups::line(command, names)
+            consumer_groups::line(command, names)
         }
         Command::SetBroker { broker, changes } => format!(
             "kafka-configs.sh --alter {}{}",
-            broker_configs::flags(&[*broker], names),
+            brokers::flags(&[*broker], names),
             change_flags(changes)
         ),
         Command::SetTopic { topic, changes } => format!(
@@ -183,13 +183,13 @@ fn inquiry_line(inquiry: &Inquiry, names: &Names) -> String {
         }
         Inquiry::Transactions(inquiry) => transactions::line(inquiry, names),
         Inquiry::FilterTopics(topic, filter) => filter_line(*topic, *filter, names),
-        Inquiry::Groups(_) => groups::line(&Command::Inquire(inquiry.clone()), names),
+        Inquiry::Groups(_) => consumer_groups::line(&Command::Inquire(inquiry.clone()), names),
         Inquiry::DescribeBrokerConfigs(brokers) => format!(
             "kafka-configs.sh --describe {}",
-            broker_configs::flags(brokers, names)
+            brokers::flags(brokers, names)
         ),
         Inquiry::Inspect(inspection) => inspect::line(inspection, names),
-        Inquiry::Offsets(inquiry) => offsets::line(inquiry, names),
+        Inquiry::Offsets(inquiry) => get_offsets::line(inquiry, names),
     }
 }
 

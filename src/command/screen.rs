@@ -8,9 +8,9 @@ use std::path::PathBuf;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::problem::CommandProblem;
-use super::text::nearest;
 use super::units;
 use super::{Names, words};
+use crate::text::strings::nearest;
 
 /// What can be typed, and what it does.
 pub const REFERENCE: &[(&str, &str)] = &[

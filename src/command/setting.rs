@@ -8,7 +8,7 @@ use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 
 use super::problem::CommandProblem;
-use super::text::nearest;
+use crate::text::strings::nearest;
 
 /// A client library with its version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

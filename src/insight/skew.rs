@@ -14,9 +14,9 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{BrokerView, PartitionView};
 
+use super::metrics::reading::Spread;
 use super::names;
 use super::placing::{Placer, Placing, placers};
-use super::reading::Spread;
 
 /// A partition with more than so many times the mean of its topic is flagged.
 pub const FLAG_FACTOR: f64 = 2.0;

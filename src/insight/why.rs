@@ -6,10 +6,10 @@
 //!
 //! Invariants: asking changes nothing; a chain never names an effect twice, so it ends.
 
+mod actions;
 mod cluster;
-mod deeds;
+mod consumers;
 mod producer;
-mod readers;
 
 use super::Insight;
 use super::warning::Subject;

@@ -5,7 +5,7 @@ mod text;
 use serde::Serialize;
 
 use crate::insight::Insight;
-use crate::insight::deed;
+use crate::insight::events::action;
 use crate::insight::ledger::Account;
 use crate::insight::why::Chain;
 use crate::sim::Simulation;
@@ -207,7 +207,7 @@ impl Debrief {
                 .filter(|(at, _)| *at <= now)
                 .map(|(at, command)| Moment {
                     at: at.as_seconds(),
-                    text: deed::words(command, config),
+                    text: action::words(command, config),
                 })
                 .collect(),
             warnings: insight

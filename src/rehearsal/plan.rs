@@ -1,7 +1,7 @@
 //! The specification that a scenario lowers to: alerts, steps, what has to be reached.
 
-use crate::insight::expectation::{Bound, EventCheck};
-use crate::insight::metric::Metric;
+use crate::insight::expect::expectation::{Bound, EventCheck};
+use crate::insight::metrics::metric::Metric;
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
 

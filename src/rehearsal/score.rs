@@ -5,8 +5,8 @@
 
 use serde::Serialize;
 
+use crate::insight::events::message;
 use crate::insight::ledger::Account;
-use crate::insight::sentence;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::plan::Objective;
@@ -88,7 +88,7 @@ pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
             bill.push(Item { what, points });
         }
     };
-    let counted = |count: u32, what| sentence::count(u64::from(count), what);
+    let counted = |count: u32, what| message::count(u64::from(count), what);
     cost(counted(costs.hints, "hint"), costs.hints * HINT);
     let missed = counted(costs.missed, "missed requirement");
     cost(missed, costs.missed * MISSED);

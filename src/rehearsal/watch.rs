@@ -5,10 +5,10 @@
 use std::collections::VecDeque;
 
 use crate::insight::Insight;
-use crate::insight::expectation::EventCheck;
-use crate::insight::judge;
-use crate::insight::metric::Metric;
-use crate::insight::sampler::SeriesId;
+use crate::insight::expect::expectation::EventCheck;
+use crate::insight::expect::judge;
+use crate::insight::metrics::metric::Metric;
+use crate::insight::metrics::sampler::SeriesId;
 use crate::sim::config::Config;
 use crate::sim::fact::Stamped;
 use crate::sim::time::{SimSpan, SimTime};

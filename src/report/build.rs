@@ -12,21 +12,22 @@ use super::model::{
     MetricSummary, OutOfOrder, PartitionSummary, ProducerSummary, Report, SeriesRow, Totals,
     TransactionSummary, Warned, rounded,
 };
-use crate::insight::judge::Outcome;
-use crate::insight::kind::kind_name;
-use crate::insight::latency::Stage;
+use crate::insight::events::kind::kind_name;
+use crate::insight::events::message::sentence;
+use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
-use crate::insight::metric::{Metric, ProducerFigure};
-use crate::insight::sampler::client_metrics;
-use crate::insight::sentence::sentence;
-use crate::insight::series::Bucket;
-use crate::insight::{names, path};
+use crate::insight::metrics::latency::Stage;
+use crate::insight::metrics::metric::{Metric, ProducerFigure};
+use crate::insight::metrics::path;
+use crate::insight::metrics::sampler::client_metrics;
+use crate::insight::metrics::series::Bucket;
+use crate::insight::names;
 use crate::session::Session;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
-use crate::sim::key_places::KeySpan;
 use crate::sim::time::SimSpan;
+use crate::sim::tracking::key_places::KeySpan;
 use crate::sim::view::TransactionView;
 
 impl Report {

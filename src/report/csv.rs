@@ -1,7 +1,7 @@
 //! The sampled series as rows, for spreadsheets and plots.
 
 use super::{Outcome, SeriesRow};
-use crate::command::text::csv_cell;
+use crate::text::strings::csv_cell;
 
 /// The columns.
 const COLUMNS: [&str; 8] = [

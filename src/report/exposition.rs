@@ -6,7 +6,7 @@
 //! its `MBean`, too. librdkafka's statistics have no exporter of their own: they are `librdkafka_`
 //! and their path. What Kafka does not have begins with `kdrill_`.
 
-use crate::insight::metric::{
+use crate::insight::metrics::metric::{
     BrokerFigure, GroupFigure, Metric, PartitionFigure, ProducerFigure, TopicFigure,
 };
 use crate::insight::names;

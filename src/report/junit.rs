@@ -3,7 +3,7 @@
 //! A failed expectation is a failure, an inconclusive one an error, and so is a scenario that
 //! could not be loaded. Times are left out: they would be those of a real clock.
 
-use crate::command::text::escaped_lines;
+use crate::text::strings::escaped_lines;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::{Expected, Outcome, Report};

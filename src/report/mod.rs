@@ -11,10 +11,12 @@ mod json;
 mod junit;
 mod model;
 mod openmetrics;
-pub mod output;
 pub mod serve;
 mod text;
 pub mod trace;
+
+// Public paths of modules that are defined elsewhere.
+pub use crate::os::output;
 
 pub use model::{
     ConsumerSummary, Expected, Fates, Happening, Latencies, LedgerSummary, Measured, MetricSummary,

@@ -4,7 +4,7 @@
 //! `rate()` and alert rules take them as they take those. A bucket gives its last sample. Moments
 //! are those of the scenario's simulated clock (`[scenario] start`).
 
-use crate::command::text::escaped_lines;
+use crate::text::strings::escaped_lines;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use super::model::{Measured, RecordStory};
 use super::{Expected, Happening, Outcome, Report};
-use crate::command::text::escaped;
 use crate::insight::ledger::DuplicateCause;
+use crate::text::strings::escaped;
 
 /// Columns of a line at most.
 const COLUMNS: usize = 80;

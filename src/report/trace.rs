@@ -13,8 +13,8 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
-use crate::insight::event_row::Event;
-use crate::insight::kind::FactKind;
+use crate::insight::events::kind::FactKind;
+use crate::insight::events::row::Event;
 use crate::scenario::Scenario;
 use crate::session::Session;
 use crate::sim::fact::{Fact, Stamped};

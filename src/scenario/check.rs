@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::command::text::{append, escaped};
+use crate::text::strings::{append, escaped};
 
 use super::problem::Paint;
 use super::sources::Source;

@@ -12,12 +12,14 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use crate::command::render_action;
-use crate::command::text::append;
 use crate::sim::command::Command;
 use crate::sim::extension::{Action, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
+use crate::text::strings::append;
 
 use super::{Loaded, Scenario, Source, library, secrets};
+
+pub use crate::os::output::folder_of;
 
 /// A command that was typed: when, what, and its meaning.
 pub type Typed<'a> = (SimTime, &'a str, &'a Command);
@@ -67,14 +69,6 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[TypedAction], path: &Path) 
     texts.push(whole(scenario, &timeline.typed));
     texts.push(whole(scenario, &timeline.all()));
     texts
-}
-
-/// The folder that a file lies in.
-pub fn folder_of(path: &Path) -> &Path {
-    let parent = path.parent();
-    parent
-        .filter(|folder| !folder.as_os_str().is_empty())
-        .unwrap_or(Path::new("."))
 }
 
 /// Whether `read` is the run of `scenario` with what was typed in it.

@@ -10,7 +10,7 @@ use super::problem::{Findings, Problem};
 use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value};
-use crate::input::FileKind;
+use crate::os::input::FileKind;
 
 /// Files in one chain of `extends` at most.
 pub const EXTENDS_DEPTH_MAX: usize = 8;

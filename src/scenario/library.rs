@@ -4,8 +4,8 @@
 
 use include_dir::{Dir, include_dir};
 
-use crate::command::text::nearest;
 use crate::sim::time::SimSpan;
+use crate::text::strings::nearest;
 
 use super::{Level, Overrides, Source, load};
 
@@ -63,7 +63,7 @@ pub struct NoSuchScenario {
 
 impl std::fmt::Display for NoSuchScenario {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let name = crate::command::text::escaped(&self.name);
+        let name = crate::text::strings::escaped(&self.name);
         write!(f, "the embedded library has no `{name}`")?;
         match &self.nearest {
             Some(near) => write!(f, "\ndid you mean `{near}`?"),

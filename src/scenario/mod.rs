@@ -6,7 +6,7 @@
 //! `Scenario` exists only if it is consistent; no text makes this module panic; nothing of a text
 //! reaches a terminal unescaped.
 
-mod check;
+pub(crate) mod check;
 pub mod continued;
 mod extend;
 mod fields;
@@ -22,6 +22,7 @@ mod reference;
 mod render;
 mod schema;
 pub(crate) mod secrets;
+pub mod select;
 mod set;
 mod shape;
 mod sources;
@@ -34,7 +35,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use crate::command::Names;
-use crate::insight::expectation::Expectation;
+use crate::insight::expect::expectation::Expectation;
 use crate::rehearsal::plan::{Plan, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
 use crate::sim::extension::Setup;

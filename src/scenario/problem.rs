@@ -6,23 +6,16 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::command::text::{append, escaped};
+use crate::text::strings::{append, escaped};
 
 use super::render;
 use super::sources::Sources;
 use super::tree::Place;
 
+pub use crate::os::Paint;
+
 /// Problems of one scenario that are kept at most; the others are only counted.
 pub const PROBLEMS_MAX: usize = 100;
-
-/// How text for a terminal is drawn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Paint {
-    /// Letters only.
-    Plain,
-    /// With ANSI colours.
-    Coloured,
-}
 
 /// One thing that is wrong, or (in [`super::Scenario::notes`]) worth knowing.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! The format's reference as Markdown, out of the field tables.
 
-use crate::command::text::append;
+use crate::text::strings::append;
 
 use super::fields::{Kind, Presence, ROOT, TableSpec};
 use super::shape::described;

@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use annotate_snippets::{Annotation, AnnotationKind, Group, Level, Origin, Renderer, Snippet};
 
-use crate::command::text::is_harmless;
 use crate::kafka::config::MASK;
+use crate::text::strings::is_harmless;
 
 use super::problem::{Mark, Paint, Problem};
 use super::sources::Sources;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use crate::command::text::append;
+use crate::text::strings::append;
 
 use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
 use super::shape::described;

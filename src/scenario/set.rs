@@ -135,7 +135,7 @@ pub(crate) fn put(
                 .at(rest[0].place, "no key can follow")),
         },
         None => {
-            let near = crate::command::text::nearest(&first.text, spec.names());
+            let near = crate::text::strings::nearest(&first.text, spec.names());
             Err(
                 Problem::new(format!("unknown key `{}` in {}", first.text, spec.name))
                     .at(first.place, "not known here")
@@ -214,14 +214,14 @@ fn put_in_item(
         None if items.len() == 1 && spec.field(&rest[0].text).is_some() => (0, 0),
         None => {
             let near =
-                crate::command::text::nearest(&rest[0].text, names.iter().map(String::as_str));
+                crate::text::strings::nearest(&rest[0].text, names.iter().map(String::as_str));
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             return Err(Problem::new(format!("no [[{}]] is called that", key.text))
                 .at(rest[0].place, "not there")
                 .maybe(near)
                 .hint(format!(
                     "there is {}",
-                    crate::command::text::listed(&names, "and")
+                    crate::text::strings::listed(&names, "and")
                 )));
         }
     };

@@ -3,10 +3,10 @@
 //! Everything that can be said about a value by itself is said here; what it means together with
 //! others is `lower`'s business, which therefore reads values without complaining about them.
 
-use crate::command::text::{escaped, is_harmless, listed, nearest};
 use crate::command::units::{self, Flaw, Quantity, QuantityError};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{DURATION_MAX, RATE_MAX};
+use crate::text::strings::{escaped, is_harmless, listed, nearest};
 
 use super::fields::{Field, Kind, Presence, TableSpec};
 use super::instant;

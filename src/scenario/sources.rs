@@ -8,8 +8,8 @@ use std::fs::{self};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use crate::command::text::{escaped, nearest};
-use crate::input::{self, FileKind};
+use crate::os::input::{self, FileKind};
+use crate::text::strings::{escaped, nearest};
 
 use super::library;
 use super::problem::{Position, Problem};

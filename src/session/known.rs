@@ -3,7 +3,7 @@
 //! The run is what it is until another command is given: what had happened by the furthest moment
 //! will happen again, so the screen may show it. A command makes all of that unknown.
 
-use crate::insight::event_log::Marker;
+use crate::insight::events::log::Marker;
 use crate::sim::time::SimTime;
 
 /// What had happened by the furthest moment.

@@ -3,7 +3,7 @@
 //! Runs are compared by their digests, over everything that was said. Up to the moment at which
 //! they part they are one run; after it nothing that one does says anything about the other.
 
-use crate::insight::sentence::sentence;
+use crate::insight::events::message::sentence;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 

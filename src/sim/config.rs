@@ -20,8 +20,8 @@ use crate::kafka::settings::{
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
-use crate::sim::payload::KnownCurve;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::workload::payload::KnownCurve;
 
 pub use added::Added;
 pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig};

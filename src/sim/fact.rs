@@ -6,6 +6,9 @@
 //! each entity but not across entities, so folds over them must not depend on that order. Both
 //! enter the digest, entity by entity, which needs no order between entities either.
 
+pub(super) mod exception;
+mod flow;
+
 use std::borrow::Cow;
 use std::sync::Arc;
 
@@ -21,9 +24,9 @@ use crate::sim::ids::{
 };
 use crate::sim::time::{SimSpan, SimTime};
 
-pub use crate::sim::exception::{ErrorClass, Exception, Remedy};
-pub use crate::sim::flow::{Acknowledged, Appended, Consumed, Flow, UnassignedEnd};
-pub use crate::sim::segments::Retention;
+pub use crate::sim::fact::exception::{ErrorClass, Exception, Remedy};
+pub use crate::sim::fact::flow::{Acknowledged, Appended, Consumed, Flow, UnassignedEnd};
+pub use crate::sim::log::segments::Retention;
 
 /// A fact with its place in the order of the run.
 #[derive(Clone, Debug, PartialEq)]

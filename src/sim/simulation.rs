@@ -4,27 +4,37 @@
 //! ([`Simulation::advance_to`], [`Simulation::step`]) and what happened ([`Simulation::drain`]).
 //! How a run is cut into calls of `advance_to` changes nothing.
 
+mod added;
+pub mod admin;
+mod dispatch;
+pub mod files;
+mod group_views;
+mod replay;
+mod views;
+mod weight;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
-use crate::sim::consumer::{Calls, Consumer};
-use crate::sim::context::Context;
-use crate::sim::event::Event;
+use crate::sim::consumer::Consumer;
 use crate::sim::extension::{Action, Occurrence, Setup};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
-use crate::sim::key_places::KeyPlaces;
-use crate::sim::network::Network;
-use crate::sim::output::{Outbox, Output};
 use crate::sim::producer::Producer;
-use crate::sim::queue::{EventQueue, Rank};
-use crate::sim::read_order::ReadOrder;
-use crate::sim::records::RecordBook;
-use crate::sim::request::Requests;
+use crate::sim::protocol::consumer::Calls;
+use crate::sim::protocol::request::Requests;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::network::Network;
+use crate::sim::runtime::output::{Outbox, Output};
+use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::key_places::KeyPlaces;
+use crate::sim::tracking::read_order::ReadOrder;
+use crate::sim::tracking::records::RecordBook;
 use crate::sim::workload::{KeyTables, KeyTallies, keys_of_loads};
 
 /// The smallest step of time.

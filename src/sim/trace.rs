@@ -6,7 +6,7 @@
 //! everything else is rare, and told always.
 
 use crate::kafka::error::ErrorCode;
-use crate::sim::exception::ErrorClass;
+use crate::sim::fact::exception::ErrorClass;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 

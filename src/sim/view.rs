@@ -3,6 +3,8 @@
 //! Looking never changes anything: every method of [`View`] takes `&self` and computes what a real
 //! client or broker would show at this moment.
 
+pub(crate) mod quorum;
+
 use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
@@ -18,7 +20,7 @@ use crate::sim::ids::{
 };
 use crate::sim::time::{SimSpan, SimTime};
 
-pub use crate::sim::history::{Content, LogBatch, Stamp};
+pub use crate::sim::log::batches::{Content, LogBatch, Stamp};
 
 /// A producer's application and client.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::insight::judge::Outcome;
-use crate::insight::sentence::sentence;
+use crate::insight::events::message::sentence;
+use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::plan::{AlertRule, StepRule};
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};

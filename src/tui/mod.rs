@@ -25,7 +25,6 @@ pub mod listing;
 pub mod model;
 pub mod mouse;
 pub mod msg;
-pub mod number;
 pub mod pace;
 pub mod pane;
 pub mod panel;
@@ -49,6 +48,9 @@ mod tour;
 pub mod update;
 pub mod widget;
 pub mod zoom;
+
+// Public paths of modules that are defined elsewhere.
+pub use crate::text::number;
 
 pub use app::show;
 pub use draw::draw;

@@ -1,6 +1,6 @@
 //! The command prompt: a line, what was typed before, and what its last word could become.
 
-use crate::home::HISTORY_LINES_MAX;
+use crate::os::home::HISTORY_LINES_MAX;
 use crate::tui::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
 use crate::tui::msg::{Completion, Trouble};
 

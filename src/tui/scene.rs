@@ -1,11 +1,11 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
 use crate::command::screen::Branch;
-use crate::insight::event_row::{Event, Row};
-use crate::insight::expectation::Bound;
-use crate::insight::metric::{Metric, PartitionFigure, TopicFigure};
+use crate::insight::events::row::{Event, Row};
+use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::metric::{Metric, PartitionFigure, TopicFigure};
+use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
-use crate::insight::series::Bucket;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::rehearsal::plan::Condition;
 use crate::session::Session;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::command::screen::Moment;
-use crate::insight::kind::{Severity, severity};
+use crate::insight::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::time::SimTime;

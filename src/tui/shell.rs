@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use ratatui::buffer::Buffer;
 
 use crate::command::redact;
-use crate::home::State;
-use crate::insight::sentence::count;
+use crate::insight::events::message::count;
+use crate::os::home::State;
 use crate::report::serve::Exporter;
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};

@@ -76,7 +76,7 @@ impl Zoom {
         match self {
             Self::Whole => "whole run".to_owned(),
             Self::Last(span) => {
-                format!("last {}", crate::tui::number::moment(SimTime::ZERO + span))
+                format!("last {}", crate::text::number::moment(SimTime::ZERO + span))
             }
         }
     }

@@ -24,6 +24,7 @@ mod operator;
 mod plain;
 mod prometheus;
 mod rehearse;
+mod released_paths;
 mod replica_tools;
 mod safety;
 mod sandbox;

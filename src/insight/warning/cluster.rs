@@ -1,8 +1,8 @@
 //! Diagnoses about brokers, topics and the run as a whole.
 
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict, bytes};
+use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::sentence::count;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;

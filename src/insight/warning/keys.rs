@@ -1,8 +1,8 @@
 //! Diagnoses about single keys, in topics whose records are remembered one by one.
 
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::sentence::count;
 
 /// Records of one key are on several partitions.
 pub(super) struct SplitKeys;

@@ -2,7 +2,7 @@
 
 use super::evidence::SECONDS;
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
-use crate::insight::sentence::count;
+use crate::insight::events::message::count;
 use crate::sim::config::ClientConfig;
 
 /// Records a batch below which batching does nothing.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
 use crate::insight::placing::{Placer, placers};
-use crate::insight::reading::of_topic;
 use crate::insight::skew::{self, Finding};
 use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;

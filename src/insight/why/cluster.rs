@@ -2,10 +2,10 @@
 
 use super::producer::DISK_BEHIND;
 use super::{Case, Cause, Effect, Link};
-use crate::insight::metric::{BrokerFigure, Metric};
+use crate::insight::events::message::state_words;
+use crate::insight::metrics::metric::{BrokerFigure, Metric};
+use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::insight::sentence::state_words;
-use crate::insight::series::Series;
 use crate::insight::warning::bytes;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};

@@ -1,10 +1,10 @@
 //! What holds producers up.
 
 use super::{Case, Cause, Effect, Link};
-use crate::insight::metric::{Metric, OwnFigure};
+use crate::insight::events::message::count;
+use crate::insight::metrics::metric::{Metric, OwnFigure};
+use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::insight::sentence::count;
-use crate::insight::series::Series;
 use crate::insight::warning::bytes;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};

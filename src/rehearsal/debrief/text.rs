@@ -1,6 +1,6 @@
 //! A debrief as Markdown.
 
-use crate::command::text::{append, escaped};
+use crate::text::strings::{append, escaped};
 
 use super::{Debrief, Moment};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::insight::names;
-use crate::insight::story::{self, Story};
+use crate::insight::record_trace::record::{self, Story};
 use crate::report::model::{RecordStory, StoryStep, rounded};
 use crate::session::Session;
 use crate::sim::config::Config;
@@ -18,7 +18,7 @@ pub(super) fn of(session: &Session, topic: TopicIndex) -> BTreeMap<String, Vec<R
     let config = simulation.config();
     let mut told = BTreeMap::new();
     for key in simulation.traced_keys() {
-        let mut stories = story::stories(insight.diary(), simulation, key);
+        let mut stories = record::stories(insight.diary(), simulation, key);
         stories.retain(|story| story.partition.name().topic == topic);
         // Those in trouble come first; of each kind the latest are kept.
         stories.sort_by_key(|story| (!story.is_troubled, std::cmp::Reverse(story.number)));

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::insight::metrics::reading::Spread;
 use crate::insight::names;
-use crate::insight::reading::Spread;
 use crate::insight::skew::{self, Finding};
 use crate::report::model::{HotKey, Measured, SkewSummary, TopicSummary, rounded};
 use crate::session::Session;

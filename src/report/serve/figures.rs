@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::insight::inventory;
-use crate::insight::metric::{BrokerFigure, Metric, PartitionFigure, ProducerFigure};
+use crate::insight::metrics::inventory;
+use crate::insight::metrics::metric::{BrokerFigure, Metric, PartitionFigure, ProducerFigure};
 use crate::report::Measured;
 use crate::report::exposition::{Exposed, exposed};
 use crate::report::openmetrics::Families;

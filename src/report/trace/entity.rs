@@ -1,9 +1,10 @@
 //! What a fact can be about, named as the paths of metrics begin: `producer.trips`,
 //! `consumer.timelines`, `broker.2`, `topic.events`, `topic.events.3`, `txn.payouts`.
 
-use crate::command::text::{escaped, nearest};
-use crate::insight::{inventory, names};
+use crate::insight::metrics::inventory;
+use crate::insight::names;
 use crate::sim::config::Config;
+use crate::text::strings::{escaped, nearest};
 
 /// Entities that a message lists at most.
 const LISTED_MAX: usize = 12;

@@ -1,7 +1,7 @@
 //! The fields of each kind of fact. One that is not named here has its producer, if any.
 
 use super::line::Line;
-use crate::insight::event_log::producer_of;
+use crate::insight::events::log::producer_of;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 

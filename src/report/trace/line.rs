@@ -6,13 +6,13 @@ use std::fmt::{Debug, Write as _};
 
 use serde_json::{Map, Value};
 
-use crate::command::text::{escaped, is_harmless};
 use crate::insight::names;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{Exception, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
+use crate::text::strings::{escaped, is_harmless};
 
 /// Fields, and the entities that they name.
 pub(super) struct Line<'a> {
@@ -179,7 +179,7 @@ impl<'a> Line<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::testing::world;
+    use crate::sim::tests::support::world;
 
     #[test]
     fn a_key_is_kept_and_not_obeyed() {

@@ -1,6 +1,5 @@
 //! Brokers and links.
 
-use crate::command::text::{escaped, listed, nearest};
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
@@ -16,6 +15,7 @@ use crate::sim::config::{
 };
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
+use crate::text::strings::{escaped, listed, nearest};
 
 use super::settings::Settings;
 use super::{World, config_file};

@@ -11,7 +11,7 @@ use crate::scenario::read::Fields;
 use crate::sim::command::Command;
 use crate::sim::config::{Call, Config, LoadConfig, ProducerConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::sim::payload::{self, KnownCurve};
+use crate::sim::workload::payload::{self, KnownCurve};
 
 use super::World;
 

@@ -6,14 +6,13 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::command::text::escaped;
 use crate::import::config::{self, Imported, Selection};
 use crate::import::document::Entry;
-use crate::input::FileKind;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
+use crate::os::input::FileKind;
 use crate::scenario::problem::{Findings, Paint, Problem, Problems};
 use crate::scenario::read::Fields;
 use crate::scenario::render;
@@ -21,6 +20,7 @@ use crate::scenario::shape::CONFIG_KEYS_MAX;
 use crate::scenario::sources::{Location, Sources};
 use crate::scenario::tree::{Place, SourceId};
 use crate::sim::config::ClientConfig;
+use crate::text::strings::escaped;
 
 use super::World;
 use super::settings::{Setting, Settings};

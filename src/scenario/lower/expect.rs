@@ -1,11 +1,10 @@
 //! What must hold.
 
-use crate::command::text::{append, listed, nearest};
 use crate::command::units::show_duration;
-use crate::insight::expectation::{
+use crate::insight::events::kind::FactKind;
+use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, Harm, MetricCheck, Reduce, Window,
 };
-use crate::insight::kind::FactKind;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
@@ -13,6 +12,7 @@ use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::{append, listed, nearest};
 
 use super::{World, metric};
 

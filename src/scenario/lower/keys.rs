@@ -4,7 +4,6 @@ mod file;
 pub(super) mod partitions;
 mod spread;
 
-use crate::command::text::escaped;
 use crate::kafka::serializer::{KeySerializer, Unfit};
 use crate::scenario::fields::{Kind, WEIGHTED_KEY_TABLE};
 use crate::scenario::problem::Problem;
@@ -12,6 +11,7 @@ use crate::scenario::read::Fields;
 use crate::scenario::shape::described;
 use crate::scenario::tree::{Node, Place};
 use crate::sim::config::{KEYS_MAX, KeyChoice, KeyConfig};
+use crate::text::strings::escaped;
 
 use super::World;
 

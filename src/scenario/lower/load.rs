@@ -218,7 +218,7 @@ fn throttle(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Throttle> {
     let name = table.text("metric")?;
     let Some(metric) = ProducerMetric::from_name(name) else {
         let known = ProducerMetric::ALL.iter().map(|metric| metric.name());
-        let near = crate::command::text::nearest(name, known);
+        let near = crate::text::strings::nearest(name, known);
         let problem = Problem::new(format!("a producer has no metric `{name}`"));
         world.problem(
             problem

@@ -1,6 +1,6 @@
 //! Paths of metrics in a scenario: `insight` knows which exist, this says it with a caret.
 
-use crate::insight::path;
+use crate::insight::metrics::path;
 use crate::scenario::problem::Problem;
 use crate::scenario::tree::Place;
 use crate::sim::config::Config;

@@ -26,7 +26,7 @@ mod values;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::insight::expectation::Expectation;
+use crate::insight::expect::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::plan::Plan;
 use crate::sim::config::{
@@ -251,7 +251,7 @@ impl<'w> World<'w> {
             return TopicIndex(0);
         }
         let known = self.topics.iter().filter(|topic| topic.existing.is_some());
-        let near = crate::command::text::nearest(name, known.map(|topic| topic.name.as_str()));
+        let near = crate::text::strings::nearest(name, known.map(|topic| topic.name.as_str()));
         let note = Problem::new(format!("the cluster has no topic `{name}`"))
             .at(place, waits)
             .maybe(near);

@@ -1,10 +1,9 @@
 //! What makes a scenario a rehearsal.
 
-use crate::command::text::{append, listed, nearest};
 use crate::command::units::show_duration;
 use crate::command::{self, Names};
-use crate::insight::expectation::EventCheck;
-use crate::insight::path;
+use crate::insight::expect::expectation::EventCheck;
+use crate::insight::metrics::path;
 use crate::rehearsal::plan::{
     AlertRule, Condition, Goal, Objective, Plan, Requirement, Secrecy, StepRule, Sustained, Trigger,
 };
@@ -15,6 +14,7 @@ use crate::scenario::tree::{Node, Value};
 use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
+use crate::text::strings::{append, listed, nearest};
 
 use super::timeline::pointed_at;
 use super::{World, expect, metric};

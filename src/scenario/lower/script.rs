@@ -2,14 +2,15 @@
 
 use std::ops::Range;
 
+use crate::command::CommandProblem;
 use crate::command::units;
 use crate::command::words::{self, Word};
-use crate::command::{CommandProblem, text};
 use crate::kafka::settings::DeliveryReports;
 use crate::scenario::read::Fields;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord, ScriptStep};
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings;
 
 use super::dialect::Dialect;
 use super::timeline::pointed_at;
@@ -67,7 +68,7 @@ fn call(
     let words = words::split(line)
         .map_err(|open| CommandProblem::new("a quote is not closed", open.range))?;
     let Some((verb, rest)) = words.split_first() else {
-        let hint = format!("it can be {}", text::listed(&CALLS, "or"));
+        let hint = format!("it can be {}", strings::listed(&CALLS, "or"));
         return Err(CommandProblem::new("an empty call", 0..line.len()).hint(hint));
     };
     let call = match verb.text.as_str() {
@@ -140,8 +141,10 @@ fn within(call: Call, limit: Option<SimSpan>) -> Call {
 
 fn unknown(name: &str, verb: &Word) -> CommandProblem {
     let problem = CommandProblem::new(format!("unknown call `{name}`"), verb.range.clone());
-    let near = text::nearest(name, CALLS);
-    problem.maybe(near, || format!("it can be {}", text::listed(&CALLS, "or")))
+    let near = strings::nearest(name, CALLS);
+    problem.maybe(near, || {
+        format!("it can be {}", strings::listed(&CALLS, "or"))
+    })
 }
 
 /// The offsets that a group commits in a transaction: the next one to read of each partition.

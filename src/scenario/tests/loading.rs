@@ -1,7 +1,7 @@
 //! What good files become.
 
 use super::*;
-use crate::insight::expectation::{Bound, Check, Window};
+use crate::insight::expect::expectation::{Bound, Check, Window};
 use crate::kafka::hash::murmur2;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{

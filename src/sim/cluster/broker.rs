@@ -7,22 +7,36 @@
 //! Simplification: request handlers are as many as needed (`num.io.threads` never runs out), so
 //! `request-time` is a delay of each Produce request and not a queue.
 
+pub(super) mod cleaner;
+mod consumers;
+pub(super) mod dynamic;
+mod handler;
+mod isr;
+mod key_watch;
+mod leadership;
+mod lifecycle;
+mod produce;
+pub(super) mod quotas;
+pub(super) mod recompression;
+pub(super) mod replication;
+pub(super) mod retention;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::settings::BrokerSettings;
-use crate::sim::cluster::consumers::WireEnd;
-use crate::sim::cluster::isr::IsrRequests;
-use crate::sim::cluster::quotas::ShareKey;
-use crate::sim::cluster::reassign::ReplicationQuota;
+use crate::sim::cluster::broker::consumers::WireEnd;
+use crate::sim::cluster::broker::isr::IsrRequests;
+use crate::sim::cluster::broker::quotas::ShareKey;
+use crate::sim::cluster::controller::reassign::ReplicationQuota;
 use crate::sim::config::BrokerConfig;
-use crate::sim::consumer::CallId;
-use crate::sim::event::{Channel, Message};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::PartitionIndex;
-use crate::sim::metadata::Image;
-use crate::sim::request::RequestId;
+use crate::sim::protocol::consumer::CallId;
+use crate::sim::protocol::metadata::Image;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::runtime::event::{Channel, Message};
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// The incarnation of the processes that run at time zero.

@@ -4,19 +4,28 @@
 //!
 //! Elections are in `election`, in-sync replicas in `isr`, who controls in `quorum`.
 
+mod configs;
+mod creation;
+mod deletion;
+pub(super) mod election;
+mod growth;
+mod placement;
+pub(super) mod quorum;
+pub(super) mod reassign;
+
 use std::ops::Range;
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
-use crate::sim::cluster::election::{Election, Eligible, Retirement};
-use crate::sim::cluster::quorum::TASKS_BEGIN;
-use crate::sim::context::Context;
-use crate::sim::event::Event;
+use crate::sim::cluster::controller::election::{Election, Eligible, Retirement};
+use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
-use crate::sim::metadata::Image;
-use crate::sim::queue::Rank;
+use crate::sim::protocol::metadata::Image;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Producer ids that a broker reserves at once (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).

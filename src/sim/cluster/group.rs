@@ -3,13 +3,16 @@
 //! Source: `ClassicGroup`. What is here is in `__consumer_offsets` in Kafka, so it outlives its
 //! coordinator; what waits for an answer does not.
 
+mod coordinator;
+mod tool;
+
 use std::collections::BTreeMap;
 
 use crate::kafka::settings::Assignor;
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
-use crate::sim::consumer::{CallId, Consumer, Join, MemberId};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::protocol::consumer::{CallId, Join, MemberId};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
 
@@ -145,24 +148,28 @@ impl Group {
 
 impl Cluster {
     /// The members of a group, in the order in which they came.
-    pub fn group_members(&self, index: GroupIndex, consumers: &[Consumer]) -> Vec<GroupMemberView> {
+    pub fn group_members(
+        &self,
+        index: GroupIndex,
+        client_id: impl Fn(ConsumerIndex) -> String,
+    ) -> Vec<GroupMemberView> {
         let members = self.groups[index.index()].members.iter();
         members
             .map(|member| GroupMemberView {
                 consumer: member.consumer,
                 id: member.id,
-                client_id: consumers[member.consumer.index()].client_id().to_owned(),
+                client_id: client_id(member.consumer),
                 assigned: member.assignment.clone(),
             })
             .collect()
     }
 
-    /// A group as seen from outside, with the positions of its members.
+    /// A group as seen from outside, given each assigned partition's consumer and position.
     pub fn group_view(
         &self,
         config: &Config,
         index: GroupIndex,
-        consumers: &[Consumer],
+        owners: &BTreeMap<PartitionIndex, (ConsumerIndex, Option<u64>)>,
     ) -> GroupView {
         let group = &self.groups[index.index()];
         let mut places: BTreeMap<(TopicIndex, u32), PartitionIndex> = BTreeMap::new();
@@ -182,15 +189,6 @@ impl Cluster {
         for &partition in group.committed.keys() {
             let known = &self.partitions[partition.index()];
             places.insert((known.topic, known.number), partition);
-        }
-        let mut owners: BTreeMap<PartitionIndex, (ConsumerIndex, Option<u64>)> = BTreeMap::new();
-        for (place, _) in members() {
-            for assigned in consumers[usize::from(place)].assigned_views() {
-                owners.insert(
-                    assigned.partition,
-                    (ConsumerIndex(place), assigned.position),
-                );
-            }
         }
         let view = |&partition: &PartitionIndex| {
             let owner = owners.get(&partition);

@@ -5,25 +5,25 @@ use std::sync::Arc;
 
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
+use crate::sim::cluster::broker::cleaner::CLEANER_BACKOFF;
+use crate::sim::cluster::broker::dynamic::Dynamic;
+use crate::sim::cluster::broker::quotas::Quotas;
+use crate::sim::cluster::broker::recompression::Recompression;
+use crate::sim::cluster::broker::replication::FetcherState;
+use crate::sim::cluster::broker::retention::RETENTION_DELAY;
 use crate::sim::cluster::broker::{Broker, Connection};
-use crate::sim::cluster::cleaner::CLEANER_BACKOFF;
 use crate::sim::cluster::controller::Controller;
-use crate::sim::cluster::dynamic::Dynamic;
-use crate::sim::cluster::election::Eligible;
+use crate::sim::cluster::controller::election::Eligible;
+use crate::sim::cluster::controller::quorum::Quorum;
 use crate::sim::cluster::group::Group;
-use crate::sim::cluster::quorum::Quorum;
-use crate::sim::cluster::quotas::Quotas;
-use crate::sim::cluster::recompression::Recompression;
-use crate::sim::cluster::replication::FetcherState;
-use crate::sim::cluster::retention::RETENTION_DELAY;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};
 use crate::sim::cluster::{Cluster, Event};
 use crate::sim::config::{Config, ExistingTopic, HistoryDetail, TopicConfig};
 use crate::sim::extension::Setup;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
-use crate::sim::metadata::{Image, PartitionImage, TopicImage};
-use crate::sim::partition::{Partition, Source};
-use crate::sim::queue::{EventQueue, Rank};
+use crate::sim::log::partition::{Partition, Source};
+use crate::sim::protocol::metadata::{Image, PartitionImage, TopicImage};
+use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 
 impl Cluster {

@@ -12,9 +12,9 @@ use std::sync::Arc;
 
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::fetcher::Content;
-use crate::sim::context::Context;
 use crate::sim::fact::{Consumed, Fact, Flow};
 use crate::sim::ids::PartitionIndex;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// Millionths of a record in a record.

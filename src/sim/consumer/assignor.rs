@@ -10,9 +10,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use crate::kafka::settings::Assignor;
-use crate::sim::consumer::call::{MemberId, MemberInfo};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
-use crate::sim::metadata::Image;
+use crate::sim::protocol::consumer::{MemberId, MemberInfo};
+use crate::sim::protocol::metadata::Image;
 
 /// What everybody gets.
 type Assignments = Vec<(MemberId, Vec<PartitionIndex>)>;
@@ -217,7 +217,7 @@ fn leave_what_others_own(members: &[&MemberInfo], assignments: &mut Assignments)
 mod tests {
     use super::*;
     use crate::sim::ids::{ConsumerIndex, TopicPartition};
-    use crate::sim::metadata::TopicImage;
+    use crate::sim::protocol::metadata::TopicImage;
     use proptest::prelude::*;
 
     fn image(counts: &[u32]) -> Image {

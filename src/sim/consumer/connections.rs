@@ -8,11 +8,11 @@
 //! also the one for records; idle connections stay open.
 
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::call::{Ask, CallId, Identity, Wire};
-use crate::sim::context::Context;
-use crate::sim::event::{Event, Message};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::network::{Lane, Way};
+use crate::sim::protocol::consumer::{Ask, CallId, Identity, Wire};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::{Event, Message};
+use crate::sim::runtime::network::{Lane, Way};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 

@@ -5,11 +5,11 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::call::{Ask, Fetch, FetchPart};
 use crate::sim::consumer::connections::{About, Sent};
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::network::Lane;
+use crate::sim::protocol::consumer::{Ask, Fetch, FetchPart};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A fetch request whose session (KIP-227) lists nothing that changed, and each partition that did:

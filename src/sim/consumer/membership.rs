@@ -9,12 +9,12 @@ use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
-use crate::sim::consumer::call::{Answer, Ask, Identity, Join, Joined, Leaving, MemberId};
 use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::consumer::fetcher::Assigned;
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::network::Lane;
+use crate::sim::protocol::consumer::{Answer, Ask, Identity, Join, Joined, Leaving, MemberId};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::MemberStage;
 

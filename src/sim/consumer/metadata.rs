@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::call::Ask;
 use crate::sim::consumer::connections::About;
-use crate::sim::context::Context;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::metadata::Image;
-use crate::sim::network::Lane;
+use crate::sim::protocol::consumer::Ask;
+use crate::sim::protocol::metadata::Image;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A consumer's metadata.

@@ -8,13 +8,13 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::call::{Answer, Ask};
 use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::consumer::fetcher::Position;
-use crate::sim::context::Context;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::network::Lane;
+use crate::sim::protocol::consumer::{Answer, Ask};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Bytes of requests about offsets without their partitions, and of each partition: estimates.

@@ -10,7 +10,7 @@ use crate::kafka::settings::CompressionType;
 use crate::kafka::size::BATCH_OVERHEAD;
 use crate::sim::config::Config;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::sim::payload;
+use crate::sim::workload::payload;
 
 /// How batches of each topic are compressed; nothing at all without a codec.
 #[derive(Clone, Debug, Default)]

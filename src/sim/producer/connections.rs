@@ -9,8 +9,8 @@ use std::collections::VecDeque;
 
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::queue::Rank;
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 

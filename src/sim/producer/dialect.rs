@@ -9,19 +9,20 @@ use std::sync::Arc;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
-use crate::sim::context::Context;
-use crate::sim::event::Channel;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
 use crate::sim::ids::PartitionIndex;
-use crate::sim::producer::append::{Route, SendCall, Sent};
+use crate::sim::producer::api::Counts;
+use crate::sim::producer::api::Transacted;
+use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::{Application, Load};
-use crate::sim::producer::client::{Client, Counts};
 use crate::sim::producer::connections::Connections;
+use crate::sim::producer::java::client::Client;
 use crate::sim::producer::rdkafka::Rdkafka;
-use crate::sim::producer::transaction::Transacted;
-use crate::sim::records::{NotedValue, Room};
-use crate::sim::request::RequestId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Channel;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::HashedKey;
 
 /// What a thread remembers of a record that it waits for: a place and a number there, which mean

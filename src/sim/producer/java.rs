@@ -1,5 +1,28 @@
 //! The Java client as its application sees it.
 
+pub(super) mod accumulator;
+pub(super) mod append;
+pub(super) mod batch;
+pub(super) mod buffer_pool;
+mod choice;
+pub(super) mod client;
+mod close;
+mod drain;
+mod expiry;
+pub(super) mod idempotence;
+mod metadata;
+mod metrics;
+mod network;
+mod partitioner;
+mod responses;
+mod retry_backoff;
+mod round_robin;
+mod sender;
+pub(super) mod sleep;
+mod split;
+mod sticky_by_batch;
+pub(super) mod transaction;
+
 use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
@@ -8,20 +31,21 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::settings::Acks;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
-use crate::sim::context::Context;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception, Flow};
 use crate::sim::ids::PartitionIndex;
-use crate::sim::producer::append::{Route, SendCall, Sent};
+use crate::sim::producer::api::Transacted;
+use crate::sim::producer::api::{Closing, Counts};
+use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::{Application, InHand, Load};
-use crate::sim::producer::batch::Stage;
-use crate::sim::producer::client::{Client, Closing, Counts, Woken};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
-use crate::sim::producer::transaction::Transacted;
-use crate::sim::records::{NotedValue, Room};
-use crate::sim::request::RequestId;
+use crate::sim::producer::java::batch::Stage;
+use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::protocol::request::RequestId;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::HashedKey;
 
 impl Client {

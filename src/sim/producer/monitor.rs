@@ -55,7 +55,7 @@ pub(super) enum From {
 mod tests {
     use super::*;
     use crate::kafka::metric_name::ProducerMetric;
-    use crate::sim::testing::{Run, TRIPS, load, world};
+    use crate::sim::tests::support::{Run, TRIPS, load, world};
 
     fn at(ms: u64) -> SimTime {
         SimTime::from_millis(ms)

@@ -5,15 +5,15 @@ use crate::kafka::rdkafka_partitioner::Choice;
 use crate::sim::config::{ClientConfig, Pacing};
 use crate::sim::fact::Node;
 use crate::sim::ids::TopicIndex;
-use crate::sim::network::Network;
 use crate::sim::producer::Producer;
 use crate::sim::producer::application::{Application, Thread, Waiting};
-use crate::sim::producer::batch::{Origin, Stage};
-use crate::sim::producer::client::Client;
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Library, with_client};
-use crate::sim::producer::idempotence::ProducerIdState;
-use crate::sim::request::Requests;
+use crate::sim::producer::java::batch::{Origin, Stage};
+use crate::sim::producer::java::client::Client;
+use crate::sim::producer::java::idempotence::ProducerIdState;
+use crate::sim::protocol::request::Requests;
+use crate::sim::runtime::network::Network;
 use crate::sim::time::SimTime;
 use crate::sim::view::{
     BufferView, ConnectionState, ConnectionView, ProcessState, ProducerTotals, ProducerView,

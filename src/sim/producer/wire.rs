@@ -1,12 +1,12 @@
 //! What every client does with its connections, whichever library it is: segments and requests on
 //! the link, and sockets that the kernel closes.
 
-use crate::sim::context::Context;
-use crate::sim::event::{Channel, Event, Message};
 use crate::sim::fact::Node;
-use crate::sim::network::{Lane, Way};
 use crate::sim::producer::connections::{Connections, Slot};
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::{Channel, Event, Message};
+use crate::sim::runtime::network::{Lane, Way};
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 

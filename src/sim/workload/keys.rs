@@ -7,7 +7,7 @@ use crate::kafka::hash::{murmur2, to_positive};
 use crate::kafka::rdkafka_partitioner::{RdkafkaPartitioner, fnv1a};
 use crate::kafka::size::{RecordSize, payload_bytes};
 use crate::sim::config::{ClientConfig, KeyChoice, KeyConfig};
-use crate::sim::rng::Stream;
+use crate::sim::runtime::rng::Stream;
 
 /// The keys of a load, shared by all producers and threads that draw from the same ones: what a
 /// draw touches has to stay in the processor's cache, however many producers there are.
@@ -250,7 +250,7 @@ fn alias_table(weights: &[f64]) -> Vec<(u32, u32)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::rng::Purpose;
+    use crate::sim::runtime::rng::Purpose;
 
     fn source(choice: KeyChoice, count: usize) -> KeySource {
         let keys = (0..count)

@@ -5,14 +5,14 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::insight::metric::{GroupFigure, Metric};
+use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::names;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
 use crate::sim::view::{
     ConsumerView, GroupPartitionView, GroupState, GroupView, LoopState, MemberStage, ProcessState,
 };
+use crate::text::number;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;

@@ -8,13 +8,13 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
-use crate::insight::judge::Outcome;
-use crate::insight::metric::{Metric, OwnFigure};
+use crate::insight::expect::judge::Outcome;
+use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{GroupView, ProducerTotals};
-use crate::tui::number;
+use crate::text::number;
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;

@@ -6,8 +6,8 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::event_row::Row;
-use crate::insight::kind::Severity;
+use crate::insight::events::kind::Severity;
+use crate::insight::events::row::Row;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;

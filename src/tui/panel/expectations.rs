@@ -6,9 +6,9 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::judge::{Judgement, Outcome};
+use crate::insight::expect::judge::{Judgement, Outcome};
+use crate::text::number;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;

@@ -14,10 +14,10 @@ use ratatui::widgets::Widget;
 
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::BufferView;
+use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::panel::{Panel, list, whole};
 use crate::tui::text;

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::judge::Outcome;
+use crate::insight::expect::judge::Outcome;
 use crate::sim::time::SimTime;
 use crate::tui::model::Model;
 use crate::tui::msg::Life;
@@ -156,7 +156,7 @@ fn lags(pace: &Pace, reached: f64) -> bool {
 /// A factor with as many digits as matter.
 fn figure(factor: f64) -> String {
     if factor >= 100.0 {
-        crate::tui::number::count(factor.round() as u64)
+        crate::text::number::count(factor.round() as u64)
     } else if factor >= 10.0 {
         format!("{factor:.0}")
     } else if factor >= 1.0 {

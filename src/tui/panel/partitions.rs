@@ -9,12 +9,12 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::reading::Spread;
+use crate::insight::metrics::reading::Spread;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::text::number;
 use crate::tui::listing::{Listing, SortKey};
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::shorten::Shortener;
 use crate::tui::text;

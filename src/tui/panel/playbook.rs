@@ -7,9 +7,9 @@ use ratatui::text::{Line, Span};
 
 use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
+use crate::text::number;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;

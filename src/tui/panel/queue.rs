@@ -9,13 +9,13 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use crate::insight::metric::{Metric, OwnFigure};
+use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::view::{QueueView, RdkafkaFigure};
+use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::panel::{Panel, list, whole};

@@ -6,14 +6,14 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metric::{Metric, OwnFigure};
+use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{QueueView, ThreadState};
+use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::wait::{axis_label, axis_top, thread_lines, thresholds};
 use crate::tui::panel::{Panel, list, whole};

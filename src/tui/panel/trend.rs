@@ -5,17 +5,19 @@ use ratatui::layout::Rect;
 
 use ratatui::widgets::Widget;
 
-use crate::insight::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
-use crate::insight::{names, path};
+use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
+use crate::insight::metrics::path;
+use crate::insight::names;
 use crate::rehearsal::plan::Condition;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
 use crate::sim::time::SimSpan;
+use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
+use crate::tui::text;
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
 use crate::tui::widget::sparkline::Sparkline;
-use crate::tui::{number, text};
 
 /// Cells and lines of a chart with its heading, at least.
 const WIDTH_MIN: u16 = 32;

@@ -14,15 +14,15 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use crate::insight::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
+use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list, whole};
 use crate::tui::scene::Scene;

@@ -6,8 +6,8 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::warning::{Standing, Warning};
+use crate::text::number;
 use crate::tui::model::Extent;
-use crate::tui::number;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;

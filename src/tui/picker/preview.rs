@@ -9,7 +9,7 @@ use super::Picker;
 use crate::command;
 use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
-use crate::tui::number;
+use crate::text::number;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::frame::{Title, inside};

@@ -1,7 +1,7 @@
 //! What changed since the last look, in lines: events, warnings, alerts, steps, expectations.
 
-use crate::insight::kind::{Severity, severity};
-use crate::insight::sentence::sentence;
+use crate::insight::events::kind::{Severity, severity};
+use crate::insight::events::message::sentence;
 use crate::insight::warning::Standing;
 use crate::sim::time::SimTime;
 use crate::tui::cue::{News, What};

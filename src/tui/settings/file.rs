@@ -11,9 +11,9 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use toml_edit::{Document, DocumentMut, Item, TableLike, Value};
 
 use super::{Setting, Settings, describe, meant, word, words};
-use crate::command::text::{escaped, is_harmless, listed, nearest};
-use crate::input::{self, FileKind};
-use crate::report::output::Destination;
+use crate::os::input::{self, FileKind};
+use crate::os::output::Destination;
+use crate::text::strings::{escaped, is_harmless, listed, nearest};
 use crate::tui::key::Key;
 use crate::tui::keymap::ACTIONS;
 use crate::tui::pane::Pane;
@@ -58,7 +58,7 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
 
 /// Writes one setting into the file, which is made where there is none.
 pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()> {
-    let _lock = crate::home::lock(path)?;
+    let _lock = crate::os::home::lock(path)?;
     let text = match input::read(path, FileKind::Script) {
         Err(error) if error.kind() == ErrorKind::NotFound => describe::template(),
         read => read?,

@@ -358,7 +358,7 @@ impl Chart<'_> {
         };
         let mut free = 0;
         for at in self.window.ticks((plot.width / 9).max(1)) {
-            let label = crate::tui::number::moment(at);
+            let label = crate::text::number::moment(at);
             let Some(column) = self.window.column(at, plot.width) else {
                 continue;
             };

@@ -13,16 +13,17 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::cluster::transaction::peers::{PeerAsk, PeerCallId};
+use crate::sim::cluster::transaction::peers::PeerAsk;
 use crate::sim::cluster::transaction::state_log::Then;
 use crate::sim::cluster::transaction::{IdPlace, Transactions};
-use crate::sim::context::Context;
-use crate::sim::event::Event;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::queue::Rank;
+use crate::sim::log::transactions::producer_states::Marker;
+use crate::sim::protocol::PeerCallId;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
-use crate::sim::transactions::producer_states::Marker;
 
 /// A marker that could not be written is sent again after this long.
 const MARKER_RETRY: SimSpan = SimSpan::from_millis(10);

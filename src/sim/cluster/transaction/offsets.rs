@@ -11,10 +11,10 @@ use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::AddAsk;
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
-use crate::sim::request::RequestId;
-use crate::sim::transactions::ask::{TxnAnswer, TxnAsk};
+use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::transaction::{TxnAnswer, TxnAsk};
+use crate::sim::runtime::context::Context;
 
 impl Cluster {
     /// `TxnOffsetCommit` at a group's coordinator: the first of a transaction needs the word of

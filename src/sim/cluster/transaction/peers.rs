@@ -15,12 +15,13 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::cluster::transaction::markers::MarkerOrder;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::context::Context;
-use crate::sim::event::{Event, Message};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::network::{Lane, Way};
-use crate::sim::queue::Rank;
-use crate::sim::request::RequestId;
+use crate::sim::protocol::PeerCallId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::{Event, Message};
+use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
 /// One way over a broker's loopback interface: an estimate.
@@ -28,13 +29,6 @@ const LOOPBACK: SimSpan = SimSpan::from_micros(50);
 /// Bytes of a call without its parts, and of each part: estimates.
 const CALL_BYTES: u32 = 120;
 const PART_BYTES: u32 = 30;
-
-/// A call's place in the slab, and how often that place was used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PeerCallId {
-    slot: u32,
-    uses: u32,
-}
 
 /// All calls between brokers that are under way.
 #[derive(Clone, Debug, Default)]

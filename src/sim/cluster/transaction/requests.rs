@@ -12,10 +12,10 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::{Decision, Participant, TransactionMetadata};
 use crate::sim::cluster::transaction::state_log::{Adder, Then};
 use crate::sim::cluster::transaction::{IdPlace, Loaded};
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::request::RequestId;
-use crate::sim::transactions::ask::{CoordinatorKey, Owner, TxnAnswer, TxnAsk};
+use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::transaction::{CoordinatorKey, Owner, TxnAnswer, TxnAsk};
+use crate::sim::runtime::context::Context;
 
 /// Bytes of an answer to a transactional request: an estimate.
 const RESPONSE_BYTES: u32 = 50;

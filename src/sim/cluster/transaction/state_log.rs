@@ -11,18 +11,18 @@ use crate::kafka::transaction::NO_PRODUCER_EPOCH;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Space;
 use crate::sim::cluster::transaction::metadata::{Participant, TransactionMetadata};
-use crate::sim::cluster::transaction::peers::PeerCallId;
 use crate::sim::cluster::transaction::terminate::ask_again;
 use crate::sim::cluster::transaction::{IdPlace, Loaded};
-use crate::sim::context::Context;
-use crate::sim::event::Event;
 use crate::sim::fact::Fact;
-use crate::sim::history::{LogBatch, Stamp};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::queue::Rank;
-use crate::sim::request::RequestId;
+use crate::sim::log::batches::{LogBatch, Stamp};
+use crate::sim::protocol::PeerCallId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::transaction::TxnAnswer;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
-use crate::sim::transactions::ask::TxnAnswer;
 use crate::sim::view::EndedBy;
 
 /// Bytes of a record of `__transaction_state` with its batch, and of each partition in it: with a

@@ -17,9 +17,9 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::IdPlace;
 use crate::sim::cluster::transaction::metadata::Decision;
 use crate::sim::cluster::transaction::state_log::Then;
-use crate::sim::context::Context;
-use crate::sim::event::Event;
-use crate::sim::queue::Rank;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
 /// `transaction.timeout.ms` that the id has afterwards: the admin client's `request.timeout.ms`.

@@ -8,10 +8,10 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Broker;
 use crate::sim::cluster::transaction::IdPlace;
 use crate::sim::cluster::transaction::state_log::Then;
-use crate::sim::context::Context;
-use crate::sim::event::Event;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::queue::{EventQueue, Rank};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 
 impl Cluster {

@@ -25,11 +25,11 @@ use crate::sim::command::{
     AbortTransaction, HangingScope, TransactionToAbort, TransactionsInquiry,
 };
 use crate::sim::config::Config;
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
-use crate::sim::partition::ProducerState;
+use crate::sim::log::partition::ProducerState;
+use crate::sim::log::transactions::producer_states::ProducerStates;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::transactions::producer_states::ProducerStates;
 
 const NO_LEADER: &str = "the partition has no leader that answers";
 const NO_COORDINATOR: &str = "its coordinator does not answer";
@@ -337,7 +337,7 @@ impl Cluster {
     }
 }
 
-impl crate::sim::partition::Partition {
+impl crate::sim::log::partition::Partition {
     /// What its leader knows of producers, by their ids (`UnifiedLog.activeProducers`).
     pub fn active_producers(&self) -> Vec<ActiveProducer> {
         let plain = self.plain_producers().map(ProducerState::active);

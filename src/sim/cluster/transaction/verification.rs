@@ -11,16 +11,17 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::cluster::transaction::peers::{AddAsk, PeerAsk, PeerCallId};
+use crate::sim::cluster::transaction::peers::{AddAsk, PeerAsk};
 use crate::sim::cluster::transaction::state_log::Adder;
-use crate::sim::context::Context;
-use crate::sim::event::Event;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::queue::Rank;
-use crate::sim::request::RequestId;
+use crate::sim::log::transactions::producer_states::Need;
+use crate::sim::protocol::PeerCallId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::transaction::{Owner, TxnAsk};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::transactions::ask::{Owner, TxnAsk};
-use crate::sim::transactions::producer_states::Need;
 
 /// A request that waits for the coordinator's word.
 #[derive(Clone, Debug)]

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
 use crate::sim::config::{AtEnd, AwaitAcks, Call, OnRefused, Pacing, ScriptRecord};
-use crate::sim::context::Context;
 use crate::sim::fact::{BlockedOn, Exception, Fact, Flow, Limit};
-use crate::sim::producer::append::{Route, SendCall, Sent};
+use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::thread::{InHand, Said, Thread, Waiting};
 use crate::sim::producer::application::{Application, Wish};
 use crate::sim::producer::dialect::Dialect;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Waits shorter than this are not worth a fact.

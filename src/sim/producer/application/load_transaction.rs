@@ -9,13 +9,14 @@ use std::sync::Arc;
 
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::{Call, LoadConfig, LoadTransaction, OnFenced, TransactionEnd};
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
+use crate::sim::fact::exception::Remedy;
 use crate::sim::fact::{BlockedOn, Exception, Fact};
+use crate::sim::producer::api::Outcome;
+use crate::sim::producer::api::Transacted;
 use crate::sim::producer::application::thread::Waiting;
 use crate::sim::producer::application::{Application, Wish};
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::producer::transaction::{Outcome, Transacted};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 
 /// The transactions of all loads of one application.

@@ -1,15 +1,15 @@
 //! What a client tells its application's threads, and what that means to those that wait.
 
 use crate::sim::config::OnFailed;
-use crate::sim::context::Context;
 use crate::sim::fact::{BlockedOn, Fact, Limit};
-use crate::sim::producer::append::Route;
+use crate::sim::producer::api::Route;
 use crate::sim::producer::application::Application;
 use crate::sim::producer::application::call::BACKLOG_MAX;
 use crate::sim::producer::application::thread::{InHand, Thread, Waiting};
-use crate::sim::producer::buffer_pool::Waiter;
-use crate::sim::producer::client::Client;
 use crate::sim::producer::dialect::Dialect;
+use crate::sim::producer::java::buffer_pool::Waiter;
+use crate::sim::producer::java::client::Client;
+use crate::sim::runtime::context::Context;
 
 impl Application {
     /// A thread was given the memory that it waited for.

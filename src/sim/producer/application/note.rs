@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use crate::sim::config::{Call, ValueConfig};
-use crate::sim::context::Context;
 use crate::sim::fact::{Fact, Limit};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::application::{Application, InHand};
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::records::{NotedValue, Room};
+use crate::sim::runtime::context::Context;
 use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::tracking::records::{NotedValue, Room};
 
 impl Application {
     /// The record in hand is in a batch now: notes its key, if its topic's records are remembered.

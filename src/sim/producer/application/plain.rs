@@ -6,10 +6,10 @@
 
 use crate::kafka::size::upper_bound_estimate;
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, ValueConfig};
-use crate::sim::context::Context;
-use crate::sim::producer::accumulator::Room;
 use crate::sim::producer::application::{Application, Load};
-use crate::sim::producer::client::Client;
+use crate::sim::producer::java::accumulator::Room;
+use crate::sim::producer::java::client::Client;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::workload::Step;
 

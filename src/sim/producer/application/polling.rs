@@ -2,12 +2,12 @@
 //! `rd_kafka_poll()`, and what happens until there is room.
 
 use crate::sim::config::{OnRefused, Polling};
-use crate::sim::context::Context;
 use crate::sim::fact::BlockedOn;
-use crate::sim::producer::append::OnFull;
+use crate::sim::producer::api::OnFull;
 use crate::sim::producer::application::thread::{Thread, Waiting};
 use crate::sim::producer::application::{Application, Load};
 use crate::sim::producer::dialect::Dialect;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// How long an application polls, or sleeps where somebody else polls, before it tries a full queue

@@ -3,9 +3,9 @@
 use crate::kafka::size::{key_bytes, payload_bytes};
 use crate::sim::producer::application::{Application, InHand, Load, Thread, Waiting};
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::records::NotedValue;
-use crate::sim::replay::Replayed;
 use crate::sim::time::SimTime;
+use crate::sim::tracking::records::NotedValue;
+use crate::sim::workload::replay::Replayed;
 
 impl Application {
     /// Records that a load has read and not sent.

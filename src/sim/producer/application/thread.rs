@@ -7,9 +7,9 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::{Arrival, KeyChoice, KeyConfig};
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::producer::append::{Route, SendCall};
+use crate::sim::producer::api::{Route, SendCall};
 use crate::sim::producer::dialect::Receipt;
-use crate::sim::rng::{Purpose, Stream};
+use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::SimTime;
 use crate::sim::workload::{KeyHash, KeySource, KeyTable, Pace, Step};
 

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use crate::sim::config::Call;
-use crate::sim::context::Context;
 use crate::sim::fact::{BlockedOn, Exception, Fact};
+use crate::sim::producer::api::Transacted;
 use crate::sim::producer::application::Application;
 use crate::sim::producer::application::thread::Waiting;
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::producer::transaction::Transacted;
+use crate::sim::runtime::context::Context;
 
 impl Application {
     /// A transactional call begins: it returns, throws, or waits for its coordinator.

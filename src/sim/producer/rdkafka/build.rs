@@ -9,16 +9,16 @@
 use crate::kafka::settings::CompressionType;
 use crate::kafka::size::{BATCH_OVERHEAD, record_bytes};
 use crate::kafka::wire::{TopicNaming, produce_response_bytes, rdkafka_produce_request_bytes};
-use crate::sim::context::Context;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
-use crate::sim::partition::next_sequence;
+use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::batch::{Batch, BatchId};
 use crate::sim::producer::rdkafka::produce::RECORD_OVERHEAD_MAX;
 use crate::sim::producer::rdkafka::serve::Outgoing;
 use crate::sim::producer::rdkafka::statistics::micros;
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted};
-use crate::sim::request::{ApiKey, Part, RequestId};
+use crate::sim::protocol::request::{ApiKey, Part, RequestId};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::{Trace, TraceStep};
 

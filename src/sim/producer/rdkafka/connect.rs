@@ -5,15 +5,15 @@
 
 use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::wire::api_versions_request_bytes;
-use crate::sim::context::Context;
-use crate::sim::event::Message as Wire;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::serve::{Health, Outgoing, Want};
 use crate::sim::producer::wire::SEGMENT_BYTES;
-use crate::sim::request::ApiKey;
+use crate::sim::protocol::request::ApiKey;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Message as Wire;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 

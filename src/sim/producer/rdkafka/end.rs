@@ -4,12 +4,12 @@
 //! Source: `rd_kafka_flush`, `rd_kafka_purge`, `rd_kafka_destroy`.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
 use crate::sim::fact::{Disconnect, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::TopicIndex;
-use crate::sim::producer::client::Closing;
+use crate::sim::producer::api::Closing;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 use crate::sim::view::ConnectionState;
@@ -67,11 +67,11 @@ impl Rdkafka {
     fn purge_request(
         &mut self,
         ctx: &mut Context<'_>,
-        request: crate::sim::request::RequestId,
+        request: crate::sim::protocol::request::RequestId,
         error: RdkafkaError,
     ) {
         if let Some(part) = ctx.requests.get(request).parts.first().copied()
-            && ctx.requests.get(request).api == crate::sim::request::ApiKey::Produce
+            && ctx.requests.get(request).api == crate::sim::protocol::request::ApiKey::Produce
         {
             let batch = self.batches.take(part.batch);
             self.land(&batch);

@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
 use crate::sim::fact::Disconnect;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::producer::connections::InFlight;
@@ -14,6 +13,7 @@ use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL, exception};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 

@@ -8,7 +8,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::statistics::{BrokerStatistics, api_place, micros};
-use crate::sim::request::{ApiKey, RequestId, Requests};
+use crate::sim::protocol::request::{ApiKey, RequestId, Requests};
 use crate::sim::time::SimTime;
 
 impl Rdkafka {

@@ -10,17 +10,17 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{RdkafkaIdempotence, RdkafkaProducerSettings};
 use crate::kafka::wire::init_producer_id_request_bytes;
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
 use crate::sim::fact::Fact;
-use crate::sim::partition::next_sequence;
+use crate::sim::fact::exception::Remedy;
+use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader, again};
 use crate::sim::producer::rdkafka::serve::Outgoing;
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted};
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for, exception_with};
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Between two attempts to get a producer id, and before the first (`RD_KAFKA_PID_RETRY_…`).

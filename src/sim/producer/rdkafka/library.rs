@@ -7,19 +7,19 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{Acks, RequiredAcks};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
-use crate::sim::context::Context;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
 use crate::sim::ids::PartitionIndex;
-use crate::sim::producer::append::{Route, SendCall, Sent};
+use crate::sim::producer::api::Transacted;
+use crate::sim::producer::api::{Closing, Counts};
+use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::application::{Application, InHand, Load};
-use crate::sim::producer::client::{Closing, Counts};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception, plain};
-use crate::sim::producer::transaction::Transacted;
-use crate::sim::records::{NotedValue, Room};
-use crate::sim::request::RequestId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::{HashedKey, KeyHash};
 
 impl Dialect for Rdkafka {

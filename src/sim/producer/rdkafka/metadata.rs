@@ -8,16 +8,16 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::wire::metadata_request_bytes;
-use crate::sim::context::Context;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::metadata::Image;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader};
 use crate::sim::producer::rdkafka::serve::Outgoing;
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted, Toppar};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL, exception};
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::metadata::Image;
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 

@@ -7,11 +7,11 @@ use std::collections::VecDeque;
 
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::sim::ids::TopicIndex;
-use crate::sim::producer::append::Route;
+use crate::sim::producer::api::Route;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::toppar::Message;
-use crate::sim::records::NotedValue;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::records::NotedValue;
 use crate::sim::workload::HashedKey;
 
 /// A topic as the client knows it.

@@ -5,14 +5,14 @@
 //! becomes a call of its own. Times are those that one call after another would give.
 
 use crate::sim::config::{Arrival, AwaitAcks, HistoryDetail, Pacing, Polling, ValueConfig};
-use crate::sim::context::Context;
 use crate::sim::ids::TopicIndex;
-use crate::sim::producer::append::Route;
+use crate::sim::producer::api::Closing;
+use crate::sim::producer::api::Route;
 use crate::sim::producer::application::{Application, Load};
-use crate::sim::producer::client::Closing;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::toppar::{Message, Signal};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::workload::{HashedKey, Target};
 

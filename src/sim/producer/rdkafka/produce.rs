@@ -6,16 +6,16 @@ use std::sync::Arc;
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::size::key_bytes;
-use crate::sim::context::Context;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
-use crate::sim::producer::append::{OnFull, Route, SendCall, Sent};
-use crate::sim::producer::client::Closing;
+use crate::sim::producer::api::Closing;
+use crate::sim::producer::api::{OnFull, Route, SendCall, Sent};
 use crate::sim::producer::rdkafka::partitioning::{Knowledge, ToNote, Unassigned};
 use crate::sim::producer::rdkafka::toppar::{Message, Signal};
 use crate::sim::producer::rdkafka::{QueueCount, Rdkafka, Woken, exception, exception_with};
-use crate::sim::records::{NotedValue, Room};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tracking::records::{NotedValue, Room};
 
 /// What a record of the newest format takes beside key, value and headers, at worst
 /// (`RD_KAFKAP_MESSAGE_V2_MAX_OVERHEAD`).

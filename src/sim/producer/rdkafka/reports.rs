@@ -9,13 +9,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::kafka::settings::DeliveryReports;
-use crate::sim::context::Context;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
-use crate::sim::producer::append::Route;
+use crate::sim::producer::api::Route;
 use crate::sim::producer::dialect::Receipt;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken};
+use crate::sim::runtime::context::Context;
 use crate::sim::trace::{Trace, TraceStep};
 
 /// Reports that wait, and who waits for which message.

@@ -4,7 +4,6 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
 use crate::sim::fact::Acknowledged;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
@@ -12,7 +11,8 @@ use crate::sim::producer::rdkafka::reports::{Operation, Outcome, Report};
 use crate::sim::producer::rdkafka::retry::again;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
-use crate::sim::request::{ApiKey, Part, RequestId};
+use crate::sim::protocol::request::{ApiKey, Part, RequestId};
+use crate::sim::runtime::context::Context;
 
 /// Bytes that answers other than those to Produce count for in `rxbytes`: with their frame, nearly.
 const RESPONSE_BYTES: u32 = 66;

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted, Returned};
 use crate::sim::producer::rdkafka::transaction::State;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::{Trace, TraceStep};
 

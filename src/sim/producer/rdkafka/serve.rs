@@ -7,14 +7,14 @@
 use std::collections::VecDeque;
 
 use crate::kafka::settings::RdkafkaProducerSettings;
-use crate::sim::context::Context;
-use crate::sim::event::Message as Wire;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::producer::client::Closing;
+use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::InFlight;
 use crate::sim::producer::rdkafka::toppar::{Drain, First, Signal, WakeRule};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
-use crate::sim::request::{ApiKey, RequestId};
+use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Message as Wire;
 use crate::sim::time::{NANOS_PER_MILLI, SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 

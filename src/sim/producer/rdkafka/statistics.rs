@@ -7,7 +7,7 @@
 //! Source: `rd_kafka_stats_emit_all`.
 
 use crate::kafka::rdkafka_window::{RdkafkaWindow, RdkafkaWindowFigures};
-use crate::sim::request::ApiKey;
+use crate::sim::protocol::request::ApiKey;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// How often windows are emitted where the configuration says never.

@@ -1,8 +1,8 @@
 //! What a librdkafka client looks like from outside. Nothing here changes anything.
 
-use crate::sim::network::Network;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::toppar::Toppar;
+use crate::sim::runtime::network::Network;
 use crate::sim::time::SimTime;
 use crate::sim::view::{ConnectionView, QueueView, TransactionalClientView};
 

@@ -3,8 +3,8 @@
 use ratatui::layout::Rect;
 
 use super::{Fill, Outlook, axis_label};
-use crate::insight::metric::{Metric, OwnFigure, ProducerFigure};
-use crate::insight::series::Series;
+use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
+use crate::insight::metrics::series::Series;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;

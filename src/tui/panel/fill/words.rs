@@ -4,7 +4,7 @@ use ratatui::text::{Line, Span};
 
 use super::{Fill, Outlook};
 use crate::sim::time::SimSpan;
-use crate::tui::number;
+use crate::text::number;
 use crate::tui::text;
 use crate::tui::widget::chart::Shape;
 use crate::tui::widget::legend::legend;

@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::insight::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
 use crate::sim::view::{TransactionView, TransactionalClientView};
-use crate::tui::number;
+use crate::text::number;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;

@@ -3,9 +3,9 @@
 use ratatui::layout::Rect;
 
 use super::{HotKey, Partitions, QUEUE_BATCHES_MIN, Row, SORT_KEYS, history_cells};
-use crate::insight::metric::{Metric, PartitionFigure};
+use crate::insight::metrics::metric::{Metric, PartitionFigure};
+use crate::insight::metrics::reading::{Spread, lags, of_topic};
 use crate::insight::names;
-use crate::insight::reading::{Spread, lags, of_topic};
 use crate::insight::skew::{self, Cause, Finding};
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;

@@ -7,7 +7,7 @@ use crate::insight::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ThreadState, ThreadView};
-use crate::tui::number;
+use crate::text::number;
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;

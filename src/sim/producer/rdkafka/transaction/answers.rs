@@ -6,8 +6,7 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionResult;
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
+use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
 use crate::sim::producer::rdkafka::retry::{Lost, backoff_us};
@@ -15,9 +14,10 @@ use crate::sim::producer::rdkafka::transaction::calls::AT_ONCE;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
 use crate::sim::producer::rdkafka::transaction::{Bump, Membership, QuestionKind, Timed};
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
-use crate::sim::request::RequestId;
+use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::transaction::{CoordinatorKey, TxnAnswer, TxnAsk};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::transactions::ask::{CoordinatorKey, TxnAnswer, TxnAsk};
 
 /// While the transaction before is completed, its partitions are asked for again after this.
 const CONCURRENT_INTERVAL: SimSpan = SimSpan::from_millis(20);

@@ -9,15 +9,15 @@ use std::sync::Arc;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::wire::{end_txn_request_bytes, init_producer_id_request_bytes};
-use crate::sim::context::Context;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
 use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
 use crate::sim::producer::rdkafka::transaction::{Membership, QuestionKind, Timed, Transactions};
-use crate::sim::request::ApiKey;
+use crate::sim::protocol::request::ApiKey;
+use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAnswer, TxnAsk};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::transactions::ask::{CoordinatorKey, Owner, Transact, TxnAnswer, TxnAsk};
 use crate::sim::view::ConnectionState;
 
 /// Bytes of a transactional request without the strings in it: an estimate.

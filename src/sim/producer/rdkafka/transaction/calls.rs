@@ -10,18 +10,19 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionResult;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
 use crate::sim::fact::Exception;
+use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::{GroupIndex, TopicPartition};
-use crate::sim::producer::client::Closing;
+use crate::sim::producer::api::Closing;
+use crate::sim::producer::api::Outcome;
+use crate::sim::producer::api::Transacted;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
 use crate::sim::producer::rdkafka::transaction::{
     ApiCall, Caller, Question, QuestionKind, SentOffsets, Stage, Timed, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
-use crate::sim::producer::transaction::{Outcome, Transacted};
+use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// What an immediate timer of librdkafka takes.

@@ -5,15 +5,15 @@
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionResult;
 use crate::kafka::transaction_message::AwaitedOperation;
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
+use crate::sim::fact::exception::Remedy;
+use crate::sim::producer::api::Outcome;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::State;
 use crate::sim::producer::rdkafka::transaction::{
     ApiCall, Bump, Caller, Membership, Question, QuestionKind, Stage, Timed, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
-use crate::sim::producer::transaction::Outcome;
+use crate::sim::runtime::context::Context;
 
 impl Rdkafka {
     /// `commit_transaction()` or `abort_transaction()` begins, or is taken up again.

@@ -5,13 +5,13 @@
 //! `rd_kafka_broker_op_serve` (`RD_KAFKA_OP_PURGE`).
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
 use crate::sim::ids::TopicIndex;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
-use crate::sim::request::ApiKey;
+use crate::sim::protocol::request::ApiKey;
+use crate::sim::runtime::context::Context;
 
 impl Rdkafka {
     /// A batch came back whose transaction is lost: it is not sent again, and nobody knows whether

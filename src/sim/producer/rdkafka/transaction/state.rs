@@ -6,13 +6,13 @@
 use std::sync::Arc;
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::context::Context;
-use crate::sim::exception::Remedy;
 use crate::sim::fact::Fact;
+use crate::sim::fact::exception::Remedy;
+use crate::sim::producer::api::Outcome;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::{Bump, Caller, Stage, Transactions};
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception_for};
-use crate::sim::producer::transaction::Outcome;
+use crate::sim::runtime::context::Context;
 
 /// `rd_kafka_txn_state_t`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,0 +1,13 @@
+//! The subcommands, independent of how their options are parsed.
+
+pub mod catalog;
+pub mod diff;
+pub mod headless;
+pub(crate) mod import_options;
+pub mod keys;
+pub mod lint;
+pub mod recording;
+pub mod rehearse;
+pub mod scaffold;
+pub mod screenshot;
+pub mod swarm;

@@ -1,0 +1,239 @@
+//! Runs without a screen: scenarios one after another, one report, one exit code.
+//!
+//! Invariants: the same [`Session`] as on the screen, in budget slices, so that Ctrl+C is answered
+//! at once; the report is written whole or not at all; what goes to standard error (problems,
+//! notes, progress) never mixes with the report.
+
+mod metrics;
+pub(crate) mod options;
+mod outputs;
+mod pace;
+
+// Public paths of modules that are defined elsewhere.
+pub use super::catalog;
+pub use super::rehearse;
+pub use super::rehearse::attempts;
+pub use super::rehearse::picker as wheel;
+pub use crate::scenario::select;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::app::headless::options::OutputArgs;
+use crate::report::trace::entity;
+use crate::report::{Format, Outcome, Report, render};
+use crate::scenario::{Overrides, Problems, Source};
+use crate::session::{Memory, Session};
+use crate::sim::Progress;
+use crate::sim::time::{SimSpan, SimTime};
+
+use crate::os::open_output;
+
+pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
+
+use crate::os::progress::ProgressLine;
+use crate::scenario::select::select;
+use outputs::Outputs;
+use pace::Pace;
+
+/// Things that happen between two looks at the interrupt flag, about.
+const EVENTS_PER_SLICE: u64 = 100_000;
+/// Simulated time between two looks at the interrupt flag, at most.
+const SLICE: SimSpan = SimSpan::from_seconds(10);
+
+/// What to run, and how.
+#[derive(Clone, Debug, Default)]
+pub struct Request {
+    /// Files, folders, and names of the embedded library.
+    pub scenarios: Vec<PathBuf>,
+    /// Another seed (`--seed`).
+    pub seed: Option<u64>,
+    /// Where to stop (`--until`).
+    pub until: Option<SimSpan>,
+    /// `path=value` (`--set`).
+    pub set: Vec<String>,
+    /// Figures that are sampled beside those that always are (`--metric`).
+    pub metrics: Vec<String>,
+    /// What the report is written as.
+    pub format: Format,
+    /// Where the report goes; `None` is standard output.
+    pub output: Option<PathBuf>,
+    /// What other programs get beside the report.
+    pub outputs: OutputArgs,
+    /// Simulated seconds in a real one while metrics are served (`--speed`); `None` is 1.
+    pub speed: Option<f64>,
+}
+
+/// Runs everything that is asked for and writes the report.
+pub fn run(request: &Request) -> Exit {
+    let interrupted = listen_for_signals(&request.outputs);
+    let destination = match open_output(request.output.as_deref(), &request.scenarios) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
+    };
+    let mut outputs = match Outputs::open(request) {
+        Ok(outputs) => outputs,
+        Err(exit) => return exit,
+    };
+    let mut exit = Exit::Held;
+    let mut outcomes = Vec::new();
+    for wanted in select(&request.scenarios) {
+        let (outcome, code) = match wanted {
+            Ok(source) => one(&source, request, &mut outputs, &interrupted),
+            Err(problem) => {
+                print_error(&problem.to_string());
+                let (scenario, problem) = (problem.wanted.clone(), problem.to_string());
+                (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage)
+            }
+        };
+        exit = exit.merge(code);
+        let Some(outcome) = outcome else { return exit };
+        outcomes.push(outcome);
+    }
+    let nothing_ran = !outcomes
+        .iter()
+        .any(|outcome| matches!(outcome, Outcome::Ran(_)));
+    if nothing_ran && request.format == Format::Text {
+        // What is wrong was said already.
+        return exit.merge(Exit::Usage);
+    }
+    if !nothing_ran && let Err(unwritten) = outputs.commit() {
+        exit = exit.merge(unwritten);
+    }
+    if request.output.is_none() && outputs::prints_trace(&request.outputs) {
+        return exit;
+    }
+    match destination.write(&render(&outcomes, request.format)) {
+        Ok(()) => exit,
+        Err(error) => {
+            print_error(&format!("error: {error}"));
+            exit.merge(Exit::Unwritten)
+        }
+    }
+}
+
+/// A flag that Ctrl+C sets, and SIGTERM where there is a server to stop or half a trace to remove.
+fn listen_for_signals(outputs: &OutputArgs) -> Arc<AtomicBool> {
+    use signal_hook::consts::{SIGINT, SIGTERM};
+    let flag = Arc::new(AtomicBool::new(false));
+    // Without a handler a signal still ends the process, only less gracefully.
+    let _registered = signal_hook::flag::register(SIGINT, Arc::clone(&flag));
+    if outputs.serve_metrics.is_some() || outputs.trace.is_some() {
+        let _registered = signal_hook::flag::register(SIGTERM, Arc::clone(&flag));
+    }
+    flag
+}
+
+/// Runs one scenario: what it amounts to (nothing when broken off), and its exit code.
+fn one(
+    source: &Source,
+    request: &Request,
+    outputs: &mut Outputs<'_>,
+    interrupted: &AtomicBool,
+) -> (Option<Outcome>, Exit) {
+    let name = select::shown(source);
+    let overrides = Overrides {
+        seed: request.seed,
+        set: request.set.clone(),
+        ..Overrides::default()
+    };
+    let loaded = select::open_until(source, overrides, request.until);
+    let inputs = loaded
+        .as_ref()
+        .map_or_else(Problems::files, |it| it.files().to_vec());
+    for output in [&request.output, &request.outputs.trace] {
+        if let Err(exit) = protect_inputs(output.as_deref(), &inputs) {
+            return (None, exit);
+        }
+    }
+    let scenario = match loaded {
+        Ok(scenario) => scenario,
+        Err(problems) => {
+            let problems = problems.render(paint_for(&std::io::stderr()));
+            print_error(&problems);
+            let problem = Outcome::Unloadable {
+                scenario: name,
+                problem: problems,
+            };
+            return (Some(problem), Exit::Usage);
+        }
+    };
+    for note in &scenario.notes {
+        print_error(&note.rendered);
+    }
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    if let Err(problem) = prepare(&mut session, request) {
+        print_error(&problem);
+        let scenario = name;
+        return (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage);
+    }
+    if let Err(exit) = finish(&mut session, request, outputs, interrupted) {
+        return (None, exit);
+    }
+    let report = if request.format.shows_series() {
+        Report::with_series(&session)
+    } else {
+        Report::of(&session)
+    };
+    let exit = Exit::of(&report);
+    (Some(Outcome::Ran(Box::new(report))), exit)
+}
+
+/// Finds what the command line names in this run; in words what is not there.
+fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
+    for wanted in &request.outputs.trace_entity {
+        entity::check(wanted, &session.scenario().config)
+            .map_err(|problem| format!("error: --trace-entity: {problem}"))?;
+    }
+    metrics::ask(session, &request.metrics)
+}
+
+/// Lets `session` run to its end, or to `--until`, and decides what is still open.
+fn finish(
+    session: &mut Session,
+    request: &Request,
+    outputs: &mut Outputs<'_>,
+    interrupted: &AtomicBool,
+) -> Result<(), Exit> {
+    let until = request
+        .until
+        .map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let mut pace = Pace::new(match request.outputs.serve_metrics {
+        Some(_) => request.speed.unwrap_or(1.0),
+        None => f64::INFINITY,
+    });
+    let target = until.min(session.end());
+    let mut progress = ProgressLine::new(&session.scenario().name, target);
+    loop {
+        if interrupted.load(Ordering::Relaxed) {
+            return Err(Exit::Interrupted);
+        }
+        let stop = target.min(session.now() + SLICE).min(pace.due());
+        let advance = outputs.advance(session, stop, EVENTS_PER_SLICE)?;
+        let is_there = advance.progress != Progress::BudgetSpent && target <= advance.reached;
+        if is_there || advance.progress == Progress::Ended {
+            session.finish();
+            return Ok(());
+        }
+        if !outputs::prints_trace(&request.outputs) {
+            progress.show(advance.reached);
+        }
+        pace.wait(advance.reached);
+    }
+}
+
+impl Exit {
+    /// The exit code of one run.
+    pub fn of(report: &Report) -> Self {
+        let codes = report
+            .expectations
+            .iter()
+            .map(|expected| match expected.held {
+                Some(true) => Self::Held,
+                Some(false) => Self::Failed,
+                None => Self::Inconclusive,
+            });
+        codes.fold(Self::Held, Self::merge)
+    }
+}

@@ -1,0 +1,135 @@
+//! What headless runs feed beside their report: a trace, and `/metrics`.
+
+use std::io::{self, BufWriter};
+use std::path::Path;
+
+use super::{Exit, Request, print_error};
+use crate::app::headless::options::OutputArgs;
+use crate::insight::events::message::count;
+use crate::os::output::{Stream, WriteError};
+use crate::report::serve::Exporter;
+use crate::report::trace::{FACTS_MAX, Filter, Trace};
+use crate::session::Session;
+use crate::sim::Advance;
+use crate::sim::time::SimTime;
+
+/// Those that were asked for. Every failure is said on standard error before it is returned.
+pub(super) struct Outputs<'a> {
+    exporter: Option<Exporter>,
+    trace: Option<(&'a Path, Trace<BufWriter<Stream>>)>,
+}
+
+impl<'a> Outputs<'a> {
+    /// Opens them now, so that a long run does not end in a surprise.
+    pub(super) fn open(request: &'a Request) -> Result<Self, Exit> {
+        let args = &request.outputs;
+        let trace = match args.trace.as_deref() {
+            Some(path) => Some((path, open_trace(path, request)?)),
+            None => None,
+        };
+        let exporter = args.serve_metrics.map(Exporter::bind).transpose();
+        let exporter = exporter.map_err(|error| fail(Exit::Usage, error))?;
+        if let Some(exporter) = &exporter {
+            print_error(&format!("serving metrics at {}", exporter.url()));
+        }
+        Ok(Self { exporter, trace })
+    }
+
+    /// [`Session::advance_to`], with all of them looking on.
+    pub(super) fn advance(
+        &mut self,
+        session: &mut Session,
+        target: SimTime,
+        events_max: u64,
+    ) -> Result<Advance, Exit> {
+        let mut written = Ok(());
+        let advance = session.advance_telling(target, events_max, &mut |session, facts| {
+            if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {
+                written = trace.push_step(facts, session);
+            }
+        });
+        if let Some((path, trace)) = &mut self.trace {
+            let flushed = written.and_then(|()| trace.flush());
+            flushed.map_err(|cause| unwritten(path, cause))?;
+        }
+        if let Some(exporter) = &self.exporter {
+            exporter.publish(session);
+        }
+        Ok(advance)
+    }
+
+    /// All runs are over: the trace appears.
+    pub(super) fn commit(self) -> Result<(), Exit> {
+        let Some((path, trace)) = self.trace else {
+            return Ok(());
+        };
+        let omitted = trace.omitted();
+        let stream = trace.finish().and_then(|out| Ok(out.into_inner()?));
+        let stream = stream.map_err(|cause| unwritten(path, cause))?;
+        stream
+            .commit()
+            .map_err(|error| fail(Exit::Unwritten, error))?;
+        if 0 < omitted {
+            print_error(&format!(
+                "note: the trace reached its limit and leaves out {}\n\nraise --trace-limit, or \
+                 choose with --trace-kind, --trace-entity, --trace-from and --trace-to",
+                count(omitted, "fact")
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Whether the trace goes to standard output, where the report then does not.
+pub(super) fn prints_trace(args: &OutputArgs) -> bool {
+    args.trace.as_deref() == Some(Path::new("-"))
+}
+
+fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>, Exit> {
+    let args = &request.outputs;
+    let from = args
+        .trace_from
+        .map_or(SimTime::ZERO, |from| SimTime::ZERO + from);
+    let to = args
+        .trace_to
+        .map_or(SimTime::NEVER, |to| SimTime::ZERO + to);
+    if to < from {
+        let problem = format!("--trace-to {to} lies before --trace-from {from}: swap them");
+        return Err(fail(Exit::Usage, problem));
+    }
+    let place = |path: &Path| {
+        path.canonicalize()
+            .or_else(|_new| std::path::absolute(path))
+            .ok()
+    };
+    let mut others = request
+        .output
+        .iter()
+        .chain(request.scenarios.iter().filter(|it| *it != Path::new("-")));
+    if others.any(|other| place(other) == place(path)) {
+        let problem = "--trace names the report or a scenario: give it a file of its own";
+        return Err(fail(Exit::Usage, problem));
+    }
+    let destination = super::open_output(Some(path), [])?;
+    let filter = Filter {
+        kinds: args.trace_kind.clone(),
+        entities: args.trace_entity.clone(),
+        time: from..=to,
+    };
+    let limit = args.trace_limit.unwrap_or(FACTS_MAX);
+    Ok(Trace::new(
+        BufWriter::new(destination.stream()),
+        filter,
+        limit,
+    ))
+}
+
+fn unwritten(path: &Path, cause: io::Error) -> Exit {
+    let destination = path.display().to_string();
+    fail(Exit::Unwritten, WriteError { destination, cause })
+}
+
+fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
+    print_error(&format!("error: {problem}"));
+    exit
+}

@@ -1,0 +1,142 @@
+//! The options of `kdrill lint` and `kdrill new`.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use crate::command::units;
+use crate::import::config::{FORMATS, Selection};
+use crate::kafka::config::catalog::Component;
+use crate::sim::time::SimSpan;
+
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct ClientFileArgs {
+    /// The client library; detected by default.
+    #[arg(long, value_name = "CLIENT", value_enum, ignore_case = true)]
+    pub(crate) client: Option<ClientName>,
+    /// The client's version, such as 3.9.
+    #[arg(long, value_name = "VERSION")]
+    pub(crate) version: Option<String>,
+    /// The format of the configuration file; detected by default.
+    #[arg(long, value_name = "FORMAT", value_parser = FORMATS.to_vec())]
+    pub(crate) config_format: Option<String>,
+    /// Active Spring, Quarkus or .NET profiles, separated by commas.
+    #[arg(long, value_name = "NAMES")]
+    pub(crate) profile: Option<String>,
+    /// Which producer to read, if the file configures several.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) section: Option<String>,
+}
+
+impl ClientFileArgs {
+    /// For the released request types, which name the client as text.
+    pub(crate) fn of_client(name: &str) -> Result<Self, String> {
+        let client = clap::ValueEnum::from_str(name, true)
+            .map_err(|_unknown| format!("error: unknown client `{name}`"))?;
+        Ok(Self {
+            client: Some(client),
+            ..Self::default()
+        })
+    }
+
+    pub(crate) fn selection(&self) -> Selection {
+        Selection {
+            role: Component::Producer,
+            client: self.client.map(|client| match client {
+                ClientName::Java => Component::Producer,
+                ClientName::Librdkafka => Component::Librdkafka,
+            }),
+            format: self.config_format.clone(),
+            profile: self.profile.clone(),
+            section: self.section.clone(),
+        }
+    }
+}
+
+/// Validate a producer's configuration and explain it in seconds and bytes.
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+pub struct LintOptions {
+    /// Properties, YAML, JSON, an env file, Python or a client's log; - is standard input.
+    #[arg(value_name = "FILE")]
+    pub(crate) file: PathBuf,
+    #[command(flatten)]
+    pub(crate) client: ClientFileArgs,
+    /// Records per second, such as 500 or 10k.
+    #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = rate)]
+    pub(crate) rate: u64,
+    /// Size of a record's value, such as 200 or 1KiB.
+    #[arg(long, value_name = "BYTES", default_value_t = 1_024, value_parser = value_bytes)]
+    pub(crate) value_bytes: u32,
+    /// Partitions that are written to.
+    #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) partitions: u32,
+}
+
+/// Generate a scenario, from a template or from your own clients and cluster.
+#[derive(Clone, Debug, Default, Args)]
+#[non_exhaustive]
+pub struct NewOptions {
+    /// Producer configuration files, in any format that `lint` reads; - is standard input.
+    #[arg(long, visible_alias = "producer", value_name = "FILE", num_args = 1..)]
+    pub(crate) properties: Vec<PathBuf>,
+    #[command(flatten)]
+    pub(crate) client: ClientFileArgs,
+    /// Copy the simulated settings into the scenario instead of referring to the files.
+    #[arg(long)]
+    pub(crate) inline: bool,
+    /// The cluster: output of `kafka-topics.sh --describe`, `kcat -L` or
+    /// `kafka-consumer-groups.sh --describe`, Strimzi resources, or server.properties.
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    pub(crate) describe: Vec<PathBuf>,
+    /// Two outputs of `kafka-get-offsets.sh`, the earlier first, for each partition's traffic.
+    #[arg(long, value_name = "FILE", num_args = 1..=2, requires = "interval")]
+    pub(crate) offsets: Vec<PathBuf>,
+    /// The time between the two --offsets outputs, such as 60s.
+    #[arg(long, value_name = "TIME", value_parser = units::duration, requires = "offsets")]
+    pub(crate) interval: Option<SimSpan>,
+    /// The topic to write to: once for all producers, or once for each.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) topic: Vec<String>,
+    /// Records per second of each producer, such as 500 or 10k.
+    #[arg(long, value_name = "N", value_parser = rate, conflicts_with = "offsets")]
+    pub(crate) rate: Option<u64>,
+    /// Size of a record's value, such as 200 or 1KiB.
+    #[arg(long, value_name = "BYTES", value_parser = value_bytes)]
+    pub(crate) value_bytes: Option<u32>,
+    /// Write the scenario to FILE, which must not exist.
+    #[arg(short, long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
+}
+
+fn rate(text: &str) -> Result<u64, &'static str> {
+    let with_unit = || {
+        units::record_rate(text)
+            .ok()
+            .filter(|micro| micro.is_multiple_of(1_000_000))
+            .map(|micro| micro / 1_000_000)
+    };
+    text.parse()
+        .ok()
+        .or_else(with_unit)
+        .filter(|rate| *rate > 0)
+        .ok_or("expected a whole number above 0, such as 500 or 10k")
+}
+
+fn value_bytes(text: &str) -> Result<u32, &'static str> {
+    units::bytes(text)
+        .ok()
+        .filter(|bytes| *bytes < 1 << 30)
+        .map(|bytes| bytes as u32)
+        .ok_or("expected a size below 1GiB, such as 200 or 1KiB")
+}
+
+/// Whose configuration a file is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum ClientName {
+    /// Apache Kafka's own client.
+    #[default]
+    Java,
+    /// The C library, and what is built on it.
+    Librdkafka,
+}

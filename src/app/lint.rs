@@ -1,0 +1,195 @@
+//! `kdrill lint`: what a real client configuration means.
+//!
+//! The file is read as a scenario's `config-file` is, so refusals and notes are the client's own,
+//! with carets. What it means is then worked out for a load: seconds of buffer, memory of
+//! partitions, how long calls block and records are tried, and what is promised.
+
+mod java;
+mod rdkafka;
+
+use std::path::PathBuf;
+
+use crate::app::catalog;
+use crate::app::import_options::{ClientFileArgs, LintOptions};
+use crate::os::{Exit, paint_for, print_error};
+use crate::scenario::{ProducerFile, open_producer_file};
+use crate::sim::config::ClientConfig;
+use crate::text::strings::{append, escaped};
+
+/// What is looked at, and for which load.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// A configuration file.
+    pub file: PathBuf,
+    /// Whose configuration it is: `java` or `librdkafka`.
+    pub client: &'static str,
+    /// The client's release; its latest one where none is named.
+    pub version: Option<String>,
+    /// Records per second, above 0.
+    pub rate: u64,
+    /// Bytes of a record's value.
+    pub value_bytes: u32,
+    /// Partitions that are written to.
+    pub partitions: u32,
+}
+
+/// The load that a configuration is judged by.
+#[derive(Clone, Copy, Debug)]
+struct Load {
+    rate: u64,
+    value_bytes: u32,
+    partitions: u32,
+}
+
+/// One thing that a configuration means.
+struct Meaning {
+    /// What it is about, in a word or two.
+    topic: &'static str,
+    /// In sentences.
+    text: String,
+}
+
+/// Cells of a line at most, and of what stands before its text.
+const LINE_CELLS: usize = 100;
+const TOPIC_CELLS: usize = 13;
+
+/// [`explain`] for a named client.
+pub fn run(request: &Request) -> Exit {
+    match ClientFileArgs::of_client(request.client) {
+        Ok(client) => explain(&LintOptions {
+            file: request.file.clone(),
+            client: ClientFileArgs {
+                version: request.version.clone(),
+                ..client
+            },
+            rate: request.rate,
+            value_bytes: request.value_bytes,
+            partitions: request.partitions,
+        }),
+        Err(problem) => {
+            print_error(&problem);
+            Exit::Usage
+        }
+    }
+}
+
+/// Prints what the client refuses, what it silently changes, and what the rest means.
+pub fn explain(options: &LintOptions) -> Exit {
+    match open_producer_file(
+        &options.file,
+        &options.client.selection(),
+        options.client.version.as_deref(),
+    ) {
+        Ok(file) => catalog::print(&text(&file, options)),
+        Err(problems) => {
+            print_error(&problems.render(paint_for(&std::io::stderr())));
+            Exit::Usage
+        }
+    }
+}
+
+/// Separates what the file sets from the defaults.
+fn origin(file: &ProducerFile) -> Meaning {
+    let imported = &file.imported;
+    let own = imported
+        .settings
+        .iter()
+        .filter(|it| it.entry.is_some() && imported.component.simulates(&it.key));
+    let own: Vec<_> = own
+        .map(|it| escaped(&format!("{}={}", it.key, it.value)))
+        .collect();
+    let sets = if own.is_empty() {
+        "no simulated key, so every value below is a default".to_owned()
+    } else {
+        format!("{}. All other values below are defaults", own.join(", "))
+    };
+    meaning(
+        "file",
+        format!("read as {}. It sets {sets}.", imported.format),
+    )
+}
+
+fn text(file: &ProducerFile, request: &LintOptions) -> String {
+    let load = Load {
+        rate: request.rate,
+        value_bytes: request.value_bytes,
+        partitions: request.partitions,
+    };
+    let client = file.client_name();
+    let meanings = match &file.client {
+        ClientConfig::Java(settings) => java::meanings(settings, load),
+        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, load),
+    };
+    let mut text = String::new();
+    for note in &file.notes {
+        text.push_str(note.trim_end());
+        text.push_str("\n\n");
+    }
+    append(
+        &mut text,
+        format_args!(
+            "{} with {client}, for {} records/s with values of {} bytes to {} partitions:\n\n",
+            escaped(&request.file.to_string_lossy()),
+            load.rate,
+            load.value_bytes,
+            load.partitions,
+        ),
+    );
+    paragraph(&origin(file), &mut text);
+    for meaning in meanings {
+        paragraph(&meaning, &mut text);
+    }
+    text
+}
+
+/// A topic, and beside it the text in lines that fit.
+fn paragraph(meaning: &Meaning, text: &mut String) {
+    let mut line = format!("{:<TOPIC_CELLS$}", meaning.topic);
+    for word in meaning.text.split(' ') {
+        if line.chars().count() + 1 + word.chars().count() > LINE_CELLS {
+            text.push_str(line.trim_end());
+            text.push('\n');
+            line = " ".repeat(TOPIC_CELLS);
+        }
+        line.push_str(word);
+        line.push(' ');
+    }
+    text.push_str(line.trim_end());
+    text.push('\n');
+}
+
+fn meaning(topic: &'static str, text: String) -> Meaning {
+    Meaning { topic, text }
+}
+
+/// Seconds for people: two digits that count.
+fn seconds(seconds: f64) -> String {
+    if seconds >= 10.0 {
+        format!("{seconds:.0} s")
+    } else if seconds >= 1.0 {
+        format!("{seconds:.1} s")
+    } else {
+        format!("{:.0} ms", seconds * 1e3)
+    }
+}
+
+/// Milliseconds of a configuration for people.
+fn span(milliseconds: u64) -> String {
+    if milliseconds >= u64::MAX / 2 {
+        return "for ever".to_owned();
+    }
+    seconds(milliseconds as f64 / 1e3)
+}
+
+/// Bytes for people.
+fn bytes(bytes: u64) -> String {
+    const KIB: f64 = 1024.0;
+    let bytes = bytes as f64;
+    if bytes >= KIB * KIB {
+        format!("{:.1} MiB", bytes / KIB / KIB)
+    } else if bytes >= KIB {
+        format!("{:.1} KiB", bytes / KIB)
+    } else {
+        format!("{bytes:.0} bytes")
+    }
+}

@@ -1,0 +1,158 @@
+//! `kdrill record`: a run on a screen as an asciinema recording, made without a terminal and
+//! without waiting.
+//!
+//! Invariants: frames come from simulated time and a fixed frame rate, so that the same request
+//! gives the same bytes on every machine; only cells that changed are written, except after a
+//! marker, where players may jump to; the file is written whole or not at all.
+
+mod cast;
+mod director;
+mod journal;
+mod screen;
+mod script;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::app::screenshot::Background;
+use crate::os::{Exit, open_output, print_error};
+use crate::scenario::select;
+use crate::scenario::{Loaded, Overrides};
+use crate::session::{Memory, Session};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::pace::Speed;
+use crate::tui::settings::Settings;
+
+pub use cast::Asciicast;
+pub use script::{Script, ScriptProblem};
+
+use cast::Cast;
+use director::{Director, Take};
+use journal::Journal;
+
+/// Frames of a recording at most: two hours and a half at 15 a second.
+const FRAMES_MAX: u64 = 135_000;
+/// How long the last frame stands.
+const TAIL_MICROS: u64 = 2_000_000;
+
+/// What to record, and how.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// A file, or the name of a scenario of the library.
+    pub scenario: PathBuf,
+    /// Seed and changed values.
+    pub overrides: Overrides,
+    /// Columns and lines.
+    pub size: (u16, u16),
+    /// Frames a second, 5 to 60.
+    pub fps: u32,
+    /// Simulated seconds in a second of the recording.
+    pub speed: Speed,
+    /// The simulated moment of the first frame.
+    pub from: SimSpan,
+    /// The simulated moment of the last one; the end of the run where none is given.
+    pub to: Option<SimSpan>,
+    /// Looks.
+    pub settings: Settings,
+    /// What is pressed and typed.
+    pub script: Script,
+    /// A saved run of the scenario, whose commands are typed at their moments.
+    pub journal: Option<PathBuf>,
+    /// The version of the format.
+    pub format: Asciicast,
+    /// Where it goes; `None` is standard output.
+    pub output: Option<PathBuf>,
+}
+
+/// Records.
+pub fn run(request: &Request) -> Exit {
+    let interrupted = Arc::new(AtomicBool::new(false));
+    // Without a handler Ctrl+C still ends the process, only less gracefully.
+    let _registered =
+        signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
+    let (scenario, journal) = match load(request) {
+        Ok(loaded) => loaded,
+        Err(problem) => {
+            print_error(&problem);
+            return Exit::Usage;
+        }
+    };
+    let destination = match open_output(
+        request.output.as_deref(),
+        scenario.files().iter().chain([&request.scenario]),
+    ) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
+    };
+    let Some(cast) = record(scenario, journal, request, &interrupted) else {
+        return Exit::Interrupted;
+    };
+    match destination.write(&cast) {
+        Ok(()) => Exit::Held,
+        Err(error) => {
+            print_error(&format!("error: {error}"));
+            Exit::Unwritten
+        }
+    }
+}
+
+fn load(request: &Request) -> Result<(Loaded, Journal), String> {
+    let scenario = select::open_one(&request.scenario, &request.overrides)?;
+    let loaded = match &request.journal {
+        None => (scenario, Journal::new()),
+        Some(path) => journal::split(select::open_one(path, &request.overrides)?, &scenario)?,
+    };
+    let (from, end) = (request.from, loaded.0.config.duration);
+    let to = request.to.map_or(end, |to| to.min(end));
+    if to < from {
+        return Err(format!(
+            "error: the recording would end at {to}, before it begins at {from}\n\ngive an earlier --from"
+        ));
+    }
+    Ok(loaded)
+}
+
+/// The recording; nothing when somebody pressed Ctrl+C.
+fn record(
+    scenario: Loaded,
+    journal: Journal,
+    request: &Request,
+    interrupted: &AtomicBool,
+) -> Option<String> {
+    let mut cast = Cast::new(
+        request.format,
+        request.size,
+        &scenario.title,
+        Background::wanted_by(request.settings.theme),
+    );
+    let session = Session::open(scenario, Memory::Snapshots);
+    let mut director = Director::new(session, journal, request);
+    for frame in 0..FRAMES_MAX {
+        if interrupted.load(Ordering::Relaxed) {
+            return None;
+        }
+        let at_micros = frame * 1_000_000 / u64::from(request.fps);
+        let take = director.shoot(at_micros);
+        for marker in &take.markers {
+            cast.marker(at_micros, marker);
+        }
+        cast.output(at_micros, &take.bytes);
+        if let Take { is_last: true, .. } = take {
+            if let Some(why) = director.left_over() {
+                print_error(&format!("note: {why}"));
+            }
+            // Whoever plays it in a terminal gets the cursor back, in place of the footer.
+            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+            cast.output(at_micros + TAIL_MICROS, &leave);
+            return Some(cast.finish());
+        }
+    }
+    print_error("note: the recording is as long as it can be, and ends here");
+    Some(cast.finish())
+}
+
+/// A moment of the run.
+fn moment(span: SimSpan) -> SimTime {
+    SimTime::ZERO + span
+}

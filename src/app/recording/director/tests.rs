@@ -1,0 +1,232 @@
+//! What the camera sees.
+
+use ratatui::style::{Color, Modifier};
+
+use super::*;
+use crate::app::recording::{Asciicast, Script};
+use crate::scenario::Overrides;
+use crate::tui::pace::Speed;
+use crate::tui::settings::{Settings, Switch};
+
+const SIZE: (u16, u16) = (100, 30);
+
+fn request(script: &str) -> Request {
+    Request {
+        scenario: "dead-leader".into(),
+        overrides: Overrides::default(),
+        size: SIZE,
+        fps: 5,
+        speed: Speed::Power(2),
+        from: SimSpan::from_seconds(8),
+        to: Some(SimSpan::from_seconds(16)),
+        settings: Settings::default(),
+        journal: None,
+        script: Script::parse(script).unwrap(),
+        format: Asciicast::V2,
+        output: None,
+    }
+}
+
+fn director(request: &Request) -> Director {
+    let (scenario, journal) = crate::app::recording::load(request).unwrap();
+    Director::new(
+        Session::open(scenario, crate::session::Memory::Snapshots),
+        journal,
+        request,
+    )
+}
+
+/// All frames: the moment of each, and what was shot.
+fn takes(director: &mut Director) -> Vec<Take> {
+    let mut takes = Vec::new();
+    for frame in 0..500 {
+        takes.push(director.shoot(frame * 200_000));
+        if takes.last().is_some_and(|take| take.is_last) {
+            return takes;
+        }
+    }
+    panic!("the recording does not end");
+}
+
+fn color(color: Color) -> vt100::Color {
+    match color {
+        Color::Rgb(red, green, blue) => vt100::Color::Rgb(red, green, blue),
+        _ => vt100::Color::Default,
+    }
+}
+
+#[test]
+fn a_terminal_shows_what_was_drawn_frame_by_frame() {
+    let script = "at 9s press e\nwait 1s\npress e Tab ?\nwait 1s\npress Esc\n\
+                      type \":broker kill 3\"\npress Enter";
+    let request = request(script);
+    let mut director = director(&request);
+    let mut terminal = vt100::Parser::new(SIZE.1, SIZE.0, 0);
+    for frame in 0..200 {
+        let take = director.shoot(frame * 200_000);
+        terminal.process(take.bytes.as_bytes());
+        let mut drawn = Buffer::empty(director.area);
+        let cursor = director.run.draw(&mut drawn);
+        let screen = terminal.screen();
+        assert_eq!(screen.hide_cursor(), cursor.is_none());
+        for y in 0..SIZE.1 {
+            for x in 0..SIZE.0 {
+                let (cell, shown) = (&drawn[(x, y)], screen.cell(y, x).unwrap());
+                let symbol = if shown.has_contents() {
+                    shown.contents()
+                } else {
+                    " "
+                };
+                assert_eq!(symbol, cell.symbol(), "frame {frame}, {x}/{y}");
+                assert_eq!(shown.fgcolor(), color(cell.fg), "frame {frame}, {x}/{y}");
+                assert_eq!(shown.bold(), cell.modifier.contains(Modifier::BOLD));
+            }
+        }
+        if take.is_last {
+            return;
+        }
+    }
+    panic!("the recording does not end");
+}
+
+#[test]
+fn what_happens_becomes_a_place_to_jump_to() {
+    let mut director = director(&request(""));
+    let markers: Vec<_> = takes(&mut director)
+        .into_iter()
+        .flat_map(|take| take.markers)
+        .collect();
+    assert_eq!(markers, ["broker 1 is killed"]);
+}
+
+#[test]
+fn a_recording_that_is_made_twice_is_the_same() {
+    let shoot = || {
+        let takes = takes(&mut director(&request(
+            "at 10s press space\nwait 1s\npress space",
+        )));
+        takes.into_iter().map(|take| take.bytes).collect::<Vec<_>>()
+    };
+    assert_eq!(shoot(), shoot());
+}
+
+#[test]
+fn a_script_that_waits_for_what_never_comes_is_told_so() {
+    let mut director = director(&request("at 10s press space\nat 12s press space"));
+    let last = takes(&mut director).pop().unwrap();
+    assert!(last.is_last);
+    let left = director.left_over().unwrap();
+    assert!(
+        left.ends_with("the script still waits for 12.000s"),
+        "{left}"
+    );
+}
+
+/// What a terminal shows after each frame.
+fn screens(director: &mut Director) -> Vec<String> {
+    let mut terminal = vt100::Parser::new(SIZE.1, SIZE.0, 0);
+    let show = |take: Take| {
+        terminal.process(take.bytes.as_bytes());
+        terminal.screen().contents()
+    };
+    takes(director).into_iter().map(show).collect()
+}
+
+#[test]
+fn a_script_acts_at_its_very_moment_and_the_recording_ends_at_its_own() {
+    let mut director = director(&request(
+        "at 9.123s press space\ntype \":broker kill 3\"\npress Enter space",
+    ));
+    takes(&mut director);
+    assert_eq!(director.run.session.journal()[0].at.to_string(), "9.123s");
+    assert_eq!(director.run.session.now(), SimTime::from_seconds(16));
+}
+
+#[test]
+fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
+    let request = Request {
+        scenario: "slow-acks".into(),
+        to: Some(SimSpan::from_seconds(27)),
+        ..request("")
+    };
+    let step = "OrdersWait fires. Find the broker that everybody waits for.";
+    let markers: Vec<_> = takes(&mut director(&request))
+        .into_iter()
+        .flat_map(|take| take.markers)
+        .collect();
+    assert!(
+        markers[0].starts_with("alert OrdersWait fires"),
+        "{markers:?}"
+    );
+    assert_eq!(markers[1..], [step]);
+    assert!(
+        screens(&mut director(&request))
+            .pop()
+            .unwrap()
+            .contains(step)
+    );
+}
+
+#[test]
+fn a_script_says_its_own_captions() {
+    let screens = screens(&mut director(&request("at 9s say \"Watch `broker 1`.\"")));
+    assert!(!screens[0].contains("Watch") && screens[3].contains("Watch broker 1."));
+}
+
+#[test]
+fn a_presenter_stays_two_seconds_at_a_mark_and_goes_on() {
+    let mut request = request("");
+    request.settings.presenter = Switch::On;
+    let screens = screens(&mut director(&request));
+    assert_eq!(
+        screens
+            .iter()
+            .filter(|screen| screen.contains("paused"))
+            .count(),
+        10
+    );
+    assert!(screens.last().unwrap().contains("16.000s"));
+}
+
+#[test]
+fn a_journal_is_typed_before_the_camera_and_gives_the_saved_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut live = director(&request(
+        "at 9s press space\ntype \":rate trips 77\"\npress Enter\ntype \":producer clone trips\"\npress Enter space",
+    ));
+    takes(&mut live);
+    let saved = live.run.session.save(Some(&folder.path().join("saved")));
+    let mut again = director(&Request {
+        journal: Some(saved.unwrap()),
+        ..request("")
+    });
+    assert!(
+        screens(&mut again)
+            .iter()
+            .any(|screen| screen.contains(":rate tri "))
+    );
+    assert_eq!(again.run.session.digest(), live.run.session.digest());
+}
+
+#[test]
+fn the_journal_of_another_scenario_is_refused() {
+    let request = Request {
+        journal: Some("zombie".into()),
+        ..request("")
+    };
+    let problem = crate::app::recording::load(&request).unwrap_err();
+    assert!(problem.starts_with("error: 'zombie' is no saved run of 'dead-leader'"));
+}
+
+#[test]
+fn a_recording_shows_the_debrief_and_goes_on() {
+    let request = Request {
+        scenario: "slow-acks".into(),
+        from: SimSpan::from_seconds(108),
+        to: Some(SimSpan::from_seconds(113)),
+        ..request("")
+    };
+    let screens = screens(&mut director(&request));
+    assert!(screens.iter().any(|screen| screen.contains("Debrief")));
+    assert!(screens.last().unwrap().contains("113.000s"));
+}

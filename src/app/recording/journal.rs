@@ -1,0 +1,56 @@
+//! What was typed in a saved run, taken out of it again to be typed before the camera.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use crate::command::render_action;
+use crate::scenario::Loaded;
+use crate::sim::extension::commands_of;
+use crate::sim::time::SimTime;
+use crate::text::strings::escaped;
+
+/// Lines with their moments, in order.
+pub(super) type Journal = VecDeque<(SimTime, String)>;
+
+/// The saved run without the commands that `original` does not have, and those.
+/// Seed and changed values stay the saved run's, so that it is that run to the digest.
+pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Journal), String> {
+    let saved = Arc::make_mut(&mut loaded.scenario);
+    let names = saved.names();
+    let config = Arc::make_mut(&mut saved.config);
+    let end = SimTime::ZERO + config.duration;
+    let mut planned = original
+        .setup
+        .timeline
+        .iter()
+        .filter(|(at, _)| *at <= end)
+        .peekable();
+    let mut journal = Journal::new();
+    loaded.setup.timeline.retain(|entry| {
+        let stays = planned.next_if_eq(&entry).is_some();
+        if !stays {
+            journal.push_back((entry.0, render_action(&entry.1, &names)));
+        }
+        stays
+    });
+    config.timeline = commands_of(&loaded.setup.timeline);
+    if planned.next().is_some()
+        || saved.title != original.title
+        || config.first_producers().len() != original.config.first_producers().len()
+    {
+        return Err(format!(
+            "error: '{}' is no saved run of '{}': title, producers or timeline differ\n\nname the scenario that it extends, or record it by itself",
+            escaped(&saved.name),
+            escaped(&original.name)
+        ));
+    }
+    // Clones and topics that are typed get their places then, as they did.
+    config.forget_added();
+    let timeline = &original.config.timeline;
+    while let Some((_, command)) = timeline.iter().find(|(_, one)| config.lacks_place_for(one)) {
+        config.admit(command);
+    }
+    saved.name.clone_from(&original.name);
+    loaded.setup.config = Arc::clone(&saved.config);
+    Ok((loaded, journal))
+}

@@ -1,0 +1,169 @@
+//! What is pressed and typed in a recording, one action a line.
+//!
+//! ```text
+//! # comments and empty lines are passed over
+//! at 12s press space              # when the simulated clock shows 12 s
+//! type ":broker kill 2"           # a character a frame
+//! press Enter
+//! wait 2s                         # seconds of the recording
+//! press Tab Tab e
+//! say "The pool is full."         # a caption
+//! ```
+
+use std::fmt;
+use std::path::Path;
+
+use crossterm::event::KeyEvent;
+
+use crate::command::units;
+use crate::os::input::{self, FileKind};
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
+use crate::tui::key::Key;
+use crate::tui::msg::Msg;
+
+/// One thing that is done.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) enum Action {
+    /// Wait until the simulated clock shows this.
+    At(SimSpan),
+    /// Wait for so long, in time of the recording.
+    Wait(SimSpan),
+    /// Press a key.
+    Press(KeyEvent),
+    /// Press a key, and let it be seen before anything else is done.
+    Type(char),
+    /// Show a caption from now on; an empty one gives the word back to the playbook.
+    Say(String),
+    /// Do what a key would, whichever key that is.
+    Tell(Msg),
+    /// Let what lies on top be read, if anything does, and close it.
+    Read,
+}
+
+/// Actions in their order.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Script {
+    actions: Vec<Action>,
+}
+
+/// A line that says nothing that can be done.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScriptProblem {
+    /// Its number, from 1.
+    pub line: usize,
+    /// What is wrong with it.
+    pub text: String,
+}
+
+impl fmt::Display for ScriptProblem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "line {}: {}", self.line, self.text)
+    }
+}
+
+impl std::error::Error for ScriptProblem {}
+
+impl Script {
+    /// Reads a script file. The error is ready to print.
+    pub fn read(path: &Path) -> Result<Self, String> {
+        let text =
+            input::read(path, FileKind::Script).map_err(|error| input::unreadable(path, &error))?;
+        Self::parse(&text)
+            .map_err(|problem| escaped(&format!("error: {}, {problem}", path.display())))
+    }
+
+    /// Reads a script.
+    pub fn parse(text: &str) -> Result<Self, ScriptProblem> {
+        let mut actions = Vec::new();
+        for (number, line) in (1..).zip(text.lines()) {
+            let problem = |text: String| ScriptProblem { line: number, text };
+            let words = shell_words::split(line)
+                .map_err(|_unclosed| problem("a quotation mark is not closed".to_owned()))?;
+            let words: Vec<&str> = words.iter().map(String::as_str).collect();
+            read(&words, &mut actions).map_err(problem)?;
+        }
+        Ok(Self { actions })
+    }
+
+    pub(super) fn actions(&self) -> impl Iterator<Item = &Action> {
+        self.actions.iter()
+    }
+}
+
+fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
+    const EXPECTED: &str =
+        "expected `at TIME …`, `wait TIME`, `press KEY …`, `say \"TEXT\"` or `type \"TEXT\"`";
+    match words {
+        [] => Ok(()),
+        ["at", time, rest @ ..] => {
+            actions.push(Action::At(duration(time)?));
+            read(rest, actions)
+        }
+        ["wait", time] => {
+            actions.push(Action::Wait(duration(time)?));
+            Ok(())
+        }
+        ["press", keys @ ..] if !keys.is_empty() => {
+            for name in keys {
+                actions.push(Action::Press(name.parse::<Key>()?.into()));
+            }
+            Ok(())
+        }
+        ["say", text] => {
+            actions.push(Action::Say((*text).to_owned()));
+            Ok(())
+        }
+        ["type", text] => {
+            actions.extend(text.chars().map(Action::Type));
+            Ok(())
+        }
+        _ => Err(EXPECTED.to_owned()),
+    }
+}
+
+fn duration(text: &str) -> Result<SimSpan, String> {
+    units::duration(text).map_err(|problem| problem.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use crossterm::event::{KeyCode, KeyModifiers};
+
+    use super::*;
+
+    #[test]
+    fn a_line_may_wait_for_a_moment_and_then_do_something() {
+        let script = Script::parse("# a demo\n\nat 12s press space Ctrl+R\n").unwrap();
+        let press = |code, modifiers| Action::Press(KeyEvent::new(code, modifiers));
+        let expected = [
+            Action::At(SimSpan::from_seconds(12)),
+            press(KeyCode::Char(' '), KeyModifiers::NONE),
+            press(KeyCode::Char('r'), KeyModifiers::CONTROL),
+        ];
+        assert_eq!(script.actions, expected);
+    }
+
+    #[test]
+    fn what_is_typed_comes_character_by_character() {
+        let script = Script::parse("type \":broker kill 2\"").unwrap();
+        let typed: String = script
+            .actions
+            .iter()
+            .map(|action| match action {
+                Action::Type(c) => *c,
+                other => panic!("{other:?}"),
+            })
+            .collect();
+        assert_eq!(typed, ":broker kill 2");
+    }
+
+    #[test]
+    fn a_line_that_says_nothing_is_named() {
+        let problem = |text| Script::parse(text).unwrap_err().to_string();
+        assert_eq!(problem("\npress hyper"), "line 2: there is no key `hyper`");
+        assert!(problem("jump").starts_with("line 1: expected `at TIME …`"));
+        assert!(problem("type \"open").contains("not closed"));
+        assert!(problem("wait soon").starts_with("line 1: "));
+    }
+}

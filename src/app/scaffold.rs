@@ -1,0 +1,221 @@
+//! `kdrill new`: a commented scenario, from a template or from a team's own files.
+//!
+//! The scenario is loaded before it is written, and every value that no input gave is marked.
+
+mod clients;
+mod cluster;
+
+use std::fmt::Display;
+use std::path::{Path, PathBuf};
+
+use crate::app::import_options::{ClientFileArgs, NewOptions};
+use crate::import::cluster::Cluster;
+use crate::import::cluster::offsets::{self, Traffic};
+use crate::os::input::{self, FileKind};
+use crate::os::output::Destination;
+use crate::os::{Exit, paint_for, print_error};
+use crate::scenario::{Overrides, Source, open};
+use crate::sim::time::SimSpan;
+use crate::text::strings::{append, escaped};
+
+/// What the new scenario is made of.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// A client's configuration file (`--properties`).
+    pub properties: Option<PathBuf>,
+    /// Whose configuration it is: `java` or `librdkafka`.
+    pub client: &'static str,
+    /// What `kafka-topics.sh --describe` printed (`--describe`).
+    pub describe: Option<PathBuf>,
+    /// Where it goes; `None` is standard output.
+    pub output: Option<PathBuf>,
+}
+
+/// [`generate`] for at most one file of each kind.
+pub fn run(request: &Request) -> Exit {
+    match ClientFileArgs::of_client(request.client) {
+        Ok(client) => generate(&NewOptions {
+            properties: Vec::from_iter(request.properties.clone()),
+            client,
+            describe: Vec::from_iter(request.describe.clone()),
+            output: request.output.clone(),
+            ..NewOptions::default()
+        }),
+        Err(problem) => {
+            print_error(&problem);
+            Exit::Usage
+        }
+    }
+}
+
+/// Writes a new scenario. Notes about its inputs go to standard error.
+pub fn generate(options: &NewOptions) -> Exit {
+    let output = options.output.as_deref().unwrap_or(Path::new("-"));
+    let is_stream = input::is_inherited(output) || output == Path::new("/dev/stdout");
+    let text = if output.exists() && !is_stream {
+        Err(about(
+            output,
+            "it already exists; choose another name, or remove it first",
+        ))
+    } else {
+        scenario(options)
+    };
+    match text.map(|text| Destination::file(output)?.write(&text)) {
+        Ok(Ok(())) => Exit::Held,
+        Ok(Err(error)) => {
+            print_error(&format!("error: {error}"));
+            Exit::Unwritten
+        }
+        Err(problem) => {
+            print_error(&problem);
+            Exit::Usage
+        }
+    }
+}
+
+fn about(path: &Path, why: &str) -> String {
+    escaped(&format!("error: {}: {why}", path.display()))
+}
+
+fn read<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T, String>) -> Result<T, String> {
+    let text =
+        input::read(path, FileKind::Import).map_err(|error| input::unreadable(path, &error))?;
+    parse(&text).map_err(|why| about(path, &why))
+}
+
+fn scenario(options: &NewOptions) -> Result<String, String> {
+    let inputs = options
+        .properties
+        .iter()
+        .chain(&options.describe)
+        .chain(&options.offsets);
+    if inputs.filter(|path| *path == Path::new("-")).count() > 1 {
+        return Err("error: only one input can be standard input".to_owned());
+    }
+    let mut cluster = Cluster::default();
+    for path in &options.describe {
+        let format = read(path, |text| cluster.read(&path.to_string_lossy(), text))?;
+        print_error(&escaped(&format!(
+            "note: {}: read as {format}",
+            path.display()
+        )));
+    }
+    let traffic = match &options.offsets[..] {
+        [] => Traffic::new(),
+        [before, after] if options.interval > Some(SimSpan::ZERO) => offsets::traffic(
+            &mut cluster,
+            &read(before, offsets::parse)?,
+            &read(after, offsets::parse)?,
+        )
+        .map_err(|why| about(after, &why))?,
+        _ => return Err("error: --offsets takes two files, and an --interval above 0".to_owned()),
+    };
+    let mut producers = clients::read(options)?;
+    clients::choose_topics(&mut producers, &mut cluster, &traffic, options)
+        .map_err(|why| escaped(&format!("error: {why}")))?;
+    let mut out = Writer {
+        text: HEAD.to_owned(),
+    };
+    for note in &cluster.notes {
+        out.note(note);
+    }
+    let is_transactional = producers.iter().any(clients::Producer::is_transactional);
+    let brokers = cluster::write(&mut out, &cluster, is_transactional)?;
+    clients::write(&mut out, &producers, &cluster, &traffic, options);
+    let topic = cluster
+        .topics
+        .iter()
+        .find(|it| it.name == producers[0].topic);
+    let leader = topic
+        .and_then(|it| it.partitions.get(&0))
+        .map_or(brokers[0], cluster::leader);
+    out.text
+        .push_str(&TAIL.replace("LINK", &format!("{} {leader}", producers[0].name)));
+    let source = Source::Text {
+        name: "the new scenario".to_owned(),
+        text: out.text.clone(),
+    };
+    open(source, &Overrides::default())
+        .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+    Ok(out.text)
+}
+
+/// The scenario's text so far.
+struct Writer {
+    text: String,
+}
+
+impl Writer {
+    fn line(&mut self, line: impl Display) {
+        append(&mut self.text, format_args!("{line}\n"));
+    }
+
+    fn set(&mut self, key: &str, value: impl Display) {
+        self.line(format_args!("{key} = {value}"));
+    }
+
+    fn guess(&mut self, key: &str, value: impl Display, hint: &str) {
+        self.line(format_args!(
+            "{:<39} # guessed: {hint}",
+            format!("{key} = {value}")
+        ));
+    }
+
+    fn set_or_guess<T: Display>(&mut self, key: &str, known: Option<T>, guess: T, hint: &str) {
+        match known {
+            Some(value) => self.set(key, value),
+            None => self.guess(key, guess, hint),
+        }
+    }
+
+    fn config(&mut self, key: &str, value: &str) {
+        // TOML would take librdkafka's `max.in.flight` for the parent of its longer alias.
+        let key = if key == "max.in.flight" {
+            quoted(key)
+        } else {
+            key.to_owned()
+        };
+        self.set(&format!("config.{key}"), quoted(value));
+    }
+
+    /// Says it both in the file and on standard error.
+    fn note(&mut self, note: &str) {
+        let note = format!("note: {}", escaped(note));
+        print_error(&note);
+        self.line(format_args!("# {note}"));
+    }
+}
+
+/// A string as TOML writes it.
+fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+const HEAD: &str = r#"# What happens when the link from the application to one broker is cut for half a minute?
+#
+# The first line is the question that this scenario answers. Change anything, then:
+#   kdrill check FILE    all problems at once      kdrill FILE               watch it
+#   kdrill schema        every key there is        kdrill FILE --headless    a report
+# Values marked "guessed" came from none of your files. The timeline is an example.
+
+[scenario]
+format = 1
+title = "A link is cut"
+duration = "120s"
+seed = 1                                # another seed, other random draws
+kafka = "4.3"                           # guessed: the version of brokers and Java clients
+"#;
+
+const TAIL: &str = r#"
+[[timeline]]                            # the same words as at the ':' prompt: broker kill 2
+at = "30s"
+do = "link cut LINK"
+
+[[timeline]]
+at = "60s"
+do = "link heal LINK"
+
+[[expect]]                              # what must hold; a headless run ends with 1 if it does not
+name = "nothing that was acknowledged is lost"
+no = ["acknowledged-loss"]
+"#;

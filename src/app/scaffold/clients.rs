@@ -1,0 +1,441 @@
+//! Writes the producers and consumers of a new scenario.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use crate::app::import_options::{ClientName, NewOptions};
+use crate::command::units::show_millionths;
+use crate::import::abridged;
+use crate::import::cluster::Cluster;
+use crate::import::cluster::offsets::Traffic;
+use crate::import::config::Selection;
+use crate::kafka::settings::CompressionType;
+use crate::os::input;
+use crate::os::{paint_for, print_error};
+use crate::scenario::{ProducerFile, open_producer_file};
+use crate::sim::config::THREADS_MAX;
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
+
+use super::cluster::{is_internal, partition_count};
+use super::{Writer, quoted};
+
+#[derive(Default)]
+pub(super) struct Producer {
+    pub(super) name: String,
+    pub(super) topic: String,
+    is_topic_known: bool,
+    file: Option<ProducerFile>,
+    /// What `config-file` refers to; `None` copies the settings.
+    path: Option<PathBuf>,
+    section: Option<String>,
+}
+
+impl Producer {
+    pub(super) fn is_transactional(&self) -> bool {
+        self.file
+            .as_ref()
+            .is_some_and(|it| it.client.transactional_id().is_some())
+    }
+}
+
+/// One producer for each client in each file; at least one.
+pub(super) fn read(options: &NewOptions) -> Result<Vec<Producer>, String> {
+    let (mut producers, mut taken) = (Vec::new(), BTreeSet::new());
+    for path in &options.properties {
+        let open = |section| {
+            let selection = Selection {
+                section,
+                ..options.client.selection()
+            };
+            open_producer_file(path, &selection, options.client.version.as_deref())
+                .map_err(|problems| problems.render(paint_for(&std::io::stderr())))
+        };
+        let sections = match &options.client.section {
+            Some(chosen) => vec![Some(chosen.clone())],
+            None => match open(None)?.imported.sections {
+                several if several.len() > 1 => several.into_iter().map(Some).collect(),
+                _ => vec![None],
+            },
+        };
+        for section in sections {
+            let file = open(section.clone())?;
+            print_error(&escaped(&format!(
+                "note: {}: read as {}, for {}",
+                path.display(),
+                file.imported.format,
+                file.client_name()
+            )));
+            for note in &file.notes {
+                print_error(note);
+            }
+            let can_refer = !options.inline && path.is_file() && !input::is_inherited(path);
+            producers.push(Producer {
+                name: unique(
+                    section.as_deref().unwrap_or(&service_name(path)),
+                    &mut taken,
+                ),
+                file: Some(file),
+                path: path.canonicalize().ok().filter(|_| can_refer),
+                section,
+                ..Producer::default()
+            });
+        }
+    }
+    if producers.len() <= 1 {
+        producers.resize_with(1, Producer::default);
+        "app".clone_into(&mut producers[0].name);
+    }
+    Ok(producers)
+}
+
+/// The file's stem or, for `orders/src/main/resources/application.yml`, its project folder.
+fn service_name(path: &Path) -> String {
+    let generic = [
+        "application",
+        "appsettings",
+        "producer",
+        "config",
+        "resources",
+        "main",
+        "src",
+        ".env",
+    ];
+    let mut stems = path.ancestors().filter_map(|it| it.file_stem()?.to_str());
+    stems
+        .find(|stem| !generic.contains(stem))
+        .unwrap_or("app")
+        .to_owned()
+}
+
+/// A name that commands can use and that is not taken yet.
+fn unique(wanted: &str, taken: &mut BTreeSet<String>) -> String {
+    let mut base = wanted
+        .replace(
+            |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '_'),
+            "-",
+        )
+        .trim_matches(['-', '.'])
+        .to_owned();
+    base.truncate(200);
+    if base == "controller" || base.bytes().all(|byte| byte.is_ascii_digit()) {
+        base.insert_str(0, "app");
+    }
+    let (mut name, mut number) = (base.clone(), 1);
+    while !taken.insert(name.clone()) {
+        number += 1;
+        name = format!("{base}-{number}");
+    }
+    name
+}
+
+/// Takes each producer's topic from `--topic` or its file, or else guesses the busiest.
+pub(super) fn choose_topics(
+    producers: &mut [Producer],
+    cluster: &mut Cluster,
+    traffic: &Traffic,
+    options: &NewOptions,
+) -> Result<(), String> {
+    if options.topic.len() > 1 && options.topic.len() != producers.len() {
+        return Err(format!(
+            "--topic is given {} times for {} producers",
+            options.topic.len(),
+            producers.len()
+        ));
+    }
+    let mut known: Vec<_> = cluster
+        .topics
+        .iter()
+        .map(|it| it.name.clone())
+        .filter(|name| !is_internal(name))
+        .collect();
+    known.sort_by_cached_key(|name| {
+        let is_infrastructure = name.starts_with('_')
+            || name.contains("connect-")
+            || ["-changelog", "-repartition", ".internal", "heartbeats"]
+                .iter()
+                .any(|end| name.ends_with(end));
+        (is_infrastructure, std::cmp::Reverse(records(traffic, name)))
+    });
+    let exists = |name: &String| known.is_empty() || known.contains(name);
+    for (index, producer) in producers.iter_mut().enumerate() {
+        let chosen = options.topic.get(index).or(options.topic.first());
+        if let Some(unknown) = chosen.filter(|name| !exists(name)) {
+            return Err(format!(
+                "unknown topic `{unknown}`; the cluster has {}",
+                abridged(&known)
+            ));
+        }
+        let named = chosen.or(producer
+            .file
+            .as_ref()
+            .and_then(|it| it.imported.topic.as_ref()));
+        if let Some(missing) = named.filter(|name| !exists(name)) {
+            cluster.notes.push(format!(
+                "{} writes to `{missing}`, which the cluster description lacks",
+                producer.name
+            ));
+        }
+        let named = named.filter(|name| exists(name));
+        producer.is_topic_known = named.is_some();
+        producer.topic = named
+            .or(known.first())
+            .cloned()
+            .unwrap_or_else(|| "events".to_owned());
+        cluster.topic(&producer.topic)?;
+    }
+    Ok(())
+}
+
+fn records(traffic: &Traffic, topic: &str) -> u64 {
+    traffic
+        .get(topic)
+        .map_or(0, |it| it.values().copied().fold(0, u64::saturating_add))
+}
+
+pub(super) fn write(
+    out: &mut Writer,
+    producers: &[Producer],
+    cluster: &Cluster,
+    traffic: &Traffic,
+    options: &NewOptions,
+) {
+    let loads = Loads {
+        producers,
+        cluster,
+        traffic,
+        options,
+    };
+    let mut ids = BTreeSet::new();
+    for producer in producers {
+        write_client(out, producer, options);
+        if let Some(id) = producer
+            .file
+            .as_ref()
+            .and_then(|it| it.client.transactional_id())
+            && !ids.insert(id)
+        {
+            out.note(&format!(
+                "{} shares its transactional.id with another producer; one will be fenced",
+                producer.name
+            ));
+        }
+        loads.write(out, &producer.topic, Some(producer));
+    }
+    let mut taken = producers.iter().map(|it| it.name.clone()).collect();
+    let others: Vec<_> = traffic
+        .keys()
+        .filter(|topic| producers.iter().all(|it| it.topic != **topic))
+        .collect();
+    for topics in others.chunks(THREADS_MAX as usize) {
+        out.line("\n[[producer]]");
+        out.guess(
+            "name",
+            quoted(&unique("others", &mut taken)),
+            "a default Java client sends the remaining traffic",
+        );
+        for topic in topics {
+            loads.write(out, topic, None);
+        }
+    }
+    write_groups(out, cluster, &mut taken);
+    if cluster.groups.is_empty() {
+        out.line(format_args!(
+            "\n# [[consumer]]\n# group = \"timelines\"\n# topic = {}",
+            quoted(&producers[0].topic)
+        ));
+        out.line("# rate = 2000                           # records/s that one member can process");
+    }
+}
+
+fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
+    let (file, flags) = (producer.file.as_ref(), &options.client);
+    out.line("\n[[producer]]");
+    out.set("name", quoted(&producer.name));
+    let is_rdkafka = file.map_or(flags.client == Some(ClientName::Librdkafka), |it| {
+        it.client.rdkafka().is_some()
+    });
+    let client = quoted(if is_rdkafka { "librdkafka" } else { "java" });
+    out.set_or_guess(
+        "client",
+        flags.client.map(|_| &client),
+        &client,
+        "--client chooses another",
+    );
+    if let Some(version) = flags
+        .version
+        .clone()
+        .or_else(|| Some(file?.imported.version?.to_string()))
+    {
+        out.set("version", quoted(&version));
+    }
+    let Some(ProducerFile { imported, .. }) = file else {
+        return out.guess(
+            "config.linger.ms",
+            5,
+            "client configuration goes by its real names",
+        );
+    };
+    if let Some(path) = &producer.path {
+        out.set("config-file", quoted(&path.to_string_lossy()));
+        for (key, value) in [
+            ("config-format", &flags.config_format),
+            ("config-profile", &flags.profile),
+            ("config-section", &producer.section),
+        ] {
+            if let Some(value) = value {
+                out.set(key, quoted(value));
+            }
+        }
+    }
+    for setting in imported
+        .settings
+        .iter()
+        .filter(|it| imported.component.simulates(&it.key))
+    {
+        match producer.path {
+            Some(_) => out.line(escaped(&format!(
+                "# config.{} = {}",
+                setting.key,
+                quoted(&setting.value)
+            ))),
+            None => out.config(&setting.key, &setting.value),
+        }
+    }
+}
+
+struct Loads<'a> {
+    producers: &'a [Producer],
+    cluster: &'a Cluster,
+    traffic: &'a Traffic,
+    options: &'a NewOptions,
+}
+
+impl Loads<'_> {
+    fn write(&self, out: &mut Writer, topic: &str, producer: Option<&Producer>) {
+        out.line("\n[[producer.load]]");
+        let name = quoted(topic);
+        out.set_or_guess(
+            "topic",
+            producer.is_none_or(|it| it.is_topic_known).then_some(&name),
+            &name,
+            "--topic chooses another",
+        );
+        if let Some(measured) = self.traffic.get(topic) {
+            let writers = self
+                .producers
+                .iter()
+                .filter(|it| it.topic == topic)
+                .count()
+                .max(1);
+            let rate = records(self.traffic, topic) as f64
+                / self.options.interval.map_or(1.0, SimSpan::as_seconds)
+                / writers as f64;
+            let rate = show_millionths(((rate * 1e6).round() as u64).max(1));
+            out.set_or_guess(
+                "rate",
+                (writers == 1).then_some(&rate),
+                &rate,
+                "an equal share of the measured rate",
+            );
+            let count = self
+                .cluster
+                .topics
+                .iter()
+                .find(|it| it.name == topic)
+                .map_or(0, |it| partition_count(self.cluster, it));
+            let weights: Vec<_> = (0..count)
+                .map(|number| measured.get(&number).copied().unwrap_or(0))
+                .collect();
+            let weights = format!("{weights:?}");
+            out.set_or_guess(
+                "partition-weights",
+                (measured.len() == count as usize).then_some(&weights),
+                &weights,
+                "0 for partitions without offsets",
+            );
+        } else {
+            if !self.traffic.is_empty() {
+                out.note(&format!(
+                    "{topic} had no traffic between the two offsets files"
+                ));
+            }
+            out.set_or_guess(
+                "rate",
+                self.options.rate,
+                1_000,
+                "records/s; --offsets measures it",
+            );
+            out.guess(
+                "key",
+                r#"{ uniform = 5000, format = "rider-{n}" }"#,
+                r#"or { file = "keys.txt" }"#,
+            );
+        }
+        self.write_records(out, producer);
+    }
+
+    fn write_records(&self, out: &mut Writer, producer: Option<&Producer>) {
+        let compresses = producer
+            .and_then(|it| it.file.as_ref())
+            .is_some_and(|it| it.client.codec().compression.codec != CompressionType::None);
+        let value = format!(
+            "{{ bytes = {}{} }}",
+            self.options.value_bytes.unwrap_or(1_024),
+            if compresses {
+                ", compresses-to = 0.5"
+            } else {
+                ""
+            }
+        );
+        out.set_or_guess(
+            "value",
+            (self.options.value_bytes.is_some() && !compresses).then_some(&value),
+            &value,
+            r#"or { sample = "payloads.json" }"#,
+        );
+        if producer.is_some_and(Producer::is_transactional) {
+            out.guess(
+                "transaction",
+                r#"{ every = "100ms" }"#,
+                "or { records = 500 }",
+            );
+        }
+    }
+}
+
+fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut BTreeSet<String>) {
+    for (id, group) in &cluster.groups {
+        let topics: Vec<_> = group
+            .topics
+            .iter()
+            .filter(|name| !is_internal(name))
+            .collect();
+        if topics.is_empty() {
+            out.note(&format!(
+                "group {id} reads none of the topics and is left out"
+            ));
+            continue;
+        }
+        let name = unique(id, taken);
+        out.line("\n[[consumer]]");
+        out.set("group", quoted(&name));
+        out.set("topic", format_args!("{topics:?}"));
+        out.set_or_guess(
+            "members",
+            Some(group.members.len()).filter(|it| *it > 0),
+            1,
+            "the group had no active members",
+        );
+        out.line("# guessed: default settings, and processing takes no time unless you set `rate`");
+        if name != *id {
+            out.note(&format!("group {id} is called {name} here"));
+        }
+        if group.lag > 0 {
+            out.note(&format!(
+                "group {id} had a lag of {}; the scenario starts without lag",
+                group.lag
+            ));
+        }
+    }
+}

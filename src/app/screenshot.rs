@@ -1,0 +1,133 @@
+//! `kdrill shot`: one frame of a run, as it would stand on a screen, in a file.
+//!
+//! Invariants: the frame is the one that the screen draws; it depends on the scenario, the moment,
+//! the size and the looks that were asked for, never on the terminal or the environment; the file
+//! is written whole or not at all.
+
+pub mod ansi;
+mod svg;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use crate::os::{Exit, open_output, print_error};
+use crate::scenario::select;
+use crate::scenario::{Loaded, Overrides, Scenario};
+use crate::session::{Memory, Session};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::Run;
+use crate::tui::model::{Detail, Origin};
+use crate::tui::pace::Speed;
+use crate::tui::pane::Pane;
+use crate::tui::settings::Settings;
+use crate::tui::text::{self, cells};
+
+pub use svg::Background;
+
+/// What a still is written as.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StillFormat {
+    /// Characters only.
+    Text,
+    /// Characters with the escape sequences of a terminal.
+    Ansi,
+    /// A picture that looks the same whatever fonts there are: lines, bars and dots are drawn.
+    Svg(Background),
+}
+
+/// Which frame, and where it goes.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// A file, or the name of a scenario of the library.
+    pub scenario: PathBuf,
+    /// Seed and changed values.
+    pub overrides: Overrides,
+    /// The moment; the end of the run where none is given.
+    pub at: Option<SimSpan>,
+    /// Columns and lines.
+    pub size: (u16, u16),
+    /// The pane that takes the whole screen; all of them where none is named.
+    pub pane: Option<Pane>,
+    /// Looks.
+    pub settings: Settings,
+    /// What it is written as.
+    pub format: StillFormat,
+    /// Where it goes; `None` is standard output.
+    pub output: Option<PathBuf>,
+}
+
+/// Runs the scenario up to the moment and writes the frame.
+pub fn run(request: &Request) -> Exit {
+    let scenario = match select::open_one(&request.scenario, &request.overrides) {
+        Ok(scenario) => scenario,
+        Err(problem) => {
+            print_error(&problem);
+            return Exit::Usage;
+        }
+    };
+    let destination = match open_output(request.output.as_deref(), scenario.files()) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
+    };
+    let still = Still::of(scenario, request);
+    match destination.write(&still.render(request.format)) {
+        Ok(()) => Exit::Held,
+        Err(error) => {
+            print_error(&format!("error: {error}"));
+            Exit::Unwritten
+        }
+    }
+}
+
+/// One frame, and what it shows.
+#[derive(Debug)]
+pub struct Still {
+    /// The cells.
+    buffer: Buffer,
+    /// What it shows, for those who cannot see it.
+    title: String,
+}
+
+impl Still {
+    /// Lets the scenario run to the moment and draws.
+    pub fn take(scenario: Scenario, request: &Request) -> Self {
+        Self::of(Arc::new(scenario).into(), request)
+    }
+
+    fn of(scenario: Loaded, request: &Request) -> Self {
+        let name = scenario.name.clone();
+        let session = Session::open(scenario, Memory::Snapshots);
+        let mut run = Run::new(
+            session,
+            request.settings.clone(),
+            Speed::REAL,
+            Origin::CommandLine,
+        );
+        if let Some(pane) = request.pane {
+            run.model.focus = pane;
+            run.model.detail = Detail::Expanded;
+        }
+        let area = Rect::new(0, 0, request.size.0, request.size.1);
+        run.measure(area);
+        let end = run.session.end();
+        let at = request.at.map_or(end, |at| (SimTime::ZERO + at).min(end));
+        run.go_to(at);
+        run.measure(area);
+        let mut buffer = Buffer::empty(area);
+        let _cursor = run.draw(&mut buffer);
+        let title = format!("kdrill: {name} at {at}");
+        Self { buffer, title }
+    }
+
+    /// The frame as it is written.
+    pub fn render(&self, format: StillFormat) -> String {
+        match format {
+            StillFormat::Text => text::of_buffer(&self.buffer),
+            StillFormat::Ansi => ansi::render(&self.buffer),
+            StillFormat::Svg(background) => svg::render(&self.buffer, &self.title, background),
+        }
+    }
+}

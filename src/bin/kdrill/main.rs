@@ -1,0 +1,171 @@
+//! Entry point: parse, dispatch, answer with an exit code.
+
+mod config;
+mod diff;
+mod man;
+mod record;
+mod rehearse;
+mod screen;
+mod shot;
+
+use std::process::ExitCode;
+
+use clap::{ArgMatches, FromArgMatches};
+use kdrill::cli::{
+    Action, Cli, FormatName, KeysArgs, KeysFormat, ListedKeys, RunArgs, SerializerName, SwarmArgs,
+};
+use kdrill::headless::{self, Exit, Request, catalog, print_error, select};
+use kdrill::kafka::serializer::KeySerializer;
+use kdrill::keys;
+use kdrill::lint;
+use kdrill::report::Format;
+use kdrill::scaffold;
+use kdrill::swarm;
+
+fn main() -> ExitCode {
+    let matches = kdrill::cli::command().get_matches();
+    match matches.subcommand() {
+        Some(("lint", options)) => lint::explain(&parsed(options)).into(),
+        Some(("new", options)) => scaffold::generate(&parsed(options)).into(),
+        Some(("keys", options)) => keys(
+            parsed(options),
+            options.get_one("input-format").map(String::as_str),
+        ),
+        _ => dispatch(parsed(&matches)),
+    }
+}
+
+fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
+    T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
+}
+
+/// Runs a subcommand whose options [`Cli`] holds in full.
+fn dispatch(cli: Cli) -> ExitCode {
+    match cli.action {
+        Some(Action::Run(args)) => run(args),
+        Some(Action::Check { paths }) => catalog::check(&paths).into(),
+        Some(Action::List) => catalog::list().into(),
+        Some(Action::Show { name }) => catalog::show(&name).into(),
+        Some(Action::Rehearse(args)) => rehearse::run(&args),
+        Some(Action::Record(args)) => code(record::run(args)),
+        Some(Action::Shot(args)) => code(shot::run(args)),
+        Some(Action::Diff(args)) => code(diff::run(args)),
+        Some(Action::Keys(_) | Action::New(_) | Action::Lint(_)) => unreachable!("run by main"),
+        Some(Action::Swarm(args)) => swarm(args),
+        Some(Action::Schema) => catalog::print(&kdrill::scenario::schema()).into(),
+        Some(Action::Config { action }) => code(config::configure(action)),
+        Some(Action::Completions { shell }) => man::completions(shell).into(),
+        Some(Action::Man { folder }) => man::pages(folder.as_deref()).into(),
+        None => run(cli.run),
+    }
+}
+
+/// The exit code of what ran to its end, or stopped before.
+fn code(outcome: Result<impl Into<ExitCode>, Exit>) -> ExitCode {
+    outcome.map_or_else(Into::into, Into::into)
+}
+
+/// Says what is wrong with the command line, or with a file that it names.
+fn wrong_usage(problem: impl AsRef<str>) -> Exit {
+    print_error(problem.as_ref());
+    Exit::Usage
+}
+
+/// On the screen where there is a terminal and nothing asks for a report; headless otherwise.
+fn run(args: RunArgs) -> ExitCode {
+    let wants_report = args.headless || args.format.is_some() || args.output.is_some();
+    let wants_report = wants_report || args.outputs.trace.is_some();
+    if (screen::has_terminal() || args.screen.plain)
+        && !wants_report
+        && !select::is_several(&args.scenarios)
+    {
+        return code(screen::run(&args));
+    }
+    if args.scenarios.is_empty() {
+        print_error(
+            "error: no scenario was named, and there is no terminal to pick one on\n\n\
+             `kdrill list` shows the library",
+        );
+        return Exit::Usage.into();
+    }
+    headless::run(&request(args)).into()
+}
+
+fn request(args: RunArgs) -> Request {
+    Request {
+        scenarios: args.scenarios,
+        seed: args.seed,
+        until: args.until,
+        set: args.set,
+        metrics: args.metrics,
+        format: match args.format {
+            None | Some(FormatName::Text) => Format::Text,
+            Some(FormatName::Json) => Format::Json,
+            Some(FormatName::Junit) => Format::Junit,
+            Some(FormatName::Csv) => Format::Csv,
+            Some(FormatName::Openmetrics) => Format::Openmetrics,
+        },
+        output: args.output,
+        outputs: args.outputs,
+        speed: args.screen.speed,
+    }
+}
+
+/// Where keys go.
+fn keys(args: KeysArgs, format: Option<&str>) -> ExitCode {
+    if let Some(grow) = args.grow.filter(|grow| *grow <= args.partitions) {
+        print_error(&format!(
+            "error: a topic with {} partitions cannot grow to {grow}: Kafka only adds partitions",
+            args.partitions
+        ));
+        return Exit::Usage.into();
+    }
+    let request = keys::Request {
+        source: match args.file {
+            Some(path) => keys::Source::File(path),
+            None if args.keys.is_empty() => keys::Source::Stdin,
+            None => keys::Source::Arguments(args.keys),
+        },
+        partitions: args.partitions,
+        grow: args.grow,
+        serializer: match args.serializer {
+            SerializerName::String => KeySerializer::String,
+            SerializerName::Int32 => KeySerializer::Int32,
+            SerializerName::Int64 => KeySerializer::Int64,
+            SerializerName::Json => KeySerializer::Json,
+            SerializerName::Hex => KeySerializer::Hex,
+        },
+        separator: args
+            .separator
+            .map_or(keys::Separator::None, keys::Separator::Byte),
+        null_marker: args.null_marker,
+        format: match args.format {
+            KeysFormat::Text => keys::Format::Text,
+            KeysFormat::Json => keys::Format::Json,
+            KeysFormat::Csv => keys::Format::Csv,
+        },
+        list: match args.list {
+            None => keys::List::Usual,
+            Some(ListedKeys::First(most)) => keys::List::First(most),
+            Some(ListedKeys::All) => keys::List::All,
+        },
+        output: args.output,
+    };
+    keys::run_as(&request, format).into()
+}
+
+/// Random runs, and what must hold in all of them.
+fn swarm(args: SwarmArgs) -> ExitCode {
+    let jobs = args.jobs.map_or_else(
+        || std::thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get),
+        usize::from,
+    );
+    let request = swarm::Request {
+        scenarios: args.scenarios,
+        runs: args.runs,
+        seed: args.seed,
+        jobs,
+        output: args.output,
+    };
+    swarm::run(&request).into()
+}

@@ -1,0 +1,39 @@
+//! The one command grammar: the timeline's `do`, the `:` prompt, the journal and playbook hints.
+//!
+//! A line is split into words as a shell does, read by one clap definition, and resolved against
+//! the [`Names`] of a run into a [`Command`]. Completion and the reference walk that same
+//! definition. Invariants: [`render`] and [`parse`] are each other's inverse; a problem names the
+//! stretch of the line that it is about, so that a caret can point there.
+
+mod complete;
+mod grammar;
+mod names;
+mod parse;
+pub mod pipe;
+mod problem;
+pub(crate) mod redact;
+mod reference;
+pub(crate) mod render;
+pub mod screen;
+mod setting;
+#[cfg(test)]
+mod tests;
+pub(crate) mod tools;
+pub mod units;
+pub mod words;
+
+// Public paths of modules that are defined elsewhere.
+pub use crate::text::strings as text;
+pub use tools::output as tool;
+
+pub use complete::{COMPLETIONS_MAX, Completion, complete};
+pub use names::Names;
+pub use parse::parse;
+pub(crate) use parse::parse_action;
+pub use problem::CommandProblem;
+pub use reference::reference;
+pub use render::render;
+pub(crate) use render::render_action;
+pub use tools::configs::output::completed;
+
+pub use crate::sim::command::Command;

@@ -1,0 +1,159 @@
+//! What `kafka-configs.sh` prints (`ConfigCommand`).
+//!
+//! Simplification: the synonyms of a topic's keys are those of the first broker, where the real
+//! tool asks any.
+
+use crate::kafka::config::DefaultValue;
+use crate::kafka::config::MASK;
+use crate::kafka::config::broker::{self, dynamic};
+use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
+use crate::sim::Simulation;
+use crate::sim::command::Command;
+use crate::sim::config::Config;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+
+use super::ERROR;
+use crate::text::strings::append;
+
+/// What the tool prints when it has changed something; nothing for other commands.
+pub fn completed(command: &Command, config: &Config) -> Option<String> {
+    let of = match command {
+        Command::SetTopic { topic, .. } => {
+            format!("config for topic {}", config.topics[topic.index()].name)
+        }
+        Command::SetBroker { broker, .. } => match broker {
+            Some(broker) => format!("config for broker {}", config.brokers[broker.index()].id),
+            None => "default config for brokers in the cluster".to_owned(),
+        },
+        Command::SetQuota { entity, .. } => {
+            let (kind, name) = match (&entity.user, &entity.client_id) {
+                (Some(name), _) => ("user", name),
+                (None, Some(name)) => ("client", name),
+                (None, None) => return None,
+            };
+            match name {
+                QuotaName::Of(name) => format!("config for {kind} {name}"),
+                QuotaName::Default => format!("default config for {kind}s in the cluster"),
+            }
+        }
+        _ => return None,
+    };
+    Some(format!("Completed updating {of}."))
+}
+
+/// `--describe` of users and clients: the quotas that this entity matches exactly.
+pub(crate) fn describe_quotas(entity: &QuotaEntity, simulation: &Simulation) -> String {
+    let quotas = simulation.quotas().iter();
+    let lines = quotas
+        .filter(|quota| quota.entity == *entity)
+        .map(|quota| format!("Quota configs for {} are {}\n", who(entity), limits(quota)));
+    lines.collect::<Vec<_>>().concat()
+}
+
+/// `producer_byte_rate=1048576.0`: the tool shows every limit as a double.
+fn limits(quota: &Quota) -> String {
+    format!("producer_byte_rate={:?}", quota.producer_byte_rate as f64)
+}
+
+fn who(entity: &QuotaEntity) -> String {
+    let part = |kind: &str, name: &QuotaName| match name {
+        QuotaName::Of(name) => format!("{kind} '{name}'"),
+        QuotaName::Default => format!("the default {kind}"),
+    };
+    let user = entity.user.iter().map(|name| part("user-principal", name));
+    let client = entity.client_id.iter().map(|name| part("client-id", name));
+    user.chain(client).collect::<Vec<_>>().join(", ")
+}
+
+/// `--alter` of a topic or of brokers: what is printed, or why it fails.
+pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<String, String> {
+    let checked = simulation.check_admin(command);
+    checked.map_err(|text| format!("{ERROR}{text}"))?;
+    Ok(completed(command, simulation.config()).unwrap_or_default())
+}
+
+/// `--describe` of a topic.
+pub(crate) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> String {
+    let name = &simulation.config().topics[topic.index()].name;
+    if simulation.partitions_of(topic) == 0 {
+        return format!("The topic '{name}' doesn't exist and doesn't have dynamic config.\n");
+    }
+    let mut text = format!("Dynamic configs for topic {name} are:\n");
+    for (key, value) in simulation.topic_configs(topic) {
+        let mut all = vec![format!("DYNAMIC_TOPIC_CONFIG:{key}={value}")];
+        if let Some(of_broker) = dynamic::synonym(key) {
+            all.extend(synonyms(of_broker.name, BrokerIndex(0), simulation));
+        }
+        entry(&mut text, (key, value), &all);
+    }
+    text
+}
+
+/// `--describe` of brokers and of their default. One that does not answer fails the tool where it
+/// is named, and is left out of all.
+pub(crate) fn describe_brokers(
+    brokers: &[Option<BrokerIndex>],
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let mut text = String::new();
+    for &broker in brokers {
+        match broker.map(|broker| (broker, simulation.check_answers(broker))) {
+            None => text.push_str("Default configs for brokers in the cluster are:\n"),
+            Some((_, Err(why))) if brokers.len() == 1 => return Err(format!("{ERROR}{why}")),
+            Some((_, Err(_))) => continue,
+            Some((broker, Ok(()))) => {
+                let id = simulation.config().brokers[broker.index()].id;
+                append(
+                    &mut text,
+                    format_args!("Dynamic configs for broker {id} are:\n"),
+                );
+            }
+        }
+        for (key, value) in simulation.broker_configs(broker) {
+            let all = match broker {
+                Some(broker) => synonyms(key, broker, simulation),
+                None => vec![format!("DYNAMIC_DEFAULT_BROKER_CONFIG:{key}={value}")],
+            };
+            entry(&mut text, (key, value), &all);
+        }
+    }
+    Ok(text)
+}
+
+fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
+    let synonyms = synonyms.join(", ");
+    append(
+        text,
+        format_args!(
+            "  {key}={value} sensitive={} synonyms={{{synonyms}}}\n",
+            value == MASK
+        ),
+    );
+}
+
+/// Everything that gives a key of a broker a value; what counts comes first.
+fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> Vec<String> {
+    let config = simulation.config();
+    let set = |level| {
+        simulation
+            .broker_configs(level)
+            .get(key)
+            .map(String::as_str)
+    };
+    let mut file = config.brokers[at.index()].given.iter();
+    let in_file = file.find_map(|(name, value)| (name == key).then_some(value.as_str()));
+    let default = match broker::find(key).map(|key| key.default(config.kafka)) {
+        Some(DefaultValue::Text(text)) => Some(text),
+        _ => None,
+    };
+    let sources = [
+        ("DYNAMIC_BROKER_CONFIG", set(Some(at))),
+        ("DYNAMIC_DEFAULT_BROKER_CONFIG", set(None)),
+        ("STATIC_BROKER_CONFIG", in_file),
+        ("DEFAULT_CONFIG", default),
+    ];
+    sources
+        .into_iter()
+        .filter_map(|(source, value)| Some(format!("{source}:{key}={}", value?)))
+        .collect()
+}

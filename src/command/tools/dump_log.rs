@@ -1,0 +1,205 @@
+//! What `kafka-dump-log.sh` prints (`DumpLogSegments`). It reads disks, those of dead brokers too.
+//!
+//! Simplifications: moments are milliseconds since the run began, and that of a batch whose records
+//! are not remembered is its append; `crc` is made of the header alone; generated values have a
+//! size and no content. What is left out is said in a line that begins with `# kdrill:`.
+
+use crate::kafka::settings::{CompressionType, TimestampType};
+use crate::sim::Simulation;
+use crate::sim::command::{DumpDepth, LogPath};
+use crate::sim::ids::PartitionIndex;
+use crate::sim::simulation::files::{Content, LogBatch, SegmentFile};
+use crate::sim::time::SimTime;
+
+use super::inspect::written;
+use crate::command::names::Names;
+use crate::text::strings::{append, escaped};
+
+/// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
+const LINES_MAX: usize = 2_000;
+const FOLDED: &str =
+    "# kdrill: earlier batches are not remembered; history = \"batches\" keeps them\n";
+const NO_RECORDS: &str = "# kdrill: records are not remembered; history = \"records\" keeps them\n";
+const CLEANED: &str = "# kdrill: segments that the cleaner has rewritten are not shown\n";
+
+/// The files that a path names, or why there are none.
+pub(crate) fn dump(
+    path: &LogPath,
+    depth: DumpDepth,
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let names = Names::of(simulation.config());
+    let missing = || {
+        format!(
+            "java.nio.file.NoSuchFileException: {}",
+            written(path, &names)
+        )
+    };
+    let index = simulation
+        .find_partition(path.partition)
+        .ok_or_else(missing)?;
+    let view = simulation.partition(index);
+    let broker = path
+        .broker
+        .or(view.leader)
+        .or(view.replicas.first().copied());
+    let mut files = simulation.segment_files(index, broker.ok_or_else(missing)?);
+    files.retain(|file| path.base_offset.is_none_or(|it| it == file.base_offset));
+    let first = files.first().ok_or_else(missing)?;
+    let mut text = String::new();
+    if path.base_offset.is_none() && view.log_start_offset < first.base_offset {
+        text.push_str(CLEANED);
+    }
+    let dump = Dump {
+        simulation,
+        index,
+        depth,
+    };
+    let from = dump.first_shown(&files);
+    for file in &files {
+        let offset = file.base_offset;
+        let path = LogPath {
+            broker,
+            base_offset: Some(offset),
+            ..*path
+        };
+        let path = written(&path, &names);
+        append(
+            &mut text,
+            format_args!("Dumping {path}\nLog starting offset: {offset}\n"),
+        );
+        dump.file(file, from, &mut text);
+    }
+    if depth != DumpDepth::Batches && !simulation.remembers_records(view.topic) {
+        text.push_str(NO_RECORDS);
+    }
+    Ok(text)
+}
+
+/// One partition, as deep as was asked for.
+struct Dump<'a> {
+    simulation: &'a Simulation,
+    index: PartitionIndex,
+    depth: DumpDepth,
+}
+
+impl Dump<'_> {
+    /// The offset from which on batches make [`LINES_MAX`] lines.
+    fn first_shown(&self, files: &[SegmentFile]) -> u64 {
+        let mut lines = 0;
+        let mut batches = files.iter().flat_map(|file| &file.batches).rev();
+        let first = batches.find(|batch| {
+            lines += 1 + self.records(batch).len();
+            lines >= LINES_MAX
+        });
+        first.map_or(0, |batch| batch.base_offset)
+    }
+
+    fn file(&self, file: &SegmentFile, from: u64, text: &mut String) {
+        if file.folded_bytes > 0 {
+            text.push_str(FOLDED);
+        }
+        let cut = file.batches.partition_point(|it| it.base_offset < from);
+        if cut > 0 {
+            append(
+                text,
+                format_args!("# kdrill: {cut} earlier batches are left out\n"),
+            );
+        }
+        let mut position = file.folded_bytes;
+        for batch in &file.batches {
+            if from <= batch.base_offset {
+                text.push_str(&self.header(batch, position));
+                text.extend(self.records(batch));
+            }
+            position += u64::from(batch.bytes);
+        }
+    }
+
+    fn header(&self, batch: &LogBatch, position: u64) -> String {
+        let (stamp, last) = (batch.stamp, batch.records.saturating_sub(1));
+        let is_control = matches!(stamp.content, Content::Marker(..));
+        let head = format!(
+            "baseOffset: {} lastOffset: {} count: {} baseSequence: {} lastSequence: {} \
+             producerId: {} producerEpoch: {} partitionLeaderEpoch: {} isTransactional: {} \
+             isControl: {is_control} deleteHorizonMs: OptionalLong.empty",
+            batch.base_offset,
+            batch.base_offset + u64::from(last),
+            batch.records,
+            stamp.base_sequence,
+            sequence(batch, last),
+            stamp.producer_id,
+            stamp.epoch,
+            batch.leader_epoch,
+            stamp.content != Content::Plain
+        );
+        let youngest = self.simulation.stored_record(self.index, batch, last);
+        let codec = if is_control {
+            CompressionType::None
+        } else {
+            batch.codec
+        };
+        format!(
+            "{head} position: {position} {} size: {} magic: 2 compresscodec: {} crc: {} \
+             isvalid: true\n",
+            self.time(batch, youngest.map(|it| it.created)),
+            batch.bytes,
+            codec.name(),
+            crc32fast::hash(head.as_bytes())
+        )
+    }
+
+    /// The lines of a batch's records, as far as they are asked for and remembered.
+    fn records(&self, batch: &LogBatch) -> Vec<String> {
+        match (self.depth, batch.stamp.content) {
+            (DumpDepth::Batches, _) => Vec::new(),
+            (_, Content::Marker(result, epoch)) => vec![format!(
+                "| offset: {} {} keySize: 4 valueSize: 6 sequence: -1 headerKeys: [] \
+                 endTxnMarker: {} coordinatorEpoch: {epoch}\n",
+                batch.base_offset,
+                self.time(batch, None),
+                result.name()
+            )],
+            _ => (0..batch.records)
+                .filter_map(|place| self.record(batch, place))
+                .collect(),
+        }
+    }
+
+    fn record(&self, batch: &LogBatch, place: u32) -> Option<String> {
+        let record = self.simulation.stored_record(self.index, batch, place)?;
+        let mut line = format!(
+            "| offset: {} {} keySize: {} valueSize: {} sequence: {} headerKeys: []",
+            batch.base_offset + u64::from(place),
+            self.time(batch, Some(record.created)),
+            record.key.map_or(-1, |key| key.len() as i64),
+            record.value_bytes.map_or(-1, i64::from),
+            sequence(batch, place)
+        );
+        if self.depth == DumpDepth::Data {
+            let shown = |bytes| escaped(&String::from_utf8_lossy(bytes));
+            let size = record.value_bytes.map(|bytes| format!("<{bytes} bytes>"));
+            let value = record.value.map(shown).or(size);
+            line.extend(record.key.map(|key| format!(" key: {}", shown(key))));
+            line.extend(value.map(|value| format!(" payload: {value}")));
+        }
+        Some(line + "\n")
+    }
+
+    fn time(&self, batch: &LogBatch, created: Option<SimTime>) -> String {
+        let settings = self.simulation.topic_settings(self.index.name().topic);
+        let (clock, at) = match settings.map(|it| it.timestamp_type) {
+            Some(TimestampType::LogAppendTime) => ("LogAppendTime", batch.appended),
+            _ => ("CreateTime", created.unwrap_or(batch.appended)),
+        };
+        format!("{clock}: {}", at.as_millis())
+    }
+}
+
+/// The sequence of a batch's record; they begin at 0 again behind the largest one.
+fn sequence(batch: &LogBatch, place: u32) -> i32 {
+    match batch.stamp.base_sequence {
+        ..0 => -1,
+        base => base.wrapping_add_unsigned(place) & i32::MAX,
+    }
+}

@@ -1,0 +1,40 @@
+//! What `kafka-features.sh describe` prints (`FeatureCommand`).
+//!
+//! Simplifications: levels are those of a cluster that was formatted by its release, but for
+//! `transaction.version`, which the scenario says; features that a release only previews are left
+//! out; the columns are those of 4.3, and so are the levels of younger releases.
+
+use crate::kafka::transaction::TransactionVersion;
+use crate::sim::config::Config;
+
+/// The production `metadata.version` of 4.0, 4.1 and so on.
+const METADATA_VERSIONS: [&str; 4] = ["4.0-IV3", "4.1-IV1", "4.2-IV1", "4.3-IV0"];
+
+/// The features of a cluster whose metadata log has come to this offset.
+pub(crate) fn describe(config: &Config, epoch: u64) -> String {
+    let since = |minor| config.kafka.at_least(4, minor);
+    let releases = (1..METADATA_VERSIONS.len() as u16).filter(|&minor| since(minor));
+    let metadata = METADATA_VERSIONS[releases.count()];
+    let eligible = if since(1) { "1" } else { "0" };
+    let transactions = match config.transactions.version {
+        TransactionVersion::One => "1",
+        TransactionVersion::Two => "2",
+    };
+    let mut features = vec![
+        ("eligible.leader.replicas.version", "0", "1", eligible),
+        ("group.version", "0", "1", "1"),
+        ("kraft.version", "0", "1", "0"),
+        ("metadata.version", "3.3-IV3", metadata, metadata),
+    ];
+    if since(2) {
+        features.extend(["share.version", "streams.version"].map(|name| (name, "0", "1", "1")));
+    }
+    features.push(("transaction.version", "0", "2", transactions));
+    let lines = features.iter().map(|(name, min, max, level)| {
+        format!(
+            "Feature: {name:40}  SupportedMinVersion: {min:15}  SupportedMaxVersion: {max:15}  \
+             FinalizedVersionLevel: {level:15}  Epoch: {epoch}\n"
+        )
+    });
+    lines.collect::<Vec<_>>().concat()
+}

@@ -1,0 +1,132 @@
+//! What `kafka-metadata-quorum.sh describe` prints (`MetadataQuorumCommand`).
+//!
+//! Simplifications: `ClusterId` is made of the seed; controllers that are machines of their own are
+//! three, with the ids behind those of brokers; moments are milliseconds since the run began.
+
+use crate::kafka::transactions_command::pretty_print_table;
+use crate::sim::Simulation;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::view::quorum::{QuorumNode, QuorumView};
+
+use super::output::uuid;
+
+/// A controller listens on this port and its id.
+const PORT_BASE: u64 = 49_090;
+/// The directory id of a voter in a static quorum.
+const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
+
+/// A machine's part, by the tool's word for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Status {
+    Leader,
+    Follower,
+    Observer,
+}
+
+/// One machine.
+struct Node {
+    id: u64,
+    status: Status,
+    directory: String,
+    log: QuorumNode,
+}
+
+/// All machines: the leader, the other voters, the observers.
+fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
+    let config = simulation.config();
+    let node = |id: u64, status, log| Node {
+        id,
+        status,
+        log,
+        directory: match status {
+            Status::Observer => uuid(&format!("{id}/directory"), config.seed),
+            Status::Leader | Status::Follower => NO_DIRECTORY.to_owned(),
+        },
+    };
+    let mut nodes = Vec::new();
+    for (broker, &log) in (0..).map(BrokerIndex).zip(&quorum.brokers) {
+        let status = if quorum.leader == Some(broker) {
+            Status::Leader
+        } else if config.controllers.contains(&broker) {
+            Status::Follower
+        } else {
+            Status::Observer
+        };
+        nodes.push(node(config.brokers[broker.index()].id.into(), status, log));
+    }
+    if config.controllers.is_empty() {
+        let log = QuorumNode {
+            end_offset: quorum.high_watermark,
+            fetched: simulation.now(),
+        };
+        let ids = nodes.iter().map(|it| it.id + 1).max().unwrap_or(0)..;
+        let own = ids.zip([Status::Leader, Status::Follower, Status::Follower]);
+        nodes.extend(own.map(|(id, status)| node(id, status, log)));
+    }
+    nodes.sort_by_key(|it| (it.status, it.id));
+    nodes
+}
+
+/// `--status`.
+pub(crate) fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
+    let nodes = nodes(quorum, simulation);
+    let (observers, mut voters): (Vec<_>, Vec<_>) =
+        nodes.iter().partition(|it| it.status == Status::Observer);
+    voters.sort_by_key(|it| it.id);
+    let logs = voters.iter().map(|it| it.log);
+    let last = logs.min_by_key(|it| it.end_offset).unwrap_or(nodes[0].log);
+    let lag = quorum.high_watermark.saturating_sub(last.end_offset);
+    let lag_ms = simulation.now().since(last.fetched).as_millis();
+    let lines = [
+        ("ClusterId:", uuid("/cluster", simulation.config().seed)),
+        ("LeaderId:", nodes[0].id.to_string()),
+        ("LeaderEpoch:", quorum.epoch.to_string()),
+        ("HighWatermark:", quorum.high_watermark.to_string()),
+        ("MaxFollowerLag:", lag.to_string()),
+        ("MaxFollowerLagTimeMs:", lag_ms.to_string()),
+        ("CurrentVoters:", listed(&voters)),
+        ("CurrentObservers:", listed(&observers)),
+    ];
+    lines
+        .map(|(name, value)| format!("{name:24}{value}\n"))
+        .concat()
+}
+
+fn listed(nodes: &[&Node]) -> String {
+    let entries = nodes.iter().map(|node| {
+        let (id, port) = (node.id, PORT_BASE + node.id);
+        match node.status {
+            Status::Observer => format!(r#"{{"id": {id}, "directoryId": "{}"}}"#, node.directory),
+            _ => format!(r#"{{"id": {id}, "endpoints": ["CONTROLLER://127.0.0.1:{port}"]}}"#),
+        }
+    });
+    format!("[{}]", entries.collect::<Vec<_>>().join(", "))
+}
+
+/// `--replication`.
+pub(crate) fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
+    const HEADERS: [&str; 7] = [
+        "NodeId",
+        "DirectoryId",
+        "LogEndOffset",
+        "Lag",
+        "LastFetchTimestamp",
+        "LastCaughtUpTimestamp",
+        "Status",
+    ];
+    let row = |node: Node| {
+        let lag = quorum.high_watermark.saturating_sub(node.log.end_offset);
+        let fetched = node.log.fetched.as_millis().to_string();
+        vec![
+            node.id.to_string(),
+            node.directory,
+            node.log.end_offset.to_string(),
+            lag.to_string(),
+            fetched.clone(),
+            fetched,
+            format!("{:?}", node.status),
+        ]
+    };
+    let rows: Vec<_> = nodes(quorum, simulation).into_iter().map(row).collect();
+    pretty_print_table(&HEADERS, &rows)
+}

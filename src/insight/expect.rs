@@ -1,0 +1,4 @@
+//! `[[expect]]` specifications and their evaluation.
+
+pub mod expectation;
+pub mod judge;

@@ -1,0 +1,5 @@
+//! The history of single records.
+
+pub mod batch_history;
+pub mod record;
+mod transaction;

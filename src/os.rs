@@ -1,0 +1,14 @@
+//! Files, directories, exit codes and standard error.
+
+mod console;
+mod destination;
+mod exit;
+pub mod home;
+pub(crate) mod input;
+pub mod output;
+pub(crate) mod progress;
+
+pub use console::{Paint, paint_for, print_error};
+pub(crate) use destination::open_output;
+pub use destination::protect_inputs;
+pub use exit::Exit;

@@ -1,0 +1,214 @@
+//! A person's own folders, as the XDG base directory specification has them, and what kdrill
+//! remembers there from one run to the next.
+//!
+//! Invariant: what cannot be read or written here never stops a run.
+
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
+
+use crate::os::input::{self, FileKind};
+use crate::os::output::Destination;
+use crate::text::strings::escaped;
+
+/// Commands that are remembered at most.
+pub const HISTORY_LINES_MAX: usize = 200;
+/// How long to wait for the lock of a state file.
+const LOCK_WAIT_MS_MAX: u32 = 5_000;
+/// Bytes of the log at which it becomes the older of two.
+const LOG_BYTES_MAX: u64 = 1 << 20;
+
+/// `$XDG_CONFIG_HOME/kdrill/config.toml`, by default under `~/.config`.
+pub fn config_file() -> Option<PathBuf> {
+    Some(folder("XDG_CONFIG_HOME", ".config")?.join("config.toml"))
+}
+
+/// `$XDG_STATE_HOME/kdrill`, by default under `~/.local/state`.
+pub fn state_folder() -> Option<PathBuf> {
+    folder("XDG_STATE_HOME", ".local/state")
+}
+
+fn folder(variable: &str, below_home: &str) -> Option<PathBuf> {
+    let path = |name| {
+        std::env::var_os(name)
+            .map(PathBuf::from)
+            .filter(|path| path.is_absolute())
+    };
+    let base = path(variable).or_else(|| {
+        Some(
+            path("HOME")
+                .or_else(|| path("USERPROFILE"))?
+                .join(below_home),
+        )
+    })?;
+    Some(base.join("kdrill"))
+}
+
+/// Locks `file` against other kdrill processes until the result is dropped. The lock is on a
+/// sibling, because writing replaces the file itself.
+#[expect(clippy::disallowed_methods, reason = "waits for another process")]
+pub(crate) fn lock(file: &Path) -> io::Result<File> {
+    file.parent().map_or(Ok(()), fs::create_dir_all)?;
+    let name = format!(".{}.lock", file.file_name().unwrap_or_default().display());
+    let lock = OpenOptions::new()
+        .create(true)
+        .truncate(false)
+        .write(true)
+        .open(file.with_file_name(name))?;
+    for _ in 0..LOCK_WAIT_MS_MAX {
+        match fs4::FileExt::try_lock(&lock) {
+            Err(fs4::TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(1)),
+            // On a file system without locks, atomic replacement has to do.
+            Ok(()) | Err(_) => return Ok(lock),
+        }
+    }
+    Err(io::Error::other("another kdrill process holds its lock"))
+}
+
+/// The text of a state file; empty if it does not exist.
+pub(crate) fn read_state(file: &Path) -> io::Result<String> {
+    match input::read(file, FileKind::State) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        result => result,
+    }
+}
+
+/// Renames a damaged state file to an unused name, and returns the warning to show.
+pub(crate) fn set_aside(file: &Path, cause: &io::Error) -> io::Result<String> {
+    let name = file.file_name().unwrap_or_default().display();
+    let mut names =
+        (1..u16::MAX).map(|number| file.with_file_name(format!("{name}.damaged-{number}")));
+    let aside = names
+        .find(|path| !path.exists())
+        .ok_or(ErrorKind::AlreadyExists)?;
+    fs::rename(file, &aside)?;
+    Ok(escaped(&format!(
+        "warning: {name} is damaged ({cause}); moved it to {}",
+        aside.display()
+    )))
+}
+
+/// What is remembered between runs. Without a folder, nothing is.
+#[derive(Clone, Debug, Default)]
+pub struct State {
+    folder: Option<PathBuf>,
+}
+
+impl State {
+    /// The state in `folder`, which is made for its owner alone.
+    pub fn open(folder: Option<PathBuf>) -> Self {
+        let mut builder = DirBuilder::new();
+        #[cfg(unix)]
+        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+        let is_made = |folder: &PathBuf| builder.recursive(true).create(folder).is_ok();
+        Self {
+            folder: folder.filter(is_made),
+        }
+    }
+
+    /// Commands of earlier runs, oldest first.
+    pub fn history(&self) -> Vec<String> {
+        let text = self
+            .file("history")
+            .and_then(|file| read_state(&file).ok())
+            .unwrap_or_default();
+        let surplus = text.lines().count().saturating_sub(HISTORY_LINES_MAX);
+        text.lines().skip(surplus).map(str::to_owned).collect()
+    }
+
+    /// Sets a damaged history file aside, and returns the warning to show.
+    pub(crate) fn repair_history(&self) -> Option<String> {
+        let file = self.file("history")?;
+        let _lock = lock(&file).ok()?;
+        let cause = read_state(&file).err()?;
+        Some(set_aside(&file, &cause).unwrap_or_else(|_stays| input::unreadable(&file, &cause)))
+    }
+
+    /// Remembers a command. The file is read again first: another kdrill may run beside this one.
+    pub fn remember(&self, line: &str) {
+        let Some(file) = self.file("history") else {
+            return;
+        };
+        let Ok(_lock) = lock(&file) else { return };
+        if read_state(&file).is_err() {
+            return;
+        }
+        let mut lines = self.history();
+        lines.retain(|earlier| earlier != line);
+        lines.push(format!("{line}\n"));
+        let _kept = Destination::file(&file).and_then(|file| file.write(&lines.join("\n")));
+    }
+
+    /// Whether the tour is due: once, and only where that can be remembered.
+    pub fn take_tour(&self) -> bool {
+        self.file("toured")
+            .is_some_and(|file| fs::File::create_new(file).is_ok())
+    }
+
+    /// Adds a line to the log, with the time of day.
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the log is about the person's day, not the run"
+    )]
+    pub fn log(&self, words: &str) {
+        let Some(file) = self.file("kdrill.log") else {
+            return;
+        };
+        if fs::metadata(&file).is_ok_and(|data| LOG_BYTES_MAX <= data.len()) {
+            let _moved = fs::rename(&file, file.with_extension("log.1"));
+        }
+        let now = humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH));
+        let line = format!("{now} [{}] {}\n", std::process::id(), escaped(words));
+        let opened = OpenOptions::new().create(true).append(true).open(file);
+        let _logged = opened.and_then(|mut file| file.write_all(line.as_bytes()));
+    }
+
+    /// From now on a panic leaves its message in the log, too.
+    pub fn log_panics(&self) {
+        let (state, before) = (self.clone(), std::panic::take_hook());
+        std::panic::set_hook(Box::new(move |info| {
+            state.log(&info.to_string());
+            before(info);
+        }));
+    }
+
+    fn file(&self, name: &str) -> Option<PathBuf> {
+        Some(self.folder.as_ref()?.join(name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_command_is_remembered_once_where_it_was_typed_last() {
+        let folder = tempfile::tempdir().unwrap();
+        let state = || State::open(Some(folder.path().join("kdrill")));
+        for line in ["a", "b", "a"] {
+            state().remember(line);
+        }
+        assert_eq!(state().history(), ["b", "a"]);
+    }
+
+    #[test]
+    fn a_log_that_is_full_makes_room() {
+        let folder = tempfile::tempdir().unwrap();
+        let state = State::open(Some(folder.path().to_owned()));
+        state.log(&"x".repeat(LOG_BYTES_MAX as usize));
+        state.log("red \x1b[31m");
+        let log = fs::read_to_string(folder.path().join("kdrill.log")).unwrap();
+        assert!(
+            log.len() < 100 && log.ends_with("red \\u{1b}[31m\n"),
+            "{log}"
+        );
+    }
+
+    #[test]
+    fn where_nothing_can_be_written_nobody_is_shown_round_again_and_again() {
+        let state = State::open(Some("/dev/null/kdrill".into()));
+        state.remember("a");
+        assert!(state.history().is_empty() && !state.take_tour());
+    }
+}

@@ -1,0 +1,171 @@
+//! The one reader for users' files: size limits, standard input and pipes, encodings, line ends.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, Cursor, ErrorKind, Read};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use encoding_rs::{UTF_16BE, UTF_16LE};
+use encoding_rs_io::DecodeReaderBytesBuilder;
+
+use crate::text::strings::escaped;
+
+/// What a file holds, which decides its size limit and fallback encoding.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FileKind {
+    Scenario,
+    /// A client or broker configuration, a log, or a tool's output.
+    Import,
+    /// A key list or payload sample.
+    Data,
+    /// A rehearsal script, a key script or `config.toml`.
+    Script,
+    /// Command history or `rehearsals.json`.
+    State,
+}
+
+impl FileKind {
+    pub(crate) const fn bytes_max(self) -> u64 {
+        match self {
+            Self::Script => 1 << 20,
+            Self::Scenario | Self::State => 4 << 20,
+            Self::Import => 8 << 20,
+            Self::Data => 64 << 20,
+        }
+    }
+}
+
+/// An inherited pipe can be read only once, but `diff` and `--until` load a scenario twice.
+static PIPES: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+
+/// Reads a whole text file, or standard input for `-`. Lines end with `\n`.
+pub(crate) fn read(path: &Path, kind: FileKind) -> io::Result<String> {
+    if !is_inherited(path) {
+        return read_once(path, kind);
+    }
+    let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
+    let text = match pipes.get(path) {
+        Some(text) => text.clone(),
+        None => read_once(path, kind)?,
+    };
+    pipes.insert(path.to_owned(), text.clone());
+    Ok(text)
+}
+
+fn read_once(path: &Path, kind: FileKind) -> io::Result<String> {
+    let limit = kind.bytes_max();
+    let mut bytes = Vec::new();
+    open(path)?.take(limit + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > limit {
+        return Err(io::Error::new(
+            ErrorKind::FileTooLarge,
+            format!("it is too large: the limit is {} MiB", limit >> 20),
+        ));
+    }
+    decode(bytes, kind)
+}
+
+/// Opens a stream without its byte order mark. UTF-16 becomes UTF-8; other bytes pass unchanged.
+pub(crate) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
+    let mut source: Box<dyn Read> = if path == Path::new("-") {
+        Box::new(io::stdin())
+    } else if path.is_dir() {
+        return Err(io::Error::new(ErrorKind::IsADirectory, "it is a folder"));
+    } else {
+        Box::new(File::open(path)?)
+    };
+    let mut head = Vec::new();
+    source.by_ref().take(4).read_to_end(&mut head)?;
+    let without_bom = match head[..] {
+        [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] => {
+            return Err(invalid("it is UTF-32; save it as UTF-8"));
+        }
+        [b'\t'..=b'~', 0, b'\t'..=b'~', 0] => Some(UTF_16LE),
+        [0, b'\t'..=b'~', 0, b'\t'..=b'~'] => Some(UTF_16BE),
+        _ => None,
+    };
+    Ok(Box::new(
+        DecodeReaderBytesBuilder::new()
+            .encoding(without_bom)
+            .utf8_passthru(true)
+            .strip_bom(true)
+            .build(Cursor::new(head).chain(source)),
+    ))
+}
+
+fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
+    if kind != FileKind::Data && bytes.contains(&0) {
+        return Err(invalid("it is not a text file"));
+    }
+    let text = match String::from_utf8(bytes) {
+        Ok(text) => text,
+        // ISO 8859-1, as `Properties.load(InputStream)` reads it.
+        Err(error) if matches!(kind, FileKind::Import | FileKind::State) => {
+            encoding_rs::mem::decode_latin1(error.as_bytes()).into_owned()
+        }
+        Err(error) => {
+            let (bytes, at) = (error.as_bytes(), error.utf8_error().valid_up_to());
+            let line = memchr::memchr_iter(b'\n', &bytes[..at]).count() + 1;
+            return Err(invalid(&format!(
+                "byte {at} (0x{:02x}, in line {line}) is not UTF-8; save the file as UTF-8",
+                bytes[at]
+            )));
+        }
+    };
+    Ok(match (text.contains('\r'), text.contains('\n')) {
+        (false, _) => text,
+        (true, true) if kind == FileKind::Data => text.replace("\r\n", "\n"),
+        (true, _) => text.replace("\r\n", "\n").replace('\r', "\n"),
+    })
+}
+
+fn invalid(why: &str) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, why)
+}
+
+/// The message for a file that [`read`] refused.
+pub(crate) fn unreadable(path: &Path, error: &io::Error) -> String {
+    escaped(&format!(
+        "error: {} cannot be read: {error}",
+        path.display()
+    ))
+}
+
+/// Whether the path means something only to this process: `-`, `/dev/stdin` or `<(…)`.
+pub(crate) fn is_inherited(path: &Path) -> bool {
+    path == Path::new("-") || path == Path::new("/dev/stdin") || is_descriptor(path)
+}
+
+/// Whether the path names an open file descriptor, such as `/dev/fd/3`.
+pub(crate) fn is_descriptor(path: &Path) -> bool {
+    path.starts_with("/dev/fd") || path.starts_with("/proc/self/fd")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read_bytes(bytes: &[u8], kind: FileKind) -> io::Result<String> {
+        let file = tempfile::NamedTempFile::new()?;
+        std::fs::write(&file, bytes)?;
+        read(file.path(), kind)
+    }
+
+    #[test]
+    fn encodings_and_line_ends_give_the_same_text() {
+        for text in ["a=ü\nb\n", "\u{feff}a=ü\r\nb\r\n", "a=ü\rb\r"] {
+            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for bytes in [text.as_bytes().to_vec(), little, big] {
+                assert_eq!(read_bytes(&bytes, FileKind::Script).unwrap(), "a=ü\nb\n");
+            }
+        }
+    }
+
+    #[test]
+    fn latin_1_is_read_in_configurations_but_not_in_keys_whose_hash_would_change() {
+        assert_eq!(read_bytes(b"f\xfcr", FileKind::Import).unwrap(), "für");
+        assert!(read_bytes(b"f\xfcr", FileKind::Data).is_err());
+    }
+}

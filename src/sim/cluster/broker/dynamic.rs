@@ -1,0 +1,208 @@
+//! Brokers whose configuration changes while they run.
+//!
+//! A topic's own word comes first, then the broker's dynamic one, the dynamic default of the
+//! cluster, and the broker's file. A change takes effect with the metadata that brings it.
+//! Source: `DynamicBrokerConfig`, `ConfigurationControlManager`.
+//!
+//! Simplifications: all replicas of a partition have the settings of its leader; a broker has one
+//! replication throttle, the lower of the two; numbers of threads are checked and change nothing.
+
+use std::sync::Arc;
+
+use crate::kafka::config::broker::dynamic::{self, Level, THROTTLES};
+use crate::kafka::config::{broker, topic};
+use crate::kafka::settings::{BrokerSettings, TopicSettings};
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::controller::election::Eligible;
+use crate::sim::config::Config;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::runtime::context::Context;
+
+const MIN_ISR: &str = "min.insync.replicas";
+
+/// The dynamic configurations of brokers, as the controller has them.
+#[derive(Clone, Debug)]
+pub(crate) struct Dynamic {
+    /// The default of the cluster, then those of each broker.
+    levels: Arc<Vec<Level>>,
+    /// Whether anybody changed one: until then brokers have nothing to apply.
+    is_changed: bool,
+}
+
+impl Dynamic {
+    /// Nothing but `min.insync.replicas`, which eligible leader replicas need for the cluster.
+    pub(crate) fn new(config: &Config) -> Self {
+        let mut levels = vec![Level::new(); 1 + config.brokers.len()];
+        if let (Eligible::Tracked, Some(first)) = (Eligible::of(config), config.brokers.first()) {
+            let least = first.settings.topic_defaults.min_insync_replicas;
+            levels[0].insert(MIN_ISR.to_owned(), least.to_string());
+        }
+        Self {
+            levels: Arc::new(levels),
+            is_changed: false,
+        }
+    }
+
+    /// `kafka-reassign-partitions.sh` has throttled all brokers, or lifted that.
+    pub(crate) fn note_throttle(&mut self, rate: Option<u64>) {
+        let rate = rate.map(|rate| rate.to_string());
+        for level in &mut Arc::make_mut(&mut self.levels)[1..] {
+            for key in THROTTLES {
+                dynamic::apply(level, &[(key.name.to_owned(), rate.clone())]);
+            }
+        }
+    }
+
+    fn change(&mut self, broker: Option<BrokerIndex>, changes: &[(String, Option<String>)]) {
+        dynamic::apply(&mut Arc::make_mut(&mut self.levels)[place(broker)], changes);
+        self.is_changed = true;
+    }
+
+    /// What a file says, with what counts before it.
+    fn over(
+        &self,
+        file: &[(String, String)],
+        broker: Option<BrokerIndex>,
+    ) -> Vec<(String, String)> {
+        let mut all: Level = file.iter().cloned().collect();
+        all.extend(self.levels[0].clone());
+        all.extend(self.levels[place(broker)].clone());
+        all.into_iter().collect()
+    }
+}
+
+fn place(broker: Option<BrokerIndex>) -> usize {
+    broker.map_or(0, |broker| 1 + broker.index())
+}
+
+/// What checked keys come to.
+fn settings(config: &Config, mut pairs: Vec<(String, String)>) -> BrokerSettings {
+    pairs.retain(|(name, _)| broker::find(name).is_some());
+    let checked = broker::validate(config.kafka, &pairs);
+    checked.map_or_else(|_| config.brokers[0].settings.clone(), |(it, _)| it)
+}
+
+impl Cluster {
+    /// The dynamic configuration of a broker, or the default of the cluster.
+    pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
+        &self.dynamic.levels[place(broker)]
+    }
+
+    /// Why a tool gets no answer from a broker; a real one tries for a while first.
+    pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
+        if self.brokers[broker.index()].is_serving() {
+            return Ok(());
+        }
+        Err("TimeoutException: Timed out waiting for a node assignment.".to_owned())
+    }
+
+    /// Whether changes that are sound in themselves can be made now; if not, the exception.
+    pub fn check_broker(
+        &self,
+        config: &Config,
+        broker: Option<BrokerIndex>,
+        changes: &[(String, Option<String>)],
+    ) -> Result<(), String> {
+        broker.map_or(Ok(()), |broker| self.check_answers(broker))?;
+        let is_tracked = self.controller.eligible == Eligible::Tracked;
+        for (_, value) in changes
+            .iter()
+            .filter(|(key, _)| is_tracked && key == MIN_ISR)
+        {
+            let (level, deed) = match (broker, value) {
+                (Some(_), _) => ("Broker", "altered"),
+                (None, None) => ("Cluster", "removed"),
+                (None, Some(_)) => continue,
+            };
+            return Err(format!(
+                "InvalidConfigurationException: {level}-level {MIN_ISR} cannot be {deed} while \
+                 ELR is enabled."
+            ));
+        }
+        let mut after = self.dynamic.clone();
+        after.change(broker, changes);
+        let file = &config.brokers[broker.map_or(0, BrokerIndex::index)].given;
+        dynamic::check_step(&self.dynamic.over(file, broker), &after.over(file, broker))
+            .map_err(|text| format!("InvalidRequestException: {text}"))
+    }
+
+    /// Makes changes that [`Cluster::check_broker`] has let pass.
+    pub fn set_broker(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: Option<BrokerIndex>,
+        changes: &[(String, Option<String>)],
+    ) {
+        self.dynamic.change(broker, changes);
+        // Whom it may elect the controller decides by the default of the cluster, and at once.
+        let defaults = self.log_defaults(ctx.config, None);
+        for (topic, partitions) in (0..).map(TopicIndex).zip(&self.topics) {
+            let may = self
+                .settings_over(ctx.config, topic, &defaults)
+                .unclean_leader_election;
+            for index in partitions.iter() {
+                self.partitions[index.index()]
+                    .settings
+                    .unclean_leader_election = may;
+            }
+        }
+        self.publish(ctx, (*self.controller.image).clone());
+    }
+
+    /// A broker has the latest metadata: so it has the latest configuration, and so have the
+    /// partitions that it leads.
+    pub(crate) fn apply_configs(&mut self, config: &Config, at: BrokerIndex) {
+        if !self.dynamic.is_changed {
+            return;
+        }
+        let pairs = self
+            .dynamic
+            .over(&config.brokers[at.index()].given, Some(at));
+        let throttles = pairs
+            .iter()
+            .filter(|(name, _)| THROTTLES.iter().any(|key| key.name == name));
+        let broker = &mut self.brokers[at.index()];
+        broker
+            .replication_quota
+            .limit(throttles.filter_map(|(_, rate)| rate.parse().ok()).min());
+        broker.settings.transactions = settings(config, pairs).transactions;
+        let defaults = self.log_defaults(config, Some(at));
+        for (topic, partitions) in (0..).map(TopicIndex).zip(&self.topics) {
+            let settings = self.settings_over(config, topic, &defaults);
+            for &index in partitions.iter() {
+                if self.controller.image.partition(index).leader == Some(at) {
+                    self.partitions[index.index()].settings = settings.clone();
+                }
+            }
+        }
+    }
+
+    /// What topics get that do not say otherwise, under this leader.
+    pub(crate) fn log_defaults(
+        &self,
+        config: &Config,
+        leader: Option<BrokerIndex>,
+    ) -> TopicSettings {
+        let first = &config.brokers[0];
+        if !self.dynamic.is_changed {
+            return first.settings.topic_defaults.clone();
+        }
+        let of = |broker| settings(config, self.dynamic.over(&first.given, broker)).topic_defaults;
+        TopicSettings {
+            unclean_leader_election: of(None).unclean_leader_election,
+            ..of(leader)
+        }
+    }
+
+    /// What was set on a topic, and these defaults for the rest.
+    pub(crate) fn settings_over(
+        &self,
+        config: &Config,
+        topic: TopicIndex,
+        defaults: &TopicSettings,
+    ) -> TopicSettings {
+        let own: Vec<_> = self.topic_configs(topic).clone().into_iter().collect();
+        let checked = topic::validate(config.kafka, defaults, &own);
+        checked.map_or_else(|_| defaults.clone(), |(settings, _)| settings)
+    }
+}

@@ -1,0 +1,147 @@
+//! Topics that are made while the cluster runs.
+//!
+//! Source: `ReplicationControlManager.createTopics`. Leaders serve when the metadata reaches them.
+//!
+//! Simplification: how much of a topic's logs is remembered is the scenario's word, sums where it
+//! has none; so a topic that is made with `cleanup.policy=compact` is cleaned only if the scenario
+//! began with a compacted one of that name.
+
+use std::sync::Arc;
+
+use crate::sim::cluster::Cluster;
+use crate::sim::command::{IfNeedless, Layout, NewTopic};
+use crate::sim::config::{Config, PARTITIONS_MAX};
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::runtime::context::Context;
+
+impl Cluster {
+    /// The names of the topics that the controller has.
+    pub(crate) fn existing<'a>(
+        &'a self,
+        config: &'a Config,
+    ) -> impl Iterator<Item = (TopicIndex, &'a str)> {
+        let topics = (0..).map(TopicIndex).zip(&config.topics);
+        topics
+            .filter(|(topic, _)| self.has(*topic))
+            .map(|(topic, known)| (topic, known.name.as_str()))
+    }
+
+    fn has(&self, topic: TopicIndex) -> bool {
+        let known = self.controller.image.topics.get(topic.index());
+        known.is_some_and(|known| !known.partitions.is_empty())
+    }
+
+    /// Whether a topic can be made; if not, why, in the controller's words.
+    pub fn check_creation(&self, config: &Config, new: &NewTopic) -> Result<(), String> {
+        let name = &new.name;
+        if self.has(new.topic) {
+            return match new.if_needless {
+                IfNeedless::Fail => Err(format!("Topic '{name}' already exists.")),
+                IfNeedless::Pass => Ok(()),
+            };
+        }
+        let in_metrics = |name: &str| name.replace('.', "_");
+        let mut others = self.existing(config);
+        if let Some((_, other)) = others.find(|(_, other)| in_metrics(other) == in_metrics(name)) {
+            return Err(format!(
+                "Topic '{name}' collides with existing topic: {other}"
+            ));
+        }
+        let (partitions, factor) = self.counts(&new.layout);
+        let kept = self
+            .deleted
+            .keys()
+            .filter(|it| it.topic == new.topic)
+            .count();
+        if ((self.partitions.len() - kept) as u32).saturating_add(partitions) > PARTITIONS_MAX {
+            return Err(format!(
+                "a run has at most {PARTITIONS_MAX} partitions over all topics."
+            ));
+        }
+        self.check_brokers(&new.layout, factor)
+    }
+
+    fn check_brokers(&self, layout: &Layout, factor: usize) -> Result<(), String> {
+        let unfenced = &self.controller.image.unfenced;
+        let is_dark = |replicas: &Vec<BrokerIndex>| !replicas.iter().any(|b| unfenced[b.index()]);
+        if let Layout::Placed(placed) = layout
+            && let Some(number) = placed.iter().position(is_dark)
+        {
+            return Err(format!(
+                "All brokers specified in the manual partition assignment for partition {number} \
+                 are fenced or in controlled shutdown."
+            ));
+        }
+        let unable = format!("Unable to replicate the partition {factor} time(s)");
+        if !unfenced.contains(&true) {
+            return Err(format!("{unable}: All brokers are currently fenced."));
+        }
+        if factor > unfenced.len() {
+            return Err(format!(
+                "{unable}: The target replication factor of {factor} cannot be reached because \
+                 only {} broker(s) are registered or some brokers have all their log directories \
+                 cordoned.",
+                unfenced.len()
+            ));
+        }
+        Ok(())
+    }
+
+    /// Partitions, and replicas of each.
+    fn counts(&self, layout: &Layout) -> (u32, usize) {
+        let defaults = &self.brokers[0].settings;
+        let factor = match layout {
+            Layout::Counted { factor, .. } => {
+                factor.unwrap_or(defaults.default_replication_factor).into()
+            }
+            Layout::Placed(placed) => placed.first().map_or(0, Vec::len),
+        };
+        (
+            layout.partitions().unwrap_or(defaults.num_partitions),
+            factor,
+        )
+    }
+
+    /// Makes a topic that [`Cluster::check_creation`] has let pass, unless it is there.
+    pub fn create_topic(&mut self, ctx: &mut Context<'_>, new: &NewTopic) {
+        let topic = new.topic;
+        if self.has(topic) {
+            return;
+        }
+        if !self.topics[topic.index()].is_empty() {
+            // What lay ready for the first client to ask is not what is wanted.
+            let image = self.remove_partitions(ctx, topic);
+            self.publish(ctx, image);
+        }
+        let (partitions, factor) = self.counts(&new.layout);
+        let placed = match &new.layout {
+            Layout::Counted { .. } => self.place(ctx.config, topic, 0..partitions, factor),
+            Layout::Placed(placed) => placed.clone(),
+        };
+        Arc::make_mut(&mut self.topic_configs)[topic.index()] = new.given.iter().cloned().collect();
+        let settings = self.settings_over(ctx.config, topic, &self.log_defaults(ctx.config, None));
+        self.grow_with(ctx, topic, placed, &settings);
+    }
+
+    /// A client asks for a topic: one that was deleted comes back with the brokers' defaults
+    /// (`auto.create.topics.enable`).
+    pub(crate) fn create_again(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
+        let was_deleted = self.controller.image.topic(topic).deletions > 0;
+        if !was_deleted || !self.brokers[0].settings.auto_create_topics {
+            return;
+        }
+        let new = NewTopic {
+            topic,
+            name: ctx.config.topics[topic.index()].name.clone(),
+            layout: Layout::Counted {
+                partitions: None,
+                factor: None,
+            },
+            given: Vec::new(),
+            if_needless: IfNeedless::Pass,
+        };
+        if self.check_creation(ctx.config, &new).is_ok() {
+            self.create_topic(ctx, &new);
+        }
+    }
+}

@@ -1,0 +1,8 @@
+//! The event queue, random numbers, network and output that all actors share.
+
+pub(super) mod context;
+pub(super) mod event;
+pub(super) mod network;
+pub(super) mod output;
+pub(super) mod queue;
+pub(super) mod rng;

@@ -1,0 +1,84 @@
+//! Topics that are made and deleted, brokers that are configured: what the controller would say to
+//! a tool, and the deed. Simplification: tools reach it at once and through no link.
+
+use crate::kafka::config::broker::dynamic::Level;
+use crate::sim::cluster::NO_CONTROLLER;
+use crate::sim::command::Command;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
+
+pub use crate::sim::view::quorum::{QuorumNode, QuorumView};
+
+impl Simulation {
+    /// The quorum of controllers, or why nobody can describe it now.
+    pub fn quorum(&self) -> Result<QuorumView, &'static str> {
+        let here = (self.now, &self.network);
+        let is_led = self.cluster.is_controlled_at(here);
+        is_led
+            .then(|| self.cluster.quorum_view(here))
+            .ok_or(NO_CONTROLLER)
+    }
+
+    /// Why the controller would refuse now to make or delete a topic, or to configure something.
+    pub fn check_admin(&self, command: &Command) -> Result<(), String> {
+        self.check_admin_at(self.now, command)
+    }
+
+    fn check_admin_at(&self, at: SimTime, command: &Command) -> Result<(), String> {
+        let (cluster, config) = (&self.cluster, &*self.config);
+        if !cluster.is_controlled_at((at, &self.network)) {
+            return Err(NO_CONTROLLER.to_owned());
+        }
+        match command {
+            Command::SetBroker { broker, changes } => {
+                cluster.check_broker(config, *broker, changes)
+            }
+            Command::CreateTopic(new) => cluster.check_creation(config, new),
+            Command::DeleteTopic(name, if_needless) => {
+                cluster.check_deletion(config, name, *if_needless)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Carries such a command out.
+    pub(super) fn administer(&mut self, at: SimTime, command: &Command) -> Result<(), String> {
+        self.check_admin_at(at, command)?;
+        let (mut ctx, cluster, _) = self.split(at);
+        match command {
+            Command::SetBroker { broker, changes } => {
+                cluster.set_broker(&mut ctx, *broker, changes);
+            }
+            Command::CreateTopic(new) => cluster.create_topic(&mut ctx, new),
+            Command::DeleteTopic(name, _) => cluster.delete_topic(&mut ctx, name),
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// The dynamic configuration of a broker, or the default of the cluster.
+    pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
+        self.cluster.broker_configs(broker)
+    }
+
+    /// Why a tool gets no answer from a broker now.
+    pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
+        self.cluster.check_answers(broker)
+    }
+
+    /// What was set on a topic itself.
+    pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
+        self.cluster.topic_configs(topic)
+    }
+
+    /// Grows with every change of the cluster's metadata.
+    pub fn metadata_version(&self) -> u64 {
+        self.cluster.controller().image().version
+    }
+
+    /// How often a topic of this name was deleted.
+    pub fn deletions_of(&self, topic: TopicIndex) -> u32 {
+        self.cluster.controller().image().topic(topic).deletions
+    }
+}

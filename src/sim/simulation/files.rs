@@ -1,0 +1,98 @@
+//! A replica's log as the files on its broker's disk, as far as it is remembered.
+//!
+//! Simplifications: all replicas roll their segments where the leader does; what the cleaner left
+//! is in no file.
+
+use crate::kafka::size::key_bytes;
+use crate::sim::config::Call;
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::log::compaction::Compaction;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
+use crate::sim::tracking::records::NotedValue;
+
+pub use crate::sim::log::batches::{Content, LogBatch};
+
+/// One `.log` file.
+#[derive(Clone, Debug)]
+pub struct SegmentFile {
+    /// The offset in its name.
+    pub base_offset: u64,
+    /// Bytes at its beginning of which only sums are remembered.
+    pub folded_bytes: u64,
+    /// The batches behind those.
+    pub batches: Vec<LogBatch>,
+}
+
+/// One record of a batch.
+#[derive(Clone, Copy, Debug)]
+pub struct StoredRecord<'a> {
+    /// When its client took it.
+    pub created: SimTime,
+    /// Its key.
+    pub key: Option<&'a [u8]>,
+    /// The size of its value; none is a null value.
+    pub value_bytes: Option<u32>,
+    /// Its value, where a script said it.
+    pub value: Option<&'a [u8]>,
+}
+
+impl Simulation {
+    /// The files of a partition on a broker, oldest first; none where it holds no replica.
+    pub fn segment_files(&self, index: PartitionIndex, broker: BrokerIndex) -> Vec<SegmentFile> {
+        let partition = self.cluster.partition(index);
+        let Some(replica) = partition.replica(broker) else {
+            return Vec::new();
+        };
+        let segments = partition
+            .compaction
+            .as_ref()
+            .map_or(&partition.segments, Compaction::segments);
+        let mut bases: Vec<u64> = segments.list().iter().map(|it| it.base_offset).collect();
+        bases.retain(|&base| base < replica.end_offset);
+        if bases.is_empty() {
+            bases.push(partition.log.start_offset());
+        }
+        let mut batches = partition.batches_of(replica);
+        let file = |base_offset| {
+            let first = batches.partition_point(|batch| batch.base_offset < base_offset);
+            SegmentFile {
+                base_offset,
+                folded_bytes: partition.log.folded_bytes_from(base_offset),
+                batches: batches.split_off(first),
+            }
+        };
+        let mut files: Vec<_> = bases.into_iter().rev().map(file).collect();
+        files.reverse();
+        files
+    }
+
+    /// The record at a place of a batch, where records are remembered one by one.
+    pub fn stored_record(
+        &self,
+        index: PartitionIndex,
+        batch: &LogBatch,
+        place: u32,
+    ) -> Option<StoredRecord<'_>> {
+        let ordinal = batch.first_ordinal + u64::from(place);
+        let noted = self.records.find(batch.producer, index, ordinal)?;
+        let key = noted.key.map(|key| &**self.records.key(key));
+        let script = &self.config.producers[batch.producer.index()].script;
+        let (payload, step) = match noted.value {
+            NotedValue::Tombstone => (None, None),
+            NotedValue::Payload(bytes) => (Some(bytes), None),
+            NotedValue::Scripted(bytes, call) => (Some(bytes), script.get(usize::from(call))),
+        };
+        // Key and value are written alike, so either size follows from the other.
+        let of_key = key.map_or(0, <[u8]>::len) as u32;
+        Some(StoredRecord {
+            created: noted.at,
+            key,
+            value_bytes: payload.map(|payload| key_bytes(payload, of_key)),
+            value: step.and_then(|step| match &step.call {
+                Call::Produce(record) => record.value.as_deref(),
+                _ => None,
+            }),
+        })
+    }
+}

@@ -1,0 +1,15 @@
+//! Tests of whole simulations.
+
+mod anchors;
+mod compression;
+mod consumer_growth;
+mod growth;
+mod partitioning;
+mod producer;
+mod quorum;
+mod rdkafka;
+mod rdkafka_faults;
+mod rdkafka_transactions;
+mod replication;
+pub(crate) mod support;
+mod transactions;

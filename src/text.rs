@@ -1,0 +1,4 @@
+//! Formatting, escaping and suggestions for text that users read.
+
+pub mod number;
+pub mod strings;
