@@ -167,7 +167,7 @@ impl Cluster {
                 TopicMetadataSize {
                     name_bytes: config.topics[topic.index()].name.len() as u32,
                     partitions,
-                    replica_entries: partitions * replicas * 2,
+                    replica_entries: replicas * 2,
                 }
             })
             .collect();
