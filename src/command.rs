@@ -33,7 +33,7 @@ pub(crate) use parse::parse_action;
 pub use problem::CommandProblem;
 pub use reference::reference;
 pub use render::render;
-pub(crate) use render::render_action;
 pub use tools::configs::output::completed;
+pub(crate) use tools::render_action;
 
 pub use crate::sim::command::Command;

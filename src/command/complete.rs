@@ -10,7 +10,7 @@ use crate::kafka::error::ErrorCode;
 use super::grammar::Line;
 use super::names::Names;
 use super::setting::{self, ClientVersion};
-use super::tools::inspect::LOG_DIR;
+use super::tools::dump_log::LOG_DIR;
 use super::words;
 
 /// Completions offered at once at most.

@@ -7,14 +7,8 @@ use clap::{Parser, Subcommand};
 
 use crate::sim::time::SimSpan;
 
+use super::tools::Tool;
 use super::units;
-
-pub(super) use super::tools::configs::flags::{KafkaConfigs, TopicVerb};
-pub(super) use super::tools::consumer_groups::flags::{KafkaConsumerGroups, KafkaGetOffsets};
-pub(super) use super::tools::inspect::flags::{
-    KafkaDumpLog, KafkaFeatures, KafkaMetadataQuorum, QuorumVerb,
-};
-pub(super) use super::tools::topics::flags::KafkaTopics;
 
 /// One line.
 #[derive(Debug, Parser)]
@@ -91,193 +85,8 @@ pub(super) enum Verb {
         #[arg(long, value_name = "N", value_parser = count)]
         record: Option<u32>,
     },
-    /// Kafka's own tool: see, create and delete topics, or give one more partitions
-    #[command(name = "kafka-topics.sh", alias = "kafka-topics")]
-    KafkaTopics(KafkaTopics),
-    /// Kafka's own tool: elect leaders, preferred ones or whoever is alive
-    #[command(name = "kafka-leader-election.sh", alias = "kafka-leader-election")]
-    KafkaLeaderElection(KafkaLeaderElection),
-    /// Kafka's own tool: move partitions to other brokers
-    #[command(
-        name = "kafka-reassign-partitions.sh",
-        alias = "kafka-reassign-partitions"
-    )]
-    KafkaReassignPartitions(KafkaReassignPartitions),
-    /// Kafka's own tool: quotas of clients, configurations of topics and brokers
-    #[command(name = "kafka-configs.sh", alias = "kafka-configs")]
-    KafkaConfigs(KafkaConfigs),
-    /// Kafka's own tool: see transactions, find those that hang, and end them
-    #[command(name = "kafka-transactions.sh", alias = "kafka-transactions")]
-    KafkaTransactions(KafkaTransactions),
-    /// Kafka's own tool: offsets, lag and members of consumer groups, and moving their offsets
-    #[command(name = "kafka-consumer-groups.sh", alias = "kafka-consumer-groups")]
-    KafkaConsumerGroups(KafkaConsumerGroups),
-    /// Kafka's own tool: the first and last offsets of partitions
-    #[command(name = "kafka-get-offsets.sh", alias = "kafka-get-offsets")]
-    KafkaGetOffsets(KafkaGetOffsets),
-    /// Kafka's own tool: the batches, records and markers in a replica's files
-    #[command(name = "kafka-dump-log.sh", alias = "kafka-dump-log")]
-    KafkaDumpLog(KafkaDumpLog),
-    /// Kafka's own tool: who controls the cluster, and who lags behind
-    #[command(name = "kafka-metadata-quorum.sh", alias = "kafka-metadata-quorum")]
-    KafkaMetadataQuorum(KafkaMetadataQuorum),
-    /// Kafka's own tool: the feature levels of the cluster
-    #[command(name = "kafka-features.sh", alias = "kafka-features")]
-    KafkaFeatures(KafkaFeatures),
-}
-
-/// Flags of `TransactionsCommand`.
-#[derive(Debug, clap::Args)]
-pub(super) struct KafkaTransactions {
-    /// Where the real tool finds the cluster; here there is one
-    #[arg(long, value_name = "HOST:PORT")]
-    pub(super) bootstrap_server: Option<String>,
-    #[command(subcommand)]
-    pub(super) verb: TransactionsVerb,
-}
-
-#[derive(Debug, Subcommand)]
-pub(super) enum TransactionsVerb {
-    /// Show every transactional id with its coordinator, producer id and state
-    List {
-        /// Only transactions that began longer ago, in milliseconds; below 0 all
-        #[arg(long, value_name = "MS", default_value_t = -1, allow_negative_numbers = true)]
-        duration_filter: i64,
-    },
-    /// Show one transactional id
-    Describe {
-        /// Which one
-        #[arg(long, value_name = "ID")]
-        transactional_id: String,
-    },
-    /// Show the producers that a partition knows
-    DescribeProducers {
-        /// On which replica; by default on the leader
-        #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
-        broker: Option<String>,
-        /// Which topic
-        #[arg(long, value_name = "TOPIC")]
-        topic: String,
-        /// Which of its partitions
-        #[arg(long = "partition", value_name = "N", value_parser = number)]
-        number: u32,
-    },
-    /// Show open transactions that no coordinator knows of
-    FindHanging {
-        /// In partitions that have a replica there
-        #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
-        broker: Option<String>,
-        /// Only those whose last record is older, in minutes
-        #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = number)]
-        max_transaction_timeout: u32,
-        /// In this topic only
-        #[arg(long, value_name = "TOPIC")]
-        topic: Option<String>,
-        /// In one of its partitions only
-        #[arg(long = "partition", value_name = "N", value_parser = number)]
-        number: Option<u32>,
-    },
-    /// End a hanging transaction in one partition
-    Abort(AbortFlags),
-    /// Take an id from its owner, and abort what is open
-    #[command(name = "forceTerminateTransaction")]
-    ForceTerminateTransaction {
-        /// Which one
-        #[arg(
-            long = "transactionalId",
-            alias = "transactional-id",
-            value_name = "ID"
-        )]
-        transactional_id: String,
-    },
-}
-
-/// Flags of `TransactionsCommand abort`.
-#[derive(Debug, clap::Args)]
-pub(super) struct AbortFlags {
-    /// Which topic
-    #[arg(long, value_name = "TOPIC")]
-    pub(super) topic: String,
-    /// Which of its partitions
-    #[arg(long = "partition", value_name = "N", value_parser = number)]
-    pub(super) number: u32,
-    /// First offset of the transaction
-    #[arg(long, value_name = "OFFSET", value_parser = whole)]
-    pub(super) start_offset: Option<u64>,
-    /// For brokers before 3.0: whose transaction
-    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
-    pub(super) producer_id: Option<i64>,
-    /// For brokers before 3.0: its epoch
-    #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
-    pub(super) producer_epoch: Option<i16>,
-    /// For brokers before 3.0: as `describe-producers` shows it
-    #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
-    pub(super) coordinator_epoch: Option<i32>,
-}
-
-/// Flags of `LeaderElectionCommand`.
-#[derive(Debug, clap::Args)]
-pub(super) struct KafkaLeaderElection {
-    /// Where the real tool finds the cluster; here there is one
-    #[arg(long, value_name = "HOST:PORT")]
-    pub(super) bootstrap_server: Option<String>,
-    /// Whom to elect
-    #[arg(long, value_name = "preferred|unclean")]
-    pub(super) election_type: Option<String>,
-    /// Which topic
-    #[arg(long, value_name = "TOPIC")]
-    pub(super) topic: Option<String>,
-    /// Which of its partitions
-    #[arg(long = "partition", value_name = "N")]
-    pub(super) number: Option<u32>,
-    /// All partitions of all topics
-    #[arg(long)]
-    pub(super) all_topic_partitions: bool,
-}
-
-/// Flags of `ReassignPartitionsCommand`.
-#[derive(Debug, clap::Args)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "the actions of Kafka's tool are flags, and it counts them itself"
-)]
-pub(super) struct KafkaReassignPartitions {
-    /// Where the real tool finds the cluster; here there is one
-    #[arg(long, value_name = "HOST:PORT")]
-    pub(super) bootstrap_server: Option<String>,
-    /// Begin to move partitions
-    #[arg(long)]
-    pub(super) execute: bool,
-    /// Show how far they are, and lift throttles when all are there
-    #[arg(long)]
-    pub(super) verify: bool,
-    /// Give moves up
-    #[arg(long)]
-    pub(super) cancel: bool,
-    /// Show what moves
-    #[arg(long)]
-    pub(super) list: bool,
-    /// Show where partitions are, and propose where they could be
-    #[arg(long)]
-    pub(super) generate: bool,
-    /// The topics to propose for, as JSON in place of a file's name
-    #[arg(long, value_name = "JSON")]
-    pub(super) topics_to_move_json_file: Option<String>,
-    /// The brokers to propose: 1,2,3
-    #[arg(long, value_name = "B,…")]
-    pub(super) broker_list: Option<String>,
-    /// The plan, as JSON in place of a file's name
-    #[arg(long, value_name = "JSON")]
-    pub(super) reassignment_json_file: Option<String>,
-    /// Bytes per second that each broker may copy
-    #[arg(long, value_name = "BYTES", value_parser = count_bytes)]
-    pub(super) throttle: Option<u64>,
-    /// Beside moves that are under way
-    #[arg(long)]
-    pub(super) additional: bool,
-    /// Leave throttles as they are
-    #[arg(long)]
-    pub(super) preserve_throttles: bool,
+    #[command(flatten)]
+    Tool(Tool),
 }
 
 #[derive(Debug, Subcommand)]
@@ -517,6 +326,19 @@ pub(super) enum ConsumerVerb {
 }
 
 #[derive(Debug, Subcommand)]
+pub(super) enum TopicVerb {
+    /// Change a configuration, as `kafka-configs.sh` does
+    Config {
+        /// Which topic
+        #[arg(value_name = "TOPIC")]
+        topic: String,
+        /// min.insync.replicas=2
+        #[arg(value_name = "KEY=VALUE")]
+        topic_setting: String,
+    },
+}
+
+#[derive(Debug, Subcommand)]
 pub(super) enum SetVerb {
     /// A client configuration; restarts what the real one would have to restart
     Producer {
@@ -537,19 +359,7 @@ fn count(text: &str) -> Result<u32, &'static str> {
     }
 }
 
-/// Bytes per second, as Kafka's tool takes them: bare.
-fn count_bytes(text: &str) -> Result<u64, &'static str> {
-    match text.parse() {
-        Ok(bytes) if bytes > 0 => Ok(bytes),
-        _ => Err("expected bytes per second, at least 1"),
-    }
-}
-
-fn whole(text: &str) -> Result<u64, &'static str> {
-    text.parse().map_err(|_| "expected a whole number")
-}
-
-fn number(text: &str) -> Result<u32, &'static str> {
+pub(super) fn whole(text: &str) -> Result<u64, &'static str> {
     text.parse().map_err(|_| "expected a whole number")
 }
 

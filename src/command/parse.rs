@@ -11,8 +11,7 @@ use crate::sim::extension::Action;
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, Inspection, LinkFault,
-    ProducerFault,
+    BrokerFault, Command, ConsumerFault, CoordinatorKill, LinkFault, ProducerFault,
 };
 use crate::sim::config::{PRODUCERS_MAX, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
@@ -24,6 +23,7 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::CommandProblem;
 use super::reference::usage;
+use super::tools::query::Query;
 use super::words::{self, Word};
 use super::{redact, setting};
 use crate::text::strings::{listed, nearest};
@@ -38,19 +38,42 @@ thread_local! {
     static PARSER: RefCell<clap::Command> = RefCell::new(GRAMMAR.clone());
 }
 
-/// Parses one line. Secret values are replaced with a mask.
-pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
-    parse_action(line, names).map(|action| match action {
-        Action::Command(command) => command,
-    })
+/// A valid command line.
+pub(crate) enum Parsed {
+    Action(Action),
+    Query(Box<dyn Query>),
 }
 
-/// Parses one line of a timeline or the prompt.
+impl From<Command> for Parsed {
+    fn from(command: Command) -> Self {
+        Self::Action(command.into())
+    }
+}
+
+/// Parses one line. Secret values are replaced with a mask.
+pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
+    let command = parse_action(line, names)?.command().cloned();
+    let message = "this command is only available at the prompt and in the timeline";
+    command.ok_or_else(|| CommandProblem::new(message, 0..line.len()))
+}
+
+/// Parses one line of a timeline.
 pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Action, CommandProblem> {
+    match parse_line(line, names)? {
+        Parsed::Action(action) => Ok(action),
+        Parsed::Query(query) => {
+            let message = format!("`{}` is only available at the prompt", query.line(names));
+            Err(CommandProblem::new(message, 0..line.len()))
+        }
+    }
+}
+
+/// Parses one line typed at the prompt.
+pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
     resolve(line, names).map_err(|problem| redact::problem(problem, line))
 }
 
-fn resolve(line: &str, names: &Names) -> Result<Action, CommandProblem> {
+fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
     if line.len() > LINE_BYTES_MAX {
         let message = format!("a command has at most {LINE_BYTES_MAX} bytes");
         return Err(CommandProblem::new(message, 0..0));
@@ -67,9 +90,7 @@ fn resolve(line: &str, names: &Names) -> Result<Action, CommandProblem> {
         .with_borrow_mut(|parser| parser.try_get_matches_from_mut(texts))
         .and_then(|mut matches| Line::from_arg_matches_mut(&mut matches))
         .map_err(|error| from_clap(&error, &place))?;
-    Resolver { names, place }
-        .verb(parsed.verb)
-        .map(Action::from)
+    Resolver { names, place }.verb(parsed.verb)
 }
 
 /// The words of the line, to point at.
@@ -204,8 +225,8 @@ pub(super) struct Resolver<'a> {
 }
 
 impl Resolver<'_> {
-    fn verb(&self, verb: Verb) -> Result<Command, CommandProblem> {
-        Ok(match verb {
+    fn verb(&self, verb: Verb) -> Result<Parsed, CommandProblem> {
+        let command = match verb {
             Verb::Broker(verb) => self.broker_verb(verb)?,
             Verb::Coordinator(CoordinatorVerb::Kill {
                 transactional_id,
@@ -246,21 +267,13 @@ impl Resolver<'_> {
                 topic_setting,
             }) => self.topic_config(&topic, &topic_setting)?,
             Verb::Follow { key, record } => Command::Follow { key, record },
-            Verb::KafkaTopics(tool) => self.kafka_topics(&tool)?,
-            Verb::KafkaLeaderElection(tool) => self.kafka_leader_election(&tool)?,
-            Verb::KafkaReassignPartitions(tool) => self.kafka_reassign_partitions(&tool)?,
-            Verb::KafkaConfigs(tool) => self.kafka_configs(&tool)?,
-            Verb::KafkaTransactions(tool) => self.kafka_transactions(&tool.verb)?,
-            Verb::KafkaConsumerGroups(tool) => self.kafka_consumer_groups(&tool)?,
-            Verb::KafkaGetOffsets(tool) => self.kafka_get_offsets(&tool)?,
-            Verb::KafkaDumpLog(tool) => self.kafka_dump_log(&tool)?,
-            Verb::KafkaMetadataQuorum(tool) => self.kafka_metadata_quorum(&tool.verb)?,
-            Verb::KafkaFeatures(_) => Command::Inquire(Inquiry::Inspect(Inspection::Features)),
+            Verb::Tool(tool) => return tool.resolve(self),
             Verb::Rate { producer, rate } => Command::SetRate {
                 producer: self.producer(&producer)?,
                 micro_records_per_second: rate,
             },
-        })
+        };
+        Ok(command.into())
     }
 
     fn broker_verb(&self, verb: BrokerVerb) -> Result<Command, CommandProblem> {

@@ -3,22 +3,19 @@
 use std::borrow::Cow;
 
 use crate::kafka::config::shown;
-use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::command::{
     BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault, ProducerFault,
-    TopicFilter,
 };
-use crate::sim::extension::Action;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use super::names::Names;
-use super::tools::configs::brokers;
+use super::tools::configs::{self, brokers};
 use super::tools::reassign_partitions::{self, proposal};
-use super::tools::topics::create;
-use super::tools::{consumer_groups, get_offsets, inspect, leader_election, transactions};
+use super::tools::topics::{self, create};
+use super::tools::{consumer_groups, get_offsets, leader_election, query, transactions};
 use super::units::{show_byte_rate, show_duration, show_millionths};
 
 /// The line that [`super::parse`] reads as this command.
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
 pub fn render(command: &Command, names: &Names) -> String {
     match command {
         Command::Broker(broker, fault) => broker_line(&names.broker_name(*broker), *fault),
@@ -42,21 +39,37 @@ pub fn render(command: &Command, names: &Names) -> String {
             error.name(),
             names.partition_name(*partition)
         ),
-        Command::AddPartitions { .. }
-        | Command::PlacePartitions { .. }
-        | Command::Inquire(_)
-        | Command::ElectLeaders { .. }
-        | Command::Reassign(_)
-        | Command::AbortTransaction(_)
-        | Command::ForceTerminate(_)
-        | Command::ResetOffsets(_)
-        | Command::DeleteOffsets { .. }
-        | Command::DeleteGroup(_)
-        | Command::SetBroker { .. }
-        | Command::CreateTopic(_)
-        | Command::DeleteTopic(..)
-        | Command::SetQuota { .. }
-        | Command::SetTopic { .. } => tool_line(command, names),
+        Command::Inquire(inquiry) => inquiry_line(inquiry, names),
+        Command::CreateTopic(new) => create::create_line(new, names),
+        Command::DeleteTopic(name, if_needless) => create::delete_line(name, *if_needless),
+        Command::AddPartitions { topic, partitions } => {
+            topics::alter_line(*topic, *partitions, names)
+        }
+        Command::PlacePartitions { topic, replicas } => {
+            topics::assign_line(*topic, replicas, names)
+        }
+        Command::ElectLeaders {
+            election,
+            partition,
+        } => leader_election::line(*election, *partition, names),
+        Command::Reassign(reassign) => reassign_partitions::line(reassign, names),
+        Command::AbortTransaction(abort) => transactions::abort_line(abort, names),
+        Command::ForceTerminate(id) => transactions::terminate_line(id),
+        Command::ResetOffsets(reset) => consumer_groups::reset_line(reset, names),
+        Command::DeleteOffsets { group, scope } => {
+            consumer_groups::delete_offsets_line(*group, scope, names)
+        }
+        Command::DeleteGroup(group) => consumer_groups::delete_line(*group, names),
+        Command::SetBroker { broker, changes } => {
+            configs::alter_line(&brokers::flags(&[*broker], names), changes)
+        }
+        Command::SetTopic { topic, changes } => {
+            configs::alter_line(&configs::topic_flag(*topic, names), changes)
+        }
+        Command::SetQuota {
+            entity,
+            producer_byte_rate,
+        } => configs::quota_line(entity, *producer_byte_rate),
         Command::CloneProducer { original, .. } => {
             format!("producer clone {}", names.producer_name(*original))
         }
@@ -90,69 +103,6 @@ pub fn render(command: &Command, names: &Names) -> String {
     }
 }
 
-/// The line of one of Kafka's tools.
-fn tool_line(command: &Command, names: &Names) -> String {
-    match command {
-        Command::PlacePartitions { topic, replicas } => {
-            format!(
-                "kafka-topics.sh --alter --topic {} --partitions {} --replica-assignment {}",
-                names.topic_name(*topic),
-                replicas.len(),
-                assignment(replicas, names)
-            )
-        }
-        Command::AddPartitions { topic, partitions } => format!(
-            "kafka-topics.sh --alter --topic {} --partitions {partitions}",
-            names.topic_name(*topic)
-        ),
-        Command::Inquire(inquiry) => inquiry_line(inquiry, names),
-        Command::ElectLeaders {
-            election,
-            partition,
-        } => leader_election::line(*election, *partition, names),
-        Command::Reassign(reassign) => reassign_partitions::line(reassign, names),
-        Command::AbortTransaction(abort) => transactions::abort_line(abort, names),
-        Command::ForceTerminate(id) => transactions::terminate_line(id),
-        Command::CreateTopic(new) => create::create_line(new, names),
-        Command::DeleteTopic(name, if_needless) => create::delete_line(name, *if_needless),
-        _ => configs_line(command, names),
-    }
-}
-
-/// What `kafka-configs.sh` changes; nothing for other commands.
-fn configs_line(command: &Command, names: &Names) -> String {
-    match command {
-        Command::SetQuota {
-            entity,
-            producer_byte_rate,
-        } => {
-            let entity = entity_flags(entity);
-            match producer_byte_rate {
-                Some(rate) => format!(
-                    "kafka-configs.sh --alter{entity} --add-config producer_byte_rate={rate}"
-                ),
-                None => {
-                    format!("kafka-configs.sh --alter{entity} --delete-config producer_byte_rate")
-                }
-            }
-        }
-        Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
-            consumer_groups::line(command, names)
-        }
-        Command::SetBroker { broker, changes } => format!(
-            "kafka-configs.sh --alter {}{}",
-            brokers::flags(&[*broker], names),
-            change_flags(changes)
-        ),
-        Command::SetTopic { topic, changes } => format!(
-            "kafka-configs.sh --alter --topic {}{}",
-            names.topic_name(*topic),
-            change_flags(changes)
-        ),
-        _ => String::new(),
-    }
-}
-
 fn follow_line(key: &str, record: Option<u32>) -> String {
     let record = record.map_or_else(String::new, |record| format!(" --record {record}"));
     // What looks like a flag is a key all the same.
@@ -162,80 +112,23 @@ fn follow_line(key: &str, record: Option<u32>) -> String {
 
 fn inquiry_line(inquiry: &Inquiry, names: &Names) -> String {
     match inquiry {
-        Inquiry::ListTopics => "kafka-topics.sh --list".to_owned(),
-        Inquiry::DescribeTopics(None) => "kafka-topics.sh --describe".to_owned(),
-        Inquiry::DescribeTopics(Some(topic)) => {
-            format!(
-                "kafka-topics.sh --describe --topic {}",
-                names.topic_name(*topic)
-            )
-        }
+        Inquiry::ListTopics => topics::LIST_LINE.to_owned(),
+        Inquiry::DescribeTopics(topic) => topics::describe_line(*topic, None, names),
+        Inquiry::FilterTopics(topic, filter) => topics::describe_line(*topic, Some(*filter), names),
         Inquiry::ProposeMoves { topics, brokers } => proposal::line(topics, brokers, names),
-        Inquiry::ListReassignments => "kafka-reassign-partitions.sh --list".to_owned(),
+        Inquiry::ListReassignments => reassign_partitions::LIST_LINE.to_owned(),
         Inquiry::DescribeTopicConfigs(topic) => {
-            format!(
-                "kafka-configs.sh --describe --topic {}",
-                names.topic_name(*topic)
-            )
+            configs::describe_line(&configs::topic_flag(*topic, names))
         }
-        Inquiry::DescribeQuotas(entity) => {
-            format!("kafka-configs.sh --describe{}", entity_flags(entity))
+        Inquiry::DescribeQuotas(entity) => configs::describe_line(&configs::entity_flags(entity)),
+        Inquiry::DescribeBrokerConfigs(brokers) => {
+            configs::describe_line(&brokers::flags(brokers, names))
         }
         Inquiry::Transactions(inquiry) => transactions::line(inquiry, names),
-        Inquiry::FilterTopics(topic, filter) => filter_line(*topic, *filter, names),
-        Inquiry::Groups(_) => consumer_groups::line(&Command::Inquire(inquiry.clone()), names),
-        Inquiry::DescribeBrokerConfigs(brokers) => format!(
-            "kafka-configs.sh --describe {}",
-            brokers::flags(brokers, names)
-        ),
-        Inquiry::Inspect(inspection) => inspect::line(inspection, names),
+        Inquiry::Groups(inquiry) => consumer_groups::line(inquiry, names),
+        Inquiry::Inspect(inspection) => query::of(inspection).line(names),
         Inquiry::Offsets(inquiry) => get_offsets::line(inquiry, names),
     }
-}
-
-fn filter_line(topic: Option<TopicIndex>, filter: TopicFilter, names: &Names) -> String {
-    let topic = topic.map_or_else(String::new, |topic| {
-        format!(" --topic {}", names.topic_name(topic))
-    });
-    let flag = match filter {
-        TopicFilter::WithOverrides => "--topics-with-overrides",
-        TopicFilter::UnderReplicated => "--under-replicated-partitions",
-        TopicFilter::Unavailable => "--unavailable-partitions",
-        TopicFilter::UnderMinIsr => "--under-min-isr-partitions",
-        TopicFilter::AtMinIsr => "--at-min-isr-partitions",
-    };
-    format!("kafka-topics.sh --describe{topic} {flag}")
-}
-
-/// The flags that say whom a quota holds for, each with a blank before it.
-fn entity_flags(entity: &QuotaEntity) -> String {
-    let flag = |kind: &str, name: Option<&QuotaName>| match name {
-        Some(QuotaName::Of(name)) => format!(" --{kind} {}", quoted(name)),
-        Some(QuotaName::Default) => format!(" --{kind}-defaults"),
-        None => String::new(),
-    };
-    flag("user", entity.user.as_ref()) + &flag("client", entity.client_id.as_ref())
-}
-
-/// `--add-config` and `--delete-config` with these changes, each with a blank before it.
-fn change_flags(changes: &[(String, Option<String>)]) -> String {
-    let set = changes.iter().filter_map(|(key, value)| {
-        let value = value.as_ref()?;
-        let list = if value.contains(',') {
-            format!("[{value}]")
-        } else {
-            value.clone()
-        };
-        Some(format!("{key}={list}"))
-    });
-    let deleted = changes.iter().filter(|(_, value)| value.is_none());
-    let lists = [
-        ("add", set.collect::<Vec<_>>()),
-        ("delete", deleted.map(|(key, _)| key.clone()).collect()),
-    ];
-    let given = lists.iter().filter(|(_, list)| !list.is_empty());
-    let flags = given.map(|(flag, list)| format!(" --{flag}-config {}", quoted(&list.join(","))));
-    flags.collect::<Vec<_>>().concat()
 }
 
 fn producer_line(fault: ProducerFault, name: &str) -> String {
@@ -313,20 +206,4 @@ fn quoted(word: &str) -> Cow<'_, str> {
 fn client_line(producer: &str, key: &str, value: &str) -> String {
     let setting = format!("{key}={value}");
     format!("set producer {producer} {}", quoted(&setting))
-}
-
-/// `1:2,2:3`: the brokers of each partition.
-pub(super) fn assignment(placed: &[Vec<BrokerIndex>], names: &Names) -> String {
-    let ids = |replicas: &Vec<BrokerIndex>| {
-        let ids = replicas.iter().map(|broker| names.broker_name(*broker));
-        ids.collect::<Vec<_>>().join(":")
-    };
-    placed.iter().map(ids).collect::<Vec<_>>().join(",")
-}
-
-/// The line that parses to this action.
-pub(crate) fn render_action(action: &Action, names: &Names) -> String {
-    match action {
-        Action::Command(command) => render(command, names),
-    }
 }

@@ -1,14 +1,88 @@
-//! Kafka's command-line tools, one module for each.
+//! Kafka's command-line tools. Each module has one tool's flags, parser, rendering and output.
+//!
+//! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
+//! [`query::Query`]. A tool that changes state resolves to a new variant of [`Action`].
+
+mod common;
+pub mod output;
+pub(super) mod query;
 
 pub(super) mod configs;
 pub(super) mod consumer_groups;
-mod dump_log;
-mod features;
+pub(super) mod dump_log;
+pub(super) mod features;
 pub(super) mod get_offsets;
-pub(super) mod inspect;
 pub(super) mod leader_election;
-mod metadata_quorum;
-pub mod output;
+pub(super) mod metadata_quorum;
 pub(super) mod reassign_partitions;
 pub(super) mod topics;
 pub(super) mod transactions;
+
+use crate::sim::extension::Action;
+
+use super::names::Names;
+use super::parse::{Parsed, Resolver};
+use super::problem::CommandProblem;
+use super::render::render;
+
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum Tool {
+    /// Kafka's own tool: see, create and delete topics, or give one more partitions
+    #[command(name = "kafka-topics.sh", alias = "kafka-topics")]
+    Topics(topics::KafkaTopics),
+    /// Kafka's own tool: elect leaders, preferred ones or whoever is alive
+    #[command(name = "kafka-leader-election.sh", alias = "kafka-leader-election")]
+    LeaderElection(leader_election::KafkaLeaderElection),
+    /// Kafka's own tool: move partitions to other brokers
+    #[command(
+        name = "kafka-reassign-partitions.sh",
+        alias = "kafka-reassign-partitions"
+    )]
+    ReassignPartitions(reassign_partitions::KafkaReassignPartitions),
+    /// Kafka's own tool: quotas of clients, configurations of topics and brokers
+    #[command(name = "kafka-configs.sh", alias = "kafka-configs")]
+    Configs(configs::KafkaConfigs),
+    /// Kafka's own tool: see transactions, find those that hang, and end them
+    #[command(name = "kafka-transactions.sh", alias = "kafka-transactions")]
+    Transactions(transactions::KafkaTransactions),
+    /// Kafka's own tool: offsets, lag and members of consumer groups, and moving their offsets
+    #[command(name = "kafka-consumer-groups.sh", alias = "kafka-consumer-groups")]
+    ConsumerGroups(consumer_groups::KafkaConsumerGroups),
+    /// Kafka's own tool: the first and last offsets of partitions
+    #[command(name = "kafka-get-offsets.sh", alias = "kafka-get-offsets")]
+    GetOffsets(get_offsets::KafkaGetOffsets),
+    /// Kafka's own tool: the batches, records and markers in a replica's files
+    #[command(name = "kafka-dump-log.sh", alias = "kafka-dump-log")]
+    DumpLog(dump_log::KafkaDumpLog),
+    /// Kafka's own tool: who controls the cluster, and who lags behind
+    #[command(name = "kafka-metadata-quorum.sh", alias = "kafka-metadata-quorum")]
+    MetadataQuorum(metadata_quorum::KafkaMetadataQuorum),
+    /// Kafka's own tool: the feature levels of the cluster
+    #[command(name = "kafka-features.sh", alias = "kafka-features")]
+    Features(features::KafkaFeatures),
+}
+
+impl Tool {
+    /// Validates the flags and resolves the names in them.
+    pub(super) fn resolve(&self, resolver: &Resolver<'_>) -> Result<Parsed, CommandProblem> {
+        Ok(match self {
+            Self::Topics(flags) => resolver.kafka_topics(flags)?.into(),
+            Self::LeaderElection(flags) => resolver.kafka_leader_election(flags)?.into(),
+            Self::ReassignPartitions(flags) => resolver.kafka_reassign_partitions(flags)?.into(),
+            Self::Configs(flags) => resolver.kafka_configs(flags)?.into(),
+            Self::Transactions(flags) => resolver.kafka_transactions(flags)?.into(),
+            Self::ConsumerGroups(flags) => resolver.kafka_consumer_groups(flags)?.into(),
+            Self::GetOffsets(flags) => resolver.kafka_get_offsets(flags)?.into(),
+            Self::DumpLog(flags) => resolver.kafka_dump_log(flags)?.into(),
+            Self::MetadataQuorum(flags) => resolver.kafka_metadata_quorum(flags)?.into(),
+            Self::Features(_) => features::Describe.into(),
+        })
+    }
+}
+
+/// The line that parses to this action.
+pub(crate) fn render_action(action: &Action, names: &Names) -> String {
+    match action {
+        Action::Command(command) => render(command, names),
+    }
+}

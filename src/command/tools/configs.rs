@@ -1,7 +1,6 @@
 //! `kafka-configs.sh`: what its flags ask for.
 
 pub(crate) mod brokers;
-pub(crate) mod flags;
 pub(crate) mod output;
 
 use crate::kafka::config::shown;
@@ -12,7 +11,7 @@ use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::TopicIndex;
 
-use crate::command::grammar::KafkaConfigs;
+use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
 
@@ -37,6 +36,60 @@ const USAGE: &str = "usage: kafka-configs.sh --alter|--describe --entity-type \
 enum Entity {
     Topic(TopicIndex),
     Quota(QuotaEntity),
+}
+
+/// Flags of `ConfigCommand`.
+#[derive(Debug, clap::Args)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the actions of Kafka's tool are flags, and it counts them itself"
+)]
+pub(crate) struct KafkaConfigs {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Change a configuration
+    #[arg(long)]
+    alter: bool,
+    /// Show configurations
+    #[arg(long)]
+    describe: bool,
+    /// `topics`, `brokers`, `clients` or `users`; the last two can stand together
+    #[arg(long, value_name = "TYPE")]
+    entity_type: Vec<String>,
+    /// Which one
+    #[arg(long, value_name = "NAME")]
+    entity_name: Vec<String>,
+    /// All that have nothing set by name
+    #[arg(long)]
+    entity_default: bool,
+    /// Short for `--entity-type topics --entity-name`
+    #[arg(long, value_name = "TOPIC")]
+    topic: Option<String>,
+    /// Short for `--entity-type brokers --entity-name`
+    #[arg(long, value_name = "BROKER")]
+    broker: Option<String>,
+    /// Short for `--entity-type brokers --entity-default`
+    #[arg(long)]
+    broker_defaults: bool,
+    /// Short for `--entity-type clients --entity-name`
+    #[arg(long, value_name = "CLIENT_ID")]
+    client: Option<String>,
+    /// Short for `--entity-type clients --entity-default`
+    #[arg(long)]
+    client_defaults: bool,
+    /// Short for `--entity-type users --entity-name`; who does not log in is `ANONYMOUS`
+    #[arg(long, value_name = "USER")]
+    user: Option<String>,
+    /// Short for `--entity-type users --entity-default`
+    #[arg(long)]
+    user_defaults: bool,
+    /// `producer_byte_rate=1048576`, or `retention.ms=3600000,max.message.bytes=2000000`
+    #[arg(long, value_name = "KEY=VALUE,…")]
+    add_config: Option<String>,
+    /// What shall be as if it had never been set
+    #[arg(long, value_name = "KEY,…")]
+    delete_config: Option<String>,
 }
 
 impl Resolver<'_> {
@@ -72,16 +125,6 @@ impl Resolver<'_> {
         let topic = self.topic_of_configs(name)?;
         let (key, value) = self.key_and_value(setting)?;
         self.topic_changes(topic, vec![(key, Some(value))])
-    }
-
-    /// `KEY=VALUE`.
-    pub(crate) fn key_and_value(&self, setting: &str) -> Result<(String, String), CommandProblem> {
-        let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(setting));
-        let (key, value) = setting.split_once('=').ok_or_else(wrong)?;
-        Ok((
-            key.trim().to_owned(),
-            shown(key.trim(), value.trim()).to_owned(),
-        ))
     }
 
     pub(crate) fn misused(&self, message: String) -> CommandProblem {
@@ -269,4 +312,56 @@ fn entries(list: &str) -> Vec<&str> {
     entries.push(&list[start..]);
     entries.retain(|entry| !entry.trim().is_empty());
     entries
+}
+
+pub(crate) fn describe_line(entity: &str) -> String {
+    format!("kafka-configs.sh --describe{entity}")
+}
+
+pub(crate) fn alter_line(entity: &str, changes: &[(String, Option<String>)]) -> String {
+    format!("kafka-configs.sh --alter{entity}{}", change_flags(changes))
+}
+
+pub(crate) fn quota_line(entity: &QuotaEntity, producer_byte_rate: Option<u64>) -> String {
+    let change = match producer_byte_rate {
+        Some(rate) => format!("--add-config {PRODUCER_BYTE_RATE}={rate}"),
+        None => format!("--delete-config {PRODUCER_BYTE_RATE}"),
+    };
+    format!("kafka-configs.sh --alter{} {change}", entity_flags(entity))
+}
+
+pub(crate) fn topic_flag(topic: TopicIndex, names: &Names) -> String {
+    format!(" --topic {}", names.topic_name(topic))
+}
+
+/// The flags that say whom a quota holds for, each with a blank before it.
+pub(crate) fn entity_flags(entity: &QuotaEntity) -> String {
+    let flag = |kind: &str, name: Option<&QuotaName>| match name {
+        Some(QuotaName::Of(name)) => format!(" --{kind} {}", shell_words::quote(name)),
+        Some(QuotaName::Default) => format!(" --{kind}-defaults"),
+        None => String::new(),
+    };
+    flag("user", entity.user.as_ref()) + &flag("client", entity.client_id.as_ref())
+}
+
+/// `--add-config` and `--delete-config` with these changes, each with a blank before it.
+fn change_flags(changes: &[(String, Option<String>)]) -> String {
+    let set = changes.iter().filter_map(|(key, value)| {
+        let value = value.as_ref()?;
+        let list = if value.contains(',') {
+            format!("[{value}]")
+        } else {
+            value.clone()
+        };
+        Some(format!("{key}={list}"))
+    });
+    let deleted = changes.iter().filter(|(_, value)| value.is_none());
+    let lists = [
+        ("add", set.collect::<Vec<_>>()),
+        ("delete", deleted.map(|(key, _)| key.clone()).collect()),
+    ];
+    let given = lists.iter().filter(|(_, list)| !list.is_empty());
+    let flags = given
+        .map(|(flag, list)| format!(" --{flag}-config {}", shell_words::quote(&list.join(","))));
+    flags.collect::<Vec<_>>().concat()
 }

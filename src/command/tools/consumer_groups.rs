@@ -1,6 +1,5 @@
 //! `kafka-consumer-groups.sh`: what its flags ask for (`ConsumerGroupCommand`).
 
-pub(crate) mod flags;
 pub(super) mod output;
 #[cfg(test)]
 mod tests;
@@ -10,7 +9,6 @@ use crate::sim::command::{
 };
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 
-use crate::command::grammar::KafkaConsumerGroups;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
@@ -18,6 +16,78 @@ use crate::command::problem::CommandProblem;
 const USAGE: &str = "usage: kafka-consumer-groups.sh --list | --describe --group GROUP \
                      [--members [--verbose] | --state] | --reset-offsets --group GROUP \
                      --topic TOPIC --to-earliest --execute";
+
+/// Flags of `ConsumerGroupCommand`.
+#[derive(Debug, clap::Args)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the actions of Kafka's tool are flags, and it counts them itself"
+)]
+pub(crate) struct KafkaConsumerGroups {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Show the names of all groups
+    #[arg(long)]
+    list: bool,
+    /// Show offsets and lag of a group, its members, or its state
+    #[arg(long)]
+    describe: bool,
+    /// Set the offsets of a group without members
+    #[arg(long)]
+    reset_offsets: bool,
+    /// Forget offsets of a group without members
+    #[arg(long)]
+    delete_offsets: bool,
+    /// Forget a group without members
+    #[arg(long)]
+    delete: bool,
+    /// Which group
+    #[arg(long, value_name = "GROUP")]
+    group: Option<String>,
+    /// Every group
+    #[arg(long)]
+    all_groups: bool,
+    /// Which topic: T, or some of its partitions: T:0,1
+    #[arg(long, value_name = "TOPIC")]
+    topic: Vec<String>,
+    /// All topics that the group has offsets of
+    #[arg(long)]
+    all_topics: bool,
+    /// With `--describe`: offsets, which is the default
+    #[arg(long)]
+    offsets: bool,
+    /// With `--describe`: members
+    #[arg(long)]
+    members: bool,
+    /// With `--members`: what each of them reads
+    #[arg(long)]
+    verbose: bool,
+    /// With `--describe`: coordinator, assignor, state
+    #[arg(long)]
+    state: bool,
+    /// With `--reset-offsets`: do it
+    #[arg(long)]
+    execute: bool,
+    /// With `--reset-offsets`: only show it
+    #[arg(long)]
+    dry_run: bool,
+    /// To the first offset kept
+    #[arg(long)]
+    to_earliest: bool,
+    /// To the high watermark
+    #[arg(long)]
+    to_latest: bool,
+    /// To what is committed
+    #[arg(long)]
+    to_current: bool,
+    /// So many records on, or back
+    #[arg(long, value_name = "N", allow_negative_numbers = true)]
+    shift_by: Option<i64>,
+    /// To this offset
+    #[arg(long, value_name = "OFFSET")]
+    to_offset: Option<u64>,
+}
 
 impl Resolver<'_> {
     pub(crate) fn kafka_consumer_groups(
@@ -119,41 +189,6 @@ impl Resolver<'_> {
         Ok(GroupScope::Partitions(partitions))
     }
 
-    /// A topic that the cluster has.
-    pub(crate) fn some_topic(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
-        let found = self.names.topic(name);
-        let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
-        found.filter(exists).ok_or_else(|| {
-            let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            self.unknown("topic", name, &known)
-        })
-    }
-
-    /// Partitions of a topic by numbers between commas; all where there are none.
-    pub(crate) fn numbers(
-        &self,
-        topic: TopicIndex,
-        numbers: &str,
-    ) -> Result<Vec<TopicPartition>, CommandProblem> {
-        let count = self.names.partitions_of(topic);
-        if numbers.is_empty() {
-            let all = 0..count;
-            return Ok(all.map(|number| TopicPartition { topic, number }).collect());
-        }
-        let partitions = numbers.split(',').map(|text| {
-            let number = text.trim().parse::<u32>().ok().filter(|n| *n < count);
-            number
-                .map(|number| TopicPartition { topic, number })
-                .ok_or_else(|| {
-                    let name = self.names.topic_name(topic);
-                    let message = format!("there is no partition `{text}` of {name}");
-                    CommandProblem::new(message, self.place.of(numbers))
-                        .hint(format!("{name} has partitions 0 to {}", count.max(1) - 1))
-                })
-        });
-        partitions.collect()
-    }
-
     fn target(&self, tool: &KafkaConsumerGroups) -> Result<ResetTo, CommandProblem> {
         let given = [
             tool.to_earliest.then_some(ResetTo::Earliest),
@@ -176,40 +211,45 @@ fn inquire(inquiry: GroupsInquiry) -> Command {
     Command::Inquire(Inquiry::Groups(inquiry))
 }
 
-/// The line that a command of the tool is.
-pub(crate) fn line(command: &Command, names: &Names) -> String {
+pub(crate) fn reset_line(reset: &ResetOffsets, names: &Names) -> String {
+    format!(
+        "kafka-consumer-groups.sh{} --execute",
+        reset_flags(reset, names)
+    )
+}
+
+pub(crate) fn delete_offsets_line(group: GroupIndex, scope: &GroupScope, names: &Names) -> String {
+    let (group, scope) = (names.group_name(group), scope_flags(scope, names));
+    format!("kafka-consumer-groups.sh --delete-offsets --group {group}{scope}")
+}
+
+pub(crate) fn delete_line(group: GroupIndex, names: &Names) -> String {
+    let group = names.group_name(group);
+    format!("kafka-consumer-groups.sh --delete --group {group}")
+}
+
+/// The canonical line of a read-only invocation.
+pub(crate) fn line(inquiry: &GroupsInquiry, names: &Names) -> String {
     let of = |group: GroupIndex| format!(" --group {}", names.group_name(group));
-    let rest = match command {
-        Command::ResetOffsets(reset) => format!("{} --execute", reset_flags(reset, names)),
-        Command::DeleteOffsets { group, scope } => {
-            format!(
-                " --delete-offsets{}{}",
-                of(*group),
-                scope_flags(scope, names)
-            )
+    let rest = match inquiry {
+        GroupsInquiry::List => " --list".to_owned(),
+        GroupsInquiry::Describe(group, detail) => {
+            let whose = group.map_or_else(|| " --all-groups".to_owned(), of);
+            let detail = match detail {
+                GroupDetail::Offsets => "",
+                GroupDetail::Members => " --members",
+                GroupDetail::MembersVerbose => " --members --verbose",
+                GroupDetail::State => " --state",
+            };
+            format!(" --describe{whose}{detail}")
         }
-        Command::DeleteGroup(group) => format!(" --delete{}", of(*group)),
-        Command::Inquire(Inquiry::Groups(inquiry)) => match inquiry {
-            GroupsInquiry::List => " --list".to_owned(),
-            GroupsInquiry::Describe(group, detail) => {
-                let whose = group.map_or_else(|| " --all-groups".to_owned(), of);
-                let detail = match detail {
-                    GroupDetail::Offsets => "",
-                    GroupDetail::Members => " --members",
-                    GroupDetail::MembersVerbose => " --members --verbose",
-                    GroupDetail::State => " --state",
-                };
-                format!(" --describe{whose}{detail}")
-            }
-            GroupsInquiry::PlanReset(reset, dry_run) => {
-                let dry_run = match dry_run {
-                    DryRun::Asked => " --dry-run",
-                    DryRun::Assumed => "",
-                };
-                format!("{}{dry_run}", reset_flags(reset, names))
-            }
-        },
-        _ => String::new(),
+        GroupsInquiry::PlanReset(reset, dry_run) => {
+            let dry_run = match dry_run {
+                DryRun::Asked => " --dry-run",
+                DryRun::Assumed => "",
+            };
+            format!("{}{dry_run}", reset_flags(reset, names))
+        }
     };
     format!("kafka-consumer-groups.sh{rest}")
 }

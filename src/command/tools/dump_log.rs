@@ -6,13 +6,15 @@
 
 use crate::kafka::settings::{CompressionType, TimestampType};
 use crate::sim::Simulation;
-use crate::sim::command::{DumpDepth, LogPath};
+use crate::sim::command::{DumpDepth, Inspection, LogPath};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::simulation::files::{Content, LogBatch, SegmentFile};
 use crate::sim::time::SimTime;
 
-use super::inspect::written;
+use super::query::Query;
 use crate::command::names::Names;
+use crate::command::parse::Resolver;
+use crate::command::problem::CommandProblem;
 use crate::text::strings::{append, escaped};
 
 /// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
@@ -22,12 +24,103 @@ const FOLDED: &str =
 const NO_RECORDS: &str = "# kdrill: records are not remembered; history = \"records\" keeps them\n";
 const CLEANED: &str = "# kdrill: segments that the cleaner has rewritten are not shown\n";
 
+/// A broker's `log.dirs` is this and its id.
+pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
+
+/// Flags of `DumpLogSegments`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaDumpLog {
+    /// `/tmp/kafka-logs-1/events-0/00000000000000000000.log`; `events-0` is all of its leader's
+    #[arg(long, value_name = "FILE,…")]
+    files: String,
+    /// Show records, too
+    #[arg(long)]
+    deep_iteration: bool,
+    /// Show records with their keys and values
+    #[arg(long)]
+    print_data_log: bool,
+}
+
+impl Resolver<'_> {
+    pub(super) fn kafka_dump_log(&self, tool: &KafkaDumpLog) -> Result<DumpLog, CommandProblem> {
+        let paths: Result<_, _> = tool.files.split(',').map(|it| self.log_path(it)).collect();
+        let range = self.place.of(&tool.files);
+        let paths = paths.map_err(|problem| CommandProblem { range, ..problem })?;
+        let depth = match (tool.print_data_log, tool.deep_iteration) {
+            (true, _) => DumpDepth::Data,
+            (false, true) => DumpDepth::Records,
+            (false, false) => DumpDepth::Batches,
+        };
+        Ok(DumpLog { paths, depth })
+    }
+
+    /// `[/tmp/kafka-logs-N/]TOPIC-N[/FILE]`; any other folder is taken to be the leader's.
+    fn log_path(&self, path: &str) -> Result<LogPath, CommandProblem> {
+        let mut parts = path.trim_end_matches('/').rsplit('/').peekable();
+        let file = parts.next_if(|last| path.contains('/') && !last.contains('-'));
+        let offset_of = |file: &str| {
+            let offset = file.strip_suffix(".log").and_then(|name| name.parse().ok());
+            offset.ok_or_else(|| {
+                CommandProblem::new(format!("`{file}` is no segment of a log"), 0..0)
+                    .hint("it can be 00000000000000000000.log, or *.log for all")
+            })
+        };
+        let base_offset = file
+            .filter(|it| *it != "*.log")
+            .map(offset_of)
+            .transpose()?;
+        let partition = self.partition(parts.next().unwrap_or(path))?;
+        let disk = path.strip_prefix(LOG_DIR).and_then(|it| it.split_once('/'));
+        let broker = disk.map(|(id, _)| self.broker(id)).transpose()?;
+        Ok(LogPath {
+            broker,
+            partition,
+            base_offset,
+        })
+    }
+}
+
+pub(super) struct DumpLog {
+    pub(super) paths: Vec<LogPath>,
+    pub(super) depth: DumpDepth,
+}
+
+impl Query for DumpLog {
+    fn line(&self, names: &Names) -> String {
+        let paths: Vec<_> = self.paths.iter().map(|path| written(path, names)).collect();
+        let flag = match self.depth {
+            DumpDepth::Batches => "",
+            DumpDepth::Records => " --deep-iteration",
+            DumpDepth::Data => " --print-data-log",
+        };
+        format!("kafka-dump-log.sh --files {}{flag}", paths.join(","))
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        self.paths
+            .iter()
+            .map(|path| dump(path, self.depth, simulation))
+            .collect()
+    }
+
+    fn inspection(&self) -> Option<Inspection> {
+        Some(Inspection::DumpLog(self.paths.clone(), self.depth))
+    }
+}
+
+/// A path as it is typed and printed.
+fn written(path: &LogPath, names: &Names) -> String {
+    let disk = path.broker.map_or(".".to_owned(), |it| {
+        format!("{LOG_DIR}{}", names.broker_name(it))
+    });
+    let file = path
+        .base_offset
+        .map_or("*".to_owned(), |it| format!("{it:020}"));
+    format!("{disk}/{}/{file}.log", names.partition_name(path.partition))
+}
+
 /// The files that a path names, or why there are none.
-pub(crate) fn dump(
-    path: &LogPath,
-    depth: DumpDepth,
-    simulation: &Simulation,
-) -> Result<String, String> {
+fn dump(path: &LogPath, depth: DumpDepth, simulation: &Simulation) -> Result<String, String> {
     let names = Names::of(simulation.config());
     let missing = || {
         format!(

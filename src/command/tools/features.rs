@@ -4,14 +4,56 @@
 //! `transaction.version`, which the scenario says; features that a release only previews are left
 //! out; the columns are those of 4.3, and so are the levels of younger releases.
 
+use super::query::Query;
+use crate::command::names::Names;
 use crate::kafka::transaction::TransactionVersion;
+use crate::sim::Simulation;
+use crate::sim::command::Inspection;
 use crate::sim::config::Config;
 
 /// The production `metadata.version` of 4.0, 4.1 and so on.
 const METADATA_VERSIONS: [&str; 4] = ["4.0-IV3", "4.1-IV1", "4.2-IV1", "4.3-IV0"];
 
+/// Flags of `FeatureCommand`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaFeatures {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Where it finds the controllers
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_controller: Option<String>,
+    #[command(subcommand)]
+    verb: FeaturesVerb,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum FeaturesVerb {
+    /// Show supported and finalized levels of features
+    Describe,
+}
+
+pub(super) struct Describe;
+
+impl Query for Describe {
+    fn line(&self, _names: &Names) -> String {
+        "kafka-features.sh describe".to_owned()
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        Ok(describe(
+            simulation.config(),
+            simulation.quorum()?.high_watermark,
+        ))
+    }
+
+    fn inspection(&self) -> Option<Inspection> {
+        Some(Inspection::Features)
+    }
+}
+
 /// The features of a cluster whose metadata log has come to this offset.
-pub(crate) fn describe(config: &Config, epoch: u64) -> String {
+fn describe(config: &Config, epoch: u64) -> String {
     let since = |minor| config.kafka.at_least(4, minor);
     let releases = (1..METADATA_VERSIONS.len() as u16).filter(|&minor| since(minor));
     let metadata = METADATA_VERSIONS[releases.count()];

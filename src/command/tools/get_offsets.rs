@@ -11,7 +11,6 @@ use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry, OffsetTime, OffsetsInquiry};
 use crate::sim::ids::{PartitionIndex, TopicPartition};
 
-use crate::command::grammar::KafkaGetOffsets;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
@@ -21,6 +20,26 @@ const USAGE: &str = "usage: kafka-get-offsets.sh [--topic TOPIC [--partitions N,
                      --topic-partitions T:N-M,…] [--time earliest|latest|max-timestamp|MS]";
 const NO_MATCH: &str = "Error occurred: Could not match any topic-partitions with the specified \
                         filters";
+
+/// Flags of `GetOffsetShell`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaGetOffsets {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Which topic
+    #[arg(long, value_name = "TOPIC")]
+    topic: Option<String>,
+    /// Which of its partitions: 0,2
+    #[arg(long, value_name = "N,…")]
+    partitions: Option<String>,
+    /// T, T:0 or T:0-3 (without 3), and more of these behind commas
+    #[arg(long, value_name = "T:N-M,…")]
+    topic_partitions: Option<String>,
+    /// `latest` (-1), `earliest` (-2), `max-timestamp` (-3), or milliseconds since the run began
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    time: Option<String>,
+}
 
 impl Resolver<'_> {
     pub(crate) fn kafka_get_offsets(

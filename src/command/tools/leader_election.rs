@@ -11,7 +11,6 @@ use crate::sim::config::Config;
 use crate::sim::ids::TopicPartition;
 use crate::sim::view::ElectionOutcome;
 
-use crate::command::grammar::KafkaLeaderElection;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
@@ -19,6 +18,26 @@ use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-leader-election.sh --election-type preferred|unclean \
                      (--topic TOPIC --partition N | --all-topic-partitions)";
+
+/// Flags of `LeaderElectionCommand`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaLeaderElection {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Whom to elect
+    #[arg(long, value_name = "preferred|unclean")]
+    election_type: Option<String>,
+    /// Which topic
+    #[arg(long, value_name = "TOPIC")]
+    topic: Option<String>,
+    /// Which of its partitions
+    #[arg(long = "partition", value_name = "N")]
+    number: Option<u32>,
+    /// All partitions of all topics
+    #[arg(long)]
+    all_topic_partitions: bool,
+}
 
 impl Resolver<'_> {
     pub(crate) fn kafka_leader_election(
@@ -72,12 +91,6 @@ impl Resolver<'_> {
             let message = failure(election, &name, &format!("{class}: {why}"));
             CommandProblem::new(message, self.place.of(topic))
         })
-    }
-
-    /// Something is missing at the end of the line.
-    pub(crate) fn end(&self, message: &str, usage: &str) -> CommandProblem {
-        let end = self.place.end;
-        CommandProblem::new(message, end..end).hint(usage)
     }
 }
 

@@ -8,12 +8,98 @@ use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::view::quorum::{QuorumNode, QuorumView};
 
-use super::output::uuid;
+use super::common::uuid;
+use super::query::Query;
+use crate::command::names::Names;
+use crate::command::parse::Resolver;
+use crate::command::problem::CommandProblem;
+use crate::sim::command::Inspection;
 
 /// A controller listens on this port and its id.
 const PORT_BASE: u64 = 49_090;
 /// The directory id of a voter in a static quorum.
 const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
+
+/// Flags of `MetadataQuorumCommand`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaMetadataQuorum {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Where it finds the controllers
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_controller: Option<String>,
+    #[command(subcommand)]
+    verb: QuorumVerb,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum QuorumVerb {
+    /// Show the quorum of controllers
+    Describe {
+        /// Its leader, voters and observers
+        #[arg(long)]
+        status: bool,
+        /// How far each of them is
+        #[arg(long)]
+        replication: bool,
+    },
+}
+
+impl Resolver<'_> {
+    pub(super) fn kafka_metadata_quorum(
+        &self,
+        tool: &KafkaMetadataQuorum,
+    ) -> Result<Describe, CommandProblem> {
+        let QuorumVerb::Describe {
+            status,
+            replication,
+        } = tool.verb;
+        if status == replication {
+            let message = if status {
+                "Only one of --status or --replication should be specified with describe sub-command"
+            } else {
+                "One of --status or --replication must be specified with describe sub-command"
+            };
+            return Err(CommandProblem::new(message, self.place.end..self.place.end));
+        }
+        Ok(if status {
+            Describe::Status
+        } else {
+            Describe::Replication
+        })
+    }
+}
+
+pub(super) enum Describe {
+    Status,
+    Replication,
+}
+
+impl Query for Describe {
+    fn line(&self, _names: &Names) -> String {
+        let flag = match self {
+            Self::Status => "--status",
+            Self::Replication => "--replication",
+        };
+        format!("kafka-metadata-quorum.sh describe {flag}")
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let quorum = simulation.quorum()?;
+        Ok(match self {
+            Self::Status => status(&quorum, simulation),
+            Self::Replication => replication(&quorum, simulation),
+        })
+    }
+
+    fn inspection(&self) -> Option<Inspection> {
+        Some(match self {
+            Self::Status => Inspection::QuorumStatus,
+            Self::Replication => Inspection::QuorumReplication,
+        })
+    }
+}
 
 /// A machine's part, by the tool's word for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,7 +154,7 @@ fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
 }
 
 /// `--status`.
-pub(crate) fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
+fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
     let nodes = nodes(quorum, simulation);
     let (observers, mut voters): (Vec<_>, Vec<_>) =
         nodes.iter().partition(|it| it.status == Status::Observer);
@@ -104,7 +190,7 @@ fn listed(nodes: &[&Node]) -> String {
 }
 
 /// `--replication`.
-pub(crate) fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
+fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
     const HEADERS: [&str; 7] = [
         "NodeId",
         "DirectoryId",

@@ -14,17 +14,70 @@ use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, TopicPartition};
 use crate::sim::view::PartitionView;
 
-use crate::command::grammar::KafkaReassignPartitions;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
 use crate::text::strings::append;
 
+pub(crate) const LIST_LINE: &str = "kafka-reassign-partitions.sh --list";
 const USAGE: &str = "usage: kafka-reassign-partitions.sh (--execute [--throttle BYTES] | --verify | \
                      --cancel) --reassignment-json-file '{\"version\":1,\"partitions\":[{\"topic\":\
                      \"events\",\"partition\":0,\"replicas\":[1,2]}]}'";
 /// Partitions that one plan moves at most.
 const PARTITIONS_MAX: usize = 1_000;
+
+/// Flags of `ReassignPartitionsCommand`.
+#[derive(Debug, clap::Args)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the actions of Kafka's tool are flags, and it counts them itself"
+)]
+pub(crate) struct KafkaReassignPartitions {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Begin to move partitions
+    #[arg(long)]
+    execute: bool,
+    /// Show how far they are, and lift throttles when all are there
+    #[arg(long)]
+    verify: bool,
+    /// Give moves up
+    #[arg(long)]
+    cancel: bool,
+    /// Show what moves
+    #[arg(long)]
+    list: bool,
+    /// Show where partitions are, and propose where they could be
+    #[arg(long)]
+    generate: bool,
+    /// The topics to propose for, as JSON in place of a file's name
+    #[arg(long, value_name = "JSON")]
+    topics_to_move_json_file: Option<String>,
+    /// The brokers to propose: 1,2,3
+    #[arg(long, value_name = "B,…")]
+    broker_list: Option<String>,
+    /// The plan, as JSON in place of a file's name
+    #[arg(long, value_name = "JSON")]
+    reassignment_json_file: Option<String>,
+    /// Bytes per second that each broker may copy
+    #[arg(long, value_name = "BYTES", value_parser = count_bytes)]
+    throttle: Option<u64>,
+    /// Beside moves that are under way
+    #[arg(long)]
+    additional: bool,
+    /// Leave throttles as they are
+    #[arg(long)]
+    preserve_throttles: bool,
+}
+
+/// Bytes per second, as Kafka's tool takes them: bare.
+fn count_bytes(text: &str) -> Result<u64, &'static str> {
+    match text.parse() {
+        Ok(bytes) if bytes > 0 => Ok(bytes),
+        _ => Err("expected bytes per second, at least 1"),
+    }
+}
 
 impl Resolver<'_> {
     pub(crate) fn kafka_reassign_partitions(

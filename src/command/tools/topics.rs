@@ -1,15 +1,83 @@
 //! `kafka-topics.sh`: what its flags ask for.
 
 pub(crate) mod create;
-pub(crate) mod flags;
+pub(super) mod output;
 
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::sim::command::{Command, Inquiry, TopicFilter};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
-use crate::command::grammar::KafkaTopics;
+use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
+
+pub(crate) const LIST_LINE: &str = "kafka-topics.sh --list";
+
+/// Flags of `TopicCommand`.
+#[derive(Debug, clap::Args)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the actions of Kafka's tool are flags, and it counts them itself"
+)]
+pub(crate) struct KafkaTopics {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Change how many partitions a topic has
+    #[arg(long)]
+    alter: bool,
+    /// Show partitions, leaders and replicas
+    #[arg(long)]
+    describe: bool,
+    /// Show the names of all topics
+    #[arg(long)]
+    list: bool,
+    /// With `--describe`: only topics with settings of their own, without their partitions
+    #[arg(long)]
+    topics_with_overrides: bool,
+    /// With `--describe`: only partitions with replicas that are not in sync
+    #[arg(long)]
+    under_replicated_partitions: bool,
+    /// With `--describe`: only partitions without a leader that is alive
+    #[arg(long)]
+    unavailable_partitions: bool,
+    /// With `--describe`: only partitions with fewer in-sync replicas than configured
+    #[arg(long)]
+    under_min_isr_partitions: bool,
+    /// With `--describe`: only partitions with just as many in-sync replicas as configured
+    #[arg(long)]
+    at_min_isr_partitions: bool,
+    /// Without the cluster's own topics, which are never shown here
+    #[arg(long)]
+    exclude_internal: bool,
+    /// Make a topic
+    #[arg(long)]
+    create: bool,
+    /// Delete a topic with all its records
+    #[arg(long)]
+    delete: bool,
+    /// Which topic
+    #[arg(long, value_name = "TOPIC")]
+    topic: Option<String>,
+    /// How many partitions it shall have
+    #[arg(long, value_name = "N")]
+    partitions: Option<u32>,
+    /// The brokers of all its partitions, 1:2,2:3
+    #[arg(long, value_name = "B:B,…")]
+    replica_assignment: Option<String>,
+    /// With `--create`: how many replicas each partition has
+    #[arg(long, value_name = "N")]
+    replication_factor: Option<u32>,
+    /// With `--create`: a configuration of its own; any number
+    #[arg(long = "config", value_name = "KEY=VALUE")]
+    topic_setting: Vec<String>,
+    /// With `--create`: do nothing where the topic exists
+    #[arg(long)]
+    if_not_exists: bool,
+    /// With `--delete`: do nothing where the topic does not exist
+    #[arg(long)]
+    if_exists: bool,
+}
 
 impl Resolver<'_> {
     pub(crate) fn kafka_topics(&self, tool: &KafkaTopics) -> Result<Command, CommandProblem> {
@@ -136,4 +204,49 @@ impl Resolver<'_> {
         CommandProblem::new(message, end..end)
             .hint("usage: kafka-topics.sh --alter --topic TOPIC --partitions N")
     }
+}
+
+pub(crate) fn describe_line(
+    topic: Option<TopicIndex>,
+    filter: Option<TopicFilter>,
+    names: &Names,
+) -> String {
+    let topic = topic.map_or_else(String::new, |topic| {
+        format!(" --topic {}", names.topic_name(topic))
+    });
+    let flag = match filter {
+        None => "",
+        Some(TopicFilter::WithOverrides) => " --topics-with-overrides",
+        Some(TopicFilter::UnderReplicated) => " --under-replicated-partitions",
+        Some(TopicFilter::Unavailable) => " --unavailable-partitions",
+        Some(TopicFilter::UnderMinIsr) => " --under-min-isr-partitions",
+        Some(TopicFilter::AtMinIsr) => " --at-min-isr-partitions",
+    };
+    format!("kafka-topics.sh --describe{topic}{flag}")
+}
+
+pub(crate) fn alter_line(topic: TopicIndex, partitions: u32, names: &Names) -> String {
+    let topic = names.topic_name(topic);
+    format!("kafka-topics.sh --alter --topic {topic} --partitions {partitions}")
+}
+
+pub(crate) fn assign_line(
+    topic: TopicIndex,
+    replicas: &[Vec<BrokerIndex>],
+    names: &Names,
+) -> String {
+    let alter = alter_line(topic, replicas.len() as u32, names);
+    format!(
+        "{alter} --replica-assignment {}",
+        assignment(replicas, names)
+    )
+}
+
+/// `1:2,2:3`: the brokers of each partition.
+fn assignment(placed: &[Vec<BrokerIndex>], names: &Names) -> String {
+    let ids = |replicas: &Vec<BrokerIndex>| {
+        let ids = replicas.iter().map(|broker| names.broker_name(*broker));
+        ids.collect::<Vec<_>>().join(":")
+    };
+    placed.iter().map(ids).collect::<Vec<_>>().join(",")
 }

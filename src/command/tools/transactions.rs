@@ -6,7 +6,7 @@ use crate::sim::command::{
 };
 use crate::sim::ids::TopicPartition;
 
-use crate::command::grammar::{AbortFlags, TransactionsVerb};
+use crate::command::grammar::whole;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
@@ -15,12 +15,105 @@ const ABORT_USAGE: &str =
     "usage: kafka-transactions.sh abort --topic TOPIC --partition N --start-offset OFFSET";
 const HANGING_USAGE: &str = "usage: kafka-transactions.sh find-hanging (--broker-id BROKER | --topic TOPIC [--partition N])";
 
+/// Flags of `TransactionsCommand`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaTransactions {
+    /// Where the real tool finds the cluster; here there is one
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    #[command(subcommand)]
+    verb: TransactionsVerb,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum TransactionsVerb {
+    /// Show every transactional id with its coordinator, producer id and state
+    List {
+        /// Only transactions that began longer ago, in milliseconds; below 0 all
+        #[arg(long, value_name = "MS", default_value_t = -1, allow_negative_numbers = true)]
+        duration_filter: i64,
+    },
+    /// Show one transactional id
+    Describe {
+        /// Which one
+        #[arg(long, value_name = "ID")]
+        transactional_id: String,
+    },
+    /// Show the producers that a partition knows
+    DescribeProducers {
+        /// On which replica; by default on the leader
+        #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
+        broker: Option<String>,
+        /// Which topic
+        #[arg(long, value_name = "TOPIC")]
+        topic: String,
+        /// Which of its partitions
+        #[arg(long = "partition", value_name = "N", value_parser = number)]
+        number: u32,
+    },
+    /// Show open transactions that no coordinator knows of
+    FindHanging {
+        /// In partitions that have a replica there
+        #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
+        broker: Option<String>,
+        /// Only those whose last record is older, in minutes
+        #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = number)]
+        max_transaction_timeout: u32,
+        /// In this topic only
+        #[arg(long, value_name = "TOPIC")]
+        topic: Option<String>,
+        /// In one of its partitions only
+        #[arg(long = "partition", value_name = "N", value_parser = number)]
+        number: Option<u32>,
+    },
+    /// End a hanging transaction in one partition
+    Abort(AbortFlags),
+    /// Take an id from its owner, and abort what is open
+    #[command(name = "forceTerminateTransaction")]
+    ForceTerminateTransaction {
+        /// Which one
+        #[arg(
+            long = "transactionalId",
+            alias = "transactional-id",
+            value_name = "ID"
+        )]
+        transactional_id: String,
+    },
+}
+
+/// Flags of `TransactionsCommand abort`.
+#[derive(Debug, clap::Args)]
+struct AbortFlags {
+    /// Which topic
+    #[arg(long, value_name = "TOPIC")]
+    topic: String,
+    /// Which of its partitions
+    #[arg(long = "partition", value_name = "N", value_parser = number)]
+    number: u32,
+    /// First offset of the transaction
+    #[arg(long, value_name = "OFFSET", value_parser = whole)]
+    start_offset: Option<u64>,
+    /// For brokers before 3.0: whose transaction
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
+    producer_id: Option<i64>,
+    /// For brokers before 3.0: its epoch
+    #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
+    producer_epoch: Option<i16>,
+    /// For brokers before 3.0: as `describe-producers` shows it
+    #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
+    coordinator_epoch: Option<i32>,
+}
+
+fn number(text: &str) -> Result<u32, &'static str> {
+    text.parse().map_err(|_| "expected a whole number")
+}
+
 impl Resolver<'_> {
     pub(crate) fn kafka_transactions(
         &self,
-        verb: &TransactionsVerb,
+        tool: &KafkaTransactions,
     ) -> Result<Command, CommandProblem> {
-        let inquiry = match verb {
+        let inquiry = match &tool.verb {
             TransactionsVerb::List { duration_filter } => TransactionsInquiry::List {
                 longer_than_ms: u64::try_from(*duration_filter).ok(),
             },

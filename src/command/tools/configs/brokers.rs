@@ -4,8 +4,8 @@ use crate::kafka::config::broker::dynamic;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::BrokerIndex;
 
+use super::KafkaConfigs;
 use super::{ERROR, NOT_TOGETHER};
-use crate::command::grammar::KafkaConfigs;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
@@ -78,8 +78,8 @@ impl Resolver<'_> {
 /// The flags that name one broker, the default of the cluster, or all of them.
 pub(crate) fn flags(brokers: &[Option<BrokerIndex>], names: &Names) -> String {
     match brokers {
-        [Some(broker)] => format!("--broker {}", names.broker_name(*broker)),
-        [None] => "--broker-defaults".to_owned(),
-        _ => "--entity-type brokers".to_owned(),
+        [Some(broker)] => format!(" --broker {}", names.broker_name(*broker)),
+        [None] => " --broker-defaults".to_owned(),
+        _ => " --entity-type brokers".to_owned(),
     }
 }

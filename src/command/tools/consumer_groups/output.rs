@@ -5,7 +5,7 @@
 
 use crate::kafka::settings::Assignor;
 use crate::sim::Simulation;
-use crate::sim::command::{Command, DryRun, GroupDetail, GroupsInquiry, ResetOffsets};
+use crate::sim::command::{DryRun, GroupDetail, GroupScope, GroupsInquiry, ResetOffsets};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::view::{GroupMemberView, GroupState, GroupView};
 
@@ -48,30 +48,17 @@ pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result
     }
 }
 
-/// What an action of the tool prints, or why it is refused; nothing for other commands.
-pub(crate) fn outcome(
-    command: &Command,
-    simulation: &Simulation,
-) -> Option<Result<String, String>> {
-    match command {
-        Command::ResetOffsets(reset) => Some(planned(reset, simulation)),
-        Command::DeleteOffsets { group, scope } => {
-            let partitions = simulation.partitions_in_scope(*group, scope);
-            Some(deleted_offsets(simulation, *group, &partitions))
-        }
-        Command::DeleteGroup(group) => {
-            let name = name(simulation, *group);
-            Some(match simulation.check_delete_group(*group) {
-                Ok(()) => Ok(format!(
-                    "Deletion of requested consumer groups ('{name}') was successful.\n"
-                )),
-                Err(why) => Err(format!(
-                    "Error: Deletion of some consumer groups failed:\n* Group '{name}' could not \
-                     be deleted due to: {why}"
-                )),
-            })
-        }
-        _ => None,
+/// The output of `--delete`.
+pub(crate) fn deleted(group: GroupIndex, simulation: &Simulation) -> Result<String, String> {
+    let name = name(simulation, group);
+    match simulation.check_delete_group(group) {
+        Ok(()) => Ok(format!(
+            "Deletion of requested consumer groups ('{name}') was successful.\n"
+        )),
+        Err(why) => Err(format!(
+            "Error: Deletion of some consumer groups failed:\n* Group '{name}' could not be \
+             deleted due to: {why}"
+        )),
     }
 }
 
@@ -91,7 +78,7 @@ fn address(broker: BrokerIndex) -> String {
     format!("127.0.0.1:{}", FIRST_PORT + broker.index())
 }
 
-fn planned(reset: &ResetOffsets, simulation: &Simulation) -> Result<String, String> {
+pub(crate) fn planned(reset: &ResetOffsets, simulation: &Simulation) -> Result<String, String> {
     let planned = simulation
         .plan_reset(reset)
         .map_err(|why| format!("Error: {why}"))?;
@@ -112,11 +99,12 @@ fn planned(reset: &ResetOffsets, simulation: &Simulation) -> Result<String, Stri
     Ok(text)
 }
 
-fn deleted_offsets(
-    simulation: &Simulation,
+pub(crate) fn deleted_offsets(
     group: GroupIndex,
-    partitions: &[PartitionIndex],
+    scope: &GroupScope,
+    simulation: &Simulation,
 ) -> Result<String, String> {
+    let partitions = simulation.partitions_in_scope(group, scope);
     let check = |it: &PartitionIndex| simulation.check_delete_offsets(group, it.name().topic);
     let refused = partitions.iter().filter(|it| check(it).is_err()).count();
     let group = name(simulation, group);
@@ -128,7 +116,7 @@ fn deleted_offsets(
         &mut text,
         format_args!("\n{:<15} {:<10} {:<15}", "TOPIC", "PARTITION", "STATUS"),
     );
-    for &partition in partitions {
+    for &partition in &partitions {
         let why = check(&partition).err();
         let status = why.map_or("Successful".to_owned(), |why| format!("Error: {why}"));
         let topic = topic(simulation, partition);

@@ -12,7 +12,7 @@ use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
-use crate::command::grammar::KafkaReassignPartitions;
+use super::KafkaReassignPartitions;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;

@@ -11,11 +11,10 @@ use crate::sim::command::{Command, IfNeedless, Layout, NewTopic};
 use crate::sim::config::TOPICS_MAX;
 use crate::sim::ids::TopicIndex;
 
-use crate::command::grammar::KafkaTopics;
+use super::{KafkaTopics, assignment};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
-use crate::command::render::assignment;
 
 /// Characters of a topic's name at most.
 const NAME_CHARS_MAX: usize = 249;

@@ -1,0 +1,41 @@
+//! Read-only tool invocations. They never reach the engine or the journal.
+
+use crate::command::names::Names;
+use crate::command::parse::Parsed;
+use crate::sim::Simulation;
+use crate::sim::command::{Command, Inquiry, Inspection};
+
+use super::{dump_log, features, metadata_quorum};
+
+/// A read-only invocation of a tool, with its arguments resolved.
+pub(crate) trait Query {
+    /// The canonical command line.
+    fn line(&self, names: &Names) -> String;
+
+    /// The tool's output, or its error message.
+    fn output(&self, simulation: &Simulation) -> Result<String, String>;
+
+    /// The equivalent in the public [`Command`] type. New tools have none.
+    fn inspection(&self) -> Option<Inspection> {
+        None
+    }
+}
+
+impl<Q: Query + 'static> From<Q> for Parsed {
+    fn from(query: Q) -> Self {
+        match query.inspection() {
+            Some(inspection) => Command::Inquire(Inquiry::Inspect(inspection)).into(),
+            None => Self::Query(Box::new(query)),
+        }
+    }
+}
+
+/// The inverse of [`Query::inspection`].
+pub(crate) fn of(inspection: &Inspection) -> Box<dyn Query> {
+    match inspection.clone() {
+        Inspection::DumpLog(paths, depth) => Box::new(dump_log::DumpLog { paths, depth }),
+        Inspection::QuorumStatus => Box::new(metadata_quorum::Describe::Status),
+        Inspection::QuorumReplication => Box::new(metadata_quorum::Describe::Replication),
+        Inspection::Features => Box::new(features::Describe),
+    }
+}

@@ -1,0 +1,194 @@
+//! Output of `kafka-topics.sh --list` and `--describe`.
+//!
+//! Simplifications: topics are described in the order of the scenario, where the real tool walks a
+//! hash map; `TopicId` is made of the name and the seed; `Configs` shows what differs from the
+//! defaults, whoever set it.
+
+use crate::command::problem::CommandProblem;
+use crate::command::tools::common::uuid;
+use crate::kafka::message::TOPICS_COMMAND_ERROR;
+use crate::kafka::settings::{CleanupPolicy, TopicSettings};
+use crate::sim::Simulation;
+use crate::sim::command::TopicFilter;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::view::PartitionView;
+use crate::text::strings::append;
+
+/// The tool refused what the `line` asks for.
+pub fn refusal(text: &str, line: &str) -> CommandProblem {
+    CommandProblem::new(
+        format!("{TOPICS_COMMAND_ERROR}{text}"),
+        0..line.trim_end().len(),
+    )
+}
+
+fn existing(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
+    let topics = (0..simulation.config().topics.len() as u16).map(TopicIndex);
+    topics.filter(|&topic| simulation.partitions_of(topic) > 0)
+}
+
+pub(crate) fn list(simulation: &Simulation) -> String {
+    let mut names: Vec<&str> = existing(simulation)
+        .map(|topic| name_of(simulation, topic))
+        .collect();
+    names.sort_unstable();
+    names.join("\n") + "\n"
+}
+
+/// Describes one topic, or all of them.
+pub(crate) fn describe_topics(
+    only: Option<TopicIndex>,
+    filter: Option<TopicFilter>,
+    simulation: &Simulation,
+) -> String {
+    existing(simulation)
+        .filter(|topic| only.is_none_or(|only| only == *topic))
+        .map(|topic| match filter {
+            Some(filter) => filtered(simulation, topic, filter),
+            None => describe(simulation, topic),
+        })
+        .collect()
+}
+
+fn name_of(simulation: &Simulation, topic: TopicIndex) -> &str {
+    &simulation.config().topics[topic.index()].name
+}
+
+/// What of a topic a filter lets through.
+fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> String {
+    if filter == TopicFilter::WithOverrides {
+        let described = describe(simulation, topic);
+        let head = described.split_inclusive('\n').next();
+        return head.unwrap_or_default().to_owned();
+    }
+    let is_shown = |view: &PartitionView| match filter {
+        TopicFilter::WithOverrides => false,
+        TopicFilter::UnderReplicated => view.isr.len() < view.replicas.len(),
+        TopicFilter::Unavailable => view.leader.is_none(),
+        TopicFilter::UnderMinIsr => view.isr.len() < view.min_isr,
+        TopicFilter::AtMinIsr => view.isr.len() == view.min_isr,
+    };
+    let partitions = simulation.partitions();
+    let views = partitions
+        .filter(|partition| partition.name().topic == topic)
+        .map(|partition| simulation.partition(partition));
+    let mut text = String::new();
+    for view in views.filter(is_shown) {
+        describe_partition(simulation, (name_of(simulation, topic), &view), &mut text);
+    }
+    text
+}
+
+fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
+    let partitions = simulation
+        .partitions()
+        .filter(|partition| partition.name().topic == topic);
+    let views: Vec<_> = partitions
+        .map(|index| simulation.partition(index))
+        .collect();
+    let (Some(first), Some(settings)) = (views.first(), simulation.topic_settings(topic)) else {
+        return String::new();
+    };
+    let name = name_of(simulation, topic);
+    let mut text = format!(
+        "Topic: {name}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
+        uuid(
+            name,
+            simulation.config().seed ^ u64::from(simulation.deletions_of(topic))
+        ),
+        views.len(),
+        first.replicas.len(),
+        configs(settings),
+    );
+    for view in &views {
+        describe_partition(simulation, (name, view), &mut text);
+    }
+    text
+}
+
+fn describe_partition(
+    simulation: &Simulation,
+    (name, view): (&str, &PartitionView),
+    text: &mut String,
+) {
+    let id = |broker: &BrokerIndex| simulation.config().brokers[broker.index()].id.to_string();
+    let ids = |brokers: &[BrokerIndex]| brokers.iter().map(id).collect::<Vec<_>>().join(",");
+    let leader = view.leader.as_ref().map_or_else(|| "none".to_owned(), id);
+    let last_known: Vec<_> = view.last_known_leader.into_iter().collect();
+    append(
+        text,
+        format_args!(
+            "\tTopic: {name}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}",
+            view.number,
+            ids(&view.replicas),
+            ids(&view.isr),
+        ),
+    );
+    if !(view.adding.is_empty() && view.removing.is_empty()) {
+        append(
+            text,
+            format_args!(
+                "\tAdding Replicas: {}\tRemoving Replicas: {}",
+                ids(&view.adding),
+                ids(&view.removing)
+            ),
+        );
+    }
+    append(
+        text,
+        format_args!(
+            "\tElr: {}\tLastKnownElr: {}\n",
+            ids(&view.elr),
+            ids(&last_known)
+        ),
+    );
+}
+
+/// What differs from the defaults; `min.insync.replicas` always (it is set on every cluster with
+/// eligible leader replicas).
+fn configs(settings: &TopicSettings) -> String {
+    let defaults = TopicSettings::defaults();
+    let policy = match settings.cleanup_policy {
+        CleanupPolicy::Delete => "delete",
+        CleanupPolicy::Compact => "compact",
+        CleanupPolicy::CompactAndDelete => "compact,delete",
+        CleanupPolicy::Keep => "",
+    };
+    let mut shown = Vec::new();
+    let mut show = |key: &str, value: String, default: String| {
+        if value != default {
+            shown.push(format!("{key}={value}"));
+        }
+    };
+    show("cleanup.policy", policy.to_owned(), "delete".to_owned());
+    let numbers = |settings: &TopicSettings| {
+        [
+            ("max.message.bytes", u64::from(settings.max_message_bytes)),
+            ("segment.bytes", u64::from(settings.segment_bytes)),
+            ("segment.ms", settings.segment_ms),
+            ("delete.retention.ms", settings.delete_retention_ms),
+            ("min.compaction.lag.ms", settings.min_compaction_lag_ms),
+            ("max.compaction.lag.ms", settings.max_compaction_lag_ms),
+        ]
+    };
+    for ((key, value), (_, default)) in numbers(settings).into_iter().zip(numbers(&defaults)) {
+        show(key, value.to_string(), default.to_string());
+    }
+    let ratio = |settings: &TopicSettings| settings.min_cleanable_dirty_ratio.to_string();
+    show(
+        "min.cleanable.dirty.ratio",
+        ratio(settings),
+        ratio(&defaults),
+    );
+    let unclean = |settings: &TopicSettings| settings.unclean_leader_election.to_string();
+    show(
+        "unclean.leader.election.enable",
+        unclean(settings),
+        unclean(&defaults),
+    );
+    shown.push(format!(
+        "min.insync.replicas={}",
+        settings.min_insync_replicas
+    ));
+    shown.join(",")
+}
