@@ -157,7 +157,10 @@ fn values(
         "group" => groups().collect(),
         "consumer" => groups().chain(members()).collect(),
         "a" | "b" => {
-            let others = [("controller", "the controller quorum"), ("*", "everybody")];
+            let others = [
+                ("controller", "the controller quorum"),
+                ("*", "all endpoints"),
+            ];
             let others = others.map(|(text, help)| (text.to_owned(), help.to_owned()));
             producers()
                 .chain(groups())

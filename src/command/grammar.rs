@@ -27,61 +27,61 @@ pub(super) struct Line {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Verb {
-    /// Faults and cures of one broker
+    /// Inject or clear a broker fault
     #[command(subcommand)]
     Broker(BrokerVerb),
-    /// Faults of a transaction coordinator, whichever broker that is
+    /// Inject a transaction coordinator fault
     #[command(subcommand)]
     Coordinator(CoordinatorVerb),
-    /// Faults and cures between two ends: a producer, a consumer group or one of its members
+    /// Inject or clear a network fault between two endpoints: a producer, a consumer group or member
     /// (`GROUP/2`), a broker id, `controller` or `*`
     #[command(subcommand)]
     Link(LinkVerb),
-    /// Answers that get lost
+    /// Drop broker responses
     #[command(subcommand)]
     Responses(ResponsesVerb),
-    /// Faults and cures of one broker's disk
+    /// Inject or clear a disk fault
     #[command(subcommand)]
     Disk(DiskVerb),
-    /// Answer the next batches for a partition with an error
+    /// Fail the next batches for a partition with an error code
     Inject {
-        /// A broker's error: `NOT_ENOUGH_REPLICAS`
+        /// Kafka error code, such as `NOT_ENOUGH_REPLICAS`
         #[arg(value_name = "ERROR")]
         error: String,
-        /// Which partition: TOPIC-N
+        /// Partition, as TOPIC-N
         #[arg(long, value_name = "TOPIC-N")]
         partition: String,
-        /// How many batches
+        /// Number of batches to fail
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = count)]
         count: u32,
     },
-    /// What befalls an application process
+    /// Pause, crash, restart or clone a producer
     #[command(subcommand)]
     Producer(ProducerVerb),
-    /// What befalls a consumer's process, or every member of a group
+    /// Control one consumer or every member of a group
     #[command(subcommand)]
     Consumer(ConsumerVerb),
-    /// Knobs of one topic
+    /// Configure a topic
     #[command(subcommand)]
     Topic(TopicVerb),
     /// Change a configuration
     #[command(subcommand)]
     Set(SetVerb),
-    /// Change how many records per second a producer's loads send
+    /// Set a producer's send rate in records per second
     Rate {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
         /// Records per second, or `max`
         #[arg(value_name = "N", value_parser = units::record_rate, allow_negative_numbers = true)]
         rate: u64,
     },
-    /// Follow the records of a key from `send()` to their last copies, where they are remembered
+    /// Trace the records of a key from `send()` to their replicas
     Follow {
-        /// The key; bytes that are no text as 0x…
+        /// Record key; write binary keys as 0x…
         #[arg(value_name = "KEY")]
         key: String,
-        /// Which of its records, from 1; by default all, and the one with the longest story
+        /// Record number, from 1; by default, list all and show the longest trace
         #[arg(long, value_name = "N", value_parser = count)]
         record: Option<u32>,
     },
@@ -91,57 +91,57 @@ pub(super) enum Verb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum BrokerVerb {
-    /// The process dies
+    /// Kill the broker without a controlled shutdown
     Kill {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
-        /// Unflushed records that are lost at the tail of each log
+        /// Number of unflushed records to lose from the end of each log
         #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
         lose_tail: u64,
     },
-    /// Controlled shutdown
+    /// Stop the broker with a controlled shutdown
     Stop {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
-    /// The process starts again
+    /// Start a stopped broker
     Start {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
-    /// The process hangs; connections stay open
+    /// Freeze the broker; its connections stay open
     Pause {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
-    /// The process goes on
+    /// Resume the paused process
     Resume {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
-    /// Every request takes this much longer; 0s ends it
+    /// Add processing time to every request; 0s clears it
     Slow {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
-        /// How much longer
+        /// Extra time per request
         #[arg(value_name = "DURATION", value_parser = units::duration)]
         by: SimSpan,
     },
-    /// The controller fences it until its next heartbeat
+    /// Fence the broker until its next heartbeat
     Fence {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
     /// Change a dynamic configuration, as `kafka-configs.sh` does
     Config {
-        /// Which broker, by id; `*` is the default of the cluster
+        /// Broker id, or `*` for the cluster-wide default
         #[arg(value_name = "BROKER")]
         broker: String,
         /// message.max.bytes=2000000
@@ -152,12 +152,12 @@ pub(super) enum BrokerVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum CoordinatorVerb {
-    /// The process of the broker that coordinates a transactional id dies
+    /// Kill the broker that coordinates a transactional id
     Kill {
-        /// Whose coordinator
+        /// Transactional id
         #[arg(value_name = "TRANSACTIONAL_ID")]
         transactional_id: String,
-        /// Unflushed records that are lost at the tail of each log
+        /// Number of unflushed records to lose from the end of each log
         #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
         lose_tail: u64,
     },
@@ -165,23 +165,23 @@ pub(super) enum CoordinatorVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LinkVerb {
-    /// A black hole: nothing arrives, connections stay open
+    /// Drop all traffic (a network partition); connections stay open
     Cut(Ends),
-    /// As configured again
+    /// Clear all faults on the link
     Heal(Ends),
-    /// Connections are reset and new ones refused
+    /// Reset open connections and refuse new ones
     Refuse(Ends),
-    /// Clients' connections are reset, once, at both ends
+    /// Reset client connections once, at both ends
     Reset(Ends),
-    /// More delay on each way
+    /// Add latency in each direction
     Delay {
         #[command(flatten)]
         ends: Ends,
-        /// How much more
+        /// Extra one-way latency
         #[arg(value_name = "DURATION", value_parser = units::duration)]
         by: SimSpan,
     },
-    /// Less bandwidth; `none` lifts the limit
+    /// Limit bandwidth; `none` removes the limit
     Limit {
         #[command(flatten)]
         ends: Ends,
@@ -189,11 +189,11 @@ pub(super) enum LinkVerb {
         #[arg(value_name = "RATE", value_parser = limit)]
         rate: Limit,
     },
-    /// Messages that TCP has to send again, and are late
+    /// Add packet loss, which delays messages by TCP retransmission
     Loss {
         #[command(flatten)]
         ends: Ends,
-        /// Which share of them: 1% or 0.01
+        /// Fraction of messages affected: 1% or 0.01
         #[arg(value_name = "SHARE", value_parser = units::share)]
         share: u32,
     },
@@ -202,22 +202,22 @@ pub(super) enum LinkVerb {
 /// The two ends of a link.
 #[derive(Debug, clap::Args)]
 pub(super) struct Ends {
-    /// One end
+    /// First endpoint
     #[arg(value_name = "A")]
     pub(super) a: String,
-    /// The other end
+    /// Second endpoint
     #[arg(value_name = "B")]
     pub(super) b: String,
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ResponsesVerb {
-    /// The next answers to producers vanish, and later ones with them until the connection closes
+    /// Drop the next responses to producers, and all later ones on the same connection
     Swallow {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
-        /// How many answers
+        /// Number of responses to drop
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = count)]
         count: u32,
     },
@@ -225,24 +225,24 @@ pub(super) enum ResponsesVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum DiskVerb {
-    /// The disk takes only this much; `none` lifts the limit
+    /// Limit disk write throughput; `none` removes the limit
     Slow {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
         /// Bytes per second
         #[arg(value_name = "RATE", value_parser = limit)]
         rate: Limit,
     },
-    /// The log directory is full: appends answer `KAFKA_STORAGE_ERROR`
+    /// Fill the log directory, so that appends fail with `KAFKA_STORAGE_ERROR`
     Full {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
-    /// As configured again, with room enough
+    /// Clear all faults on the disk
     Heal {
-        /// Which broker, by id
+        /// Broker id
         #[arg(value_name = "BROKER")]
         broker: String,
     },
@@ -250,33 +250,33 @@ pub(super) enum DiskVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ProducerVerb {
-    /// The process stands still, as in a long garbage collection
+    /// Freeze the producer, as in a long GC pause
     Pause {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
-    /// The process goes on
+    /// Resume the paused process
     Resume {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
-    /// The process dies; what it buffered is gone
+    /// Crash the producer, losing its buffered records
     Crash {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
-    /// The process dies and starts again with an empty client
+    /// Crash the producer and restart it with a new client
     Restart {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
-    /// One more instance starts, with the same load and configuration, `transactional.id` too
+    /// Start another instance with the same load and configuration, including `transactional.id`
     Clone {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
     },
@@ -284,39 +284,39 @@ pub(super) enum ProducerVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConsumerVerb {
-    /// The process stands still: it neither polls nor says that it lives
+    /// Freeze the consumer: no polls or heartbeats
     Pause {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
     },
-    /// The process goes on
+    /// Resume the paused process
     Resume {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
     },
-    /// The process dies without leaving its group
+    /// Crash the consumer without leaving its group
     Crash {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
     },
-    /// The process dies, if it lives, and starts again as a new member
+    /// Kill the consumer if it is running, and restart it as a new member
     Restart {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
     },
-    /// The client closes: it commits and leaves the group
+    /// Close the consumer: commit offsets and leave the group
     Close {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
     },
-    /// Change how many records per second each member of a group can process
+    /// Set each group member's processing rate in records per second
     Rate {
-        /// Which group
+        /// Consumer group id
         #[arg(value_name = "GROUP")]
         group: String,
         /// Records per second, above 0
@@ -329,7 +329,7 @@ pub(super) enum ConsumerVerb {
 pub(super) enum TopicVerb {
     /// Change a configuration, as `kafka-configs.sh` does
     Config {
-        /// Which topic
+        /// Topic name
         #[arg(value_name = "TOPIC")]
         topic: String,
         /// min.insync.replicas=2
@@ -340,9 +340,9 @@ pub(super) enum TopicVerb {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum SetVerb {
-    /// A client configuration; restarts what the real one would have to restart
+    /// Set a producer property, restarting the client if the change requires it
     Producer {
-        /// Which producer
+        /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
         /// linger.ms=20
@@ -355,12 +355,12 @@ pub(super) enum SetVerb {
 fn count(text: &str) -> Result<u32, &'static str> {
     match text.parse() {
         Ok(count) if count > 0 => Ok(count),
-        _ => Err("expected a whole number of at least 1"),
+        _ => Err("expected a positive integer"),
     }
 }
 
 pub(super) fn whole(text: &str) -> Result<u64, &'static str> {
-    text.parse().map_err(|_| "expected a whole number")
+    text.parse().map_err(|_| "expected a non-negative integer")
 }
 
 /// A byte rate, or none.

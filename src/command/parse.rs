@@ -75,11 +75,11 @@ pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandPro
 
 fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
     if line.len() > LINE_BYTES_MAX {
-        let message = format!("a command has at most {LINE_BYTES_MAX} bytes");
+        let message = format!("command is too long (limit: {LINE_BYTES_MAX} bytes)");
         return Err(CommandProblem::new(message, 0..0));
     }
-    let words = words::split(line)
-        .map_err(|open| CommandProblem::new("a quote is not closed", open.range))?;
+    let words =
+        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
     let place = Places {
         words: &words,
         end: line.trim_end().len(),
@@ -127,16 +127,16 @@ fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
             .filter(|command| !command.is_hide_set())
             .map(clap::Command::get_name)
             .collect();
-        let choices = || format!("it can be {}", listed(&known, "or"));
+        let choices = || format!("expected {}", listed(&known, "or"));
         let Some(word) = next_verb(&mut words, definition) else {
             let message = match place.words.last() {
-                Some(last) => format!("`{}` what?", last.text),
-                None => "an empty command".to_owned(),
+                Some(last) => format!("missing subcommand after `{}`", last.text),
+                None => "empty command".to_owned(),
             };
             return Err(CommandProblem::new(message, place.end..place.end).hint(choices()));
         };
         let Some(inner) = definition.find_subcommand(&word.text) else {
-            let message = format!("unknown word `{}`", word.text);
+            let message = format!("unknown command `{}`", word.text);
             let near = nearest(&word.text, known.iter().copied());
             return Err(CommandProblem::new(message, word.range.clone()).maybe(near, choices));
         };
@@ -177,7 +177,7 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
             CommandProblem::new(message, place.end..place.end).hint(usage())
         }
         ErrorKind::UnknownArgument => {
-            let message = format!("`{argument}` does not belong here");
+            let message = format!("unexpected argument `{argument}`");
             CommandProblem::new(message, place.of(&argument)).hint(usage())
         }
         ErrorKind::ValueValidation | ErrorKind::InvalidValue if value.is_empty() => {
@@ -333,7 +333,7 @@ impl Resolver<'_> {
         if (is_client(a) && is_client(b)) || (a == b && a != Peer::Any) {
             let message = format!("there is no link between {} and {}", ends.a, ends.b);
             return Err(CommandProblem::new(message, self.place.of(&ends.b))
-                .hint("a link has a broker or the controller at one end"));
+                .hint("one endpoint must be a broker or the controller"));
         }
         Ok(Command::Link(a, b, fault))
     }
@@ -365,7 +365,7 @@ impl Resolver<'_> {
         let original = self.producer(name)?;
         let count = self.names.producers().count();
         if count >= PRODUCERS_MAX {
-            let message = format!("a run has at most {PRODUCERS_MAX} producers");
+            let message = format!("too many producers (limit: {PRODUCERS_MAX})");
             return Err(CommandProblem::new(message, self.place.of(name)));
         }
         let clone = ProducerIndex(count as u16);
@@ -386,8 +386,10 @@ impl Resolver<'_> {
                         .words
                         .last()
                         .map_or(0..0, |word| word.range.clone());
-                    return Err(CommandProblem::new("the rate must be above 0", range)
-                        .hint("consumers that do not read: consumer pause GROUP"));
+                    return Err(
+                        CommandProblem::new("the rate must be greater than 0", range)
+                            .hint("to stop consuming, use `consumer pause GROUP`"),
+                    );
                 }
                 return Ok(Command::SetConsumerRate {
                     group: self.group(&group)?,
@@ -436,11 +438,10 @@ impl Resolver<'_> {
             let known: Vec<String> = self.names.partitions().collect();
             match known.iter().filter(|known| known.starts_with(&own)).count() {
                 0 => self.unknown("partition", name, &known),
-                count => CommandProblem::new(
-                    format!("there is no partition `{name}`"),
-                    self.place.of(name),
-                )
-                .hint(format!("{topic} has partitions 0 to {}", count - 1)),
+                count => {
+                    CommandProblem::new(format!("unknown partition `{name}`"), self.place.of(name))
+                        .hint(format!("{topic} has partitions 0 to {}", count - 1))
+                }
             }
         })
     }
@@ -456,7 +457,7 @@ impl Resolver<'_> {
                 .chain(brokers)
                 .chain(others)
                 .collect();
-            self.unknown("end of a link", name, &known)
+            self.unknown("link endpoint", name, &known)
         })
     }
 
@@ -464,9 +465,9 @@ impl Resolver<'_> {
         ErrorCode::from_name(name).ok_or_else(|| {
             let upper = name.to_uppercase();
             let near = nearest(&upper, ErrorCode::ALL.iter().map(|error| error.name()));
-            CommandProblem::new(format!("there is no error `{name}`"), self.place.of(name))
+            CommandProblem::new(format!("unknown error code `{name}`"), self.place.of(name))
                 .maybe(near, || {
-                    "use a name of Kafka's Errors, such as REQUEST_TIMED_OUT".to_owned()
+                    "use a Kafka error code, such as REQUEST_TIMED_OUT".to_owned()
                 })
         })
     }
@@ -474,15 +475,13 @@ impl Resolver<'_> {
     pub(super) fn unknown(&self, what: &str, name: &str, known: &[String]) -> CommandProblem {
         const SHOWN_MAX: usize = 12;
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
-        let problem =
-            CommandProblem::new(format!("there is no {what} `{name}`"), self.place.of(name));
+        let problem = CommandProblem::new(format!("unknown {what} `{name}`"), self.place.of(name));
         problem.maybe(near, || {
             let shown: Vec<&str> = known.iter().take(SHOWN_MAX).map(String::as_str).collect();
             match known.len() {
-                0 => "there are none".to_owned(),
-                len if len > SHOWN_MAX => format!("there are {}, …", shown.join(", ")),
-                1 => format!("there is {}", shown[0]),
-                _ => format!("there are {}", listed(&shown, "and")),
+                0 => "the scenario defines none".to_owned(),
+                len if len > SHOWN_MAX => format!("available: {}, …", shown.join(", ")),
+                _ => format!("available: {}", listed(&shown, "and")),
             }
         })
     }
@@ -496,6 +495,9 @@ impl Resolver<'_> {
             .words
             .last()
             .map_or(0..0, |word| word.range.clone());
-        Err(CommandProblem::new("the rate must be above 0", range).hint("`none` lifts the limit"))
+        Err(
+            CommandProblem::new("the rate must be greater than 0", range)
+                .hint("use `none` to remove the limit"),
+        )
     }
 }

@@ -22,8 +22,8 @@ pub fn split(line: &str) -> Result<(&str, Vec<Grep>), CommandProblem> {
         .map_or(line.len(), |bar| bar.range.start);
     let greps: Option<Vec<Grep>> = words.split(is_bar).skip(1).map(Grep::of).collect();
     let problem = || {
-        CommandProblem::new("only grep can stand behind `|`", end..line.len())
-            .hint("| grep [-i] [-v] TEXT, where TEXT is no regular expression")
+        CommandProblem::new("only grep is supported after `|`", end..line.len())
+            .hint("usage: | grep [-i] [-v] TEXT (a fixed string, not a regular expression)")
     };
     Ok((line[..end].trim_end(), greps.ok_or_else(problem)?))
 }

@@ -16,25 +16,19 @@ use crate::text::strings::nearest;
 pub const REFERENCE: &[(&str, &str)] = &[
     (
         "goto TIME|+TIME|-TIME|start|end",
-        "go to a moment of the run, or so far on or back",
+        "Seek to an absolute or relative time",
     ),
     (
         "save [FILE]",
-        "write the run, with all that was typed in it, as a scenario that gives it again",
+        "Save the run and its commands as a reproducible scenario",
     ),
     (
         "fork",
-        "split the run here into two branches, A and B, which go on side by side",
+        "Fork the run into branches A and B, shown side by side",
     ),
-    ("drop a|b", "give up a branch; the other one goes on alone"),
-    (
-        "help [WORD…]",
-        "keys and commands, or those that have these words",
-    ),
-    (
-        "COMMAND | grep [-i] [-v] TEXT",
-        "only those lines of what it prints",
-    ),
+    ("drop a|b", "Discard a branch and continue with the other"),
+    ("help [WORD…]", "List or search keys and commands"),
+    ("COMMAND | grep [-i] [-v] TEXT", "Filter a command's output"),
 ];
 
 /// The words that commands of the screen begin with.
@@ -135,20 +129,20 @@ pub fn parse(line: &str) -> Option<Result<ScreenCommand, CommandProblem>> {
 fn goto(line: &str) -> Result<Moment, CommandProblem> {
     const EXAMPLES: &str = "goto 12.5s, goto +3s, goto -3s, goto start or goto end";
     let end = line.trim_end().len();
-    let words = words::split(line)
-        .map_err(|open| CommandProblem::new("a quote is not closed", open.range))?;
+    let words =
+        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
     let word = match &words[..] {
         [_, word] => word,
         [_, _, more, ..] => {
-            let message = format!("`goto` takes one moment, not `{}` as well", more.text);
+            let message = format!("unexpected argument `{}`: `goto` takes one time", more.text);
             return Err(CommandProblem::new(message, more.range.clone()).hint(EXAMPLES));
         }
-        _ => return Err(CommandProblem::new("`goto` where?", end..end).hint(EXAMPLES)),
+        _ => return Err(CommandProblem::new("`goto` requires a time", end..end).hint(EXAMPLES)),
     };
     let span = |text: &str| {
         let wrong = |error: units::QuantityError| {
             let near = nearest(&word.text, ["start", "end"]);
-            let message = format!("`{}` is no moment: {error}", word.text);
+            let message = format!("invalid time `{}`: {error}", word.text);
             CommandProblem::new(message, word.range.clone()).maybe(near, || EXAMPLES.to_owned())
         };
         units::duration(text).map_err(wrong)
@@ -165,15 +159,15 @@ fn goto(line: &str) -> Result<Moment, CommandProblem> {
 }
 
 fn save(line: &str) -> Result<Option<PathBuf>, CommandProblem> {
-    let words = words::split(line)
-        .map_err(|open| CommandProblem::new("a quote is not closed", open.range))?;
+    let words =
+        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
     match &words[..] {
         [] | [_] => Ok(None),
         [_, file] if !file.text.is_empty() => Ok(Some(PathBuf::from(&file.text))),
         [_, .., last] => {
             let message = "`save` takes one file";
             let problem = CommandProblem::new(message, last.range.clone());
-            Err(problem.hint("a name with blanks stands in quotes"))
+            Err(problem.hint("quote a file name that contains spaces"))
         }
     }
 }
@@ -182,7 +176,7 @@ fn fork(line: &str) -> Result<ScreenCommand, CommandProblem> {
     if line.split_whitespace().nth(1).is_none() {
         return Ok(ScreenCommand::Fork);
     }
-    let message = "`fork` stands alone: it splits the run where it is";
+    let message = "`fork` takes no arguments";
     Err(CommandProblem::new(message, 0..line.trim_end().len()))
 }
 
@@ -191,8 +185,8 @@ fn dropped(line: &str) -> Result<Branch, CommandProblem> {
         [_, "a" | "A"] => Ok(Branch::A),
         [_, "b" | "B"] => Ok(Branch::B),
         _ => {
-            let problem = CommandProblem::new("`drop` which branch?", 0..line.trim_end().len());
-            Err(problem.hint("drop a, or drop b"))
+            let problem = CommandProblem::new("`drop` requires a branch", 0..line.trim_end().len());
+            Err(problem.hint("usage: drop a|b"))
         }
     }
 }
@@ -246,14 +240,18 @@ mod tests {
 
     #[test]
     fn what_is_no_moment_is_told_what_one_looks_like() {
-        assert!(to("goto").unwrap_err().starts_with("`goto` where?"));
+        assert!(
+            to("goto")
+                .unwrap_err()
+                .starts_with("`goto` requires a time")
+        );
         assert!(to("goto 12").unwrap_err().contains("the unit is missing"));
         assert!(
             to("goto strat")
                 .unwrap_err()
                 .ends_with("did you mean `start`?")
         );
-        assert!(to("goto 1s 2s").unwrap_err().contains("one moment"));
+        assert!(to("goto 1s 2s").unwrap_err().contains("one time"));
         assert!(to("goto +é").is_err() && to("goto é").is_err());
         assert!(to("goto \"1s").is_err());
         assert_eq!(parse("gone 1s"), None);

@@ -33,7 +33,9 @@ pub(super) fn parse(
         .split_once('=')
         .filter(|(key, _)| !key.trim().is_empty())
     else {
-        return Err(problem(format!("`{setting}` is not KEY=VALUE")).hint("such as linger.ms=20"));
+        return Err(
+            problem(format!("`{setting}` is not KEY=VALUE")).hint("for example, linger.ms=20")
+        );
     };
     let (key, value) = (key.trim(), shown(key.trim(), value.trim()));
     let (client, given) = client.unwrap_or((ClientVersion::Java(KafkaVersion::DEFAULT), &[]));
@@ -48,8 +50,10 @@ pub(super) fn parse(
     {
         let names = java::table().filter(|known| known.is_known_to(version));
         let near = nearest(key, names.map(|known| known.name));
-        return Err(problem(format!("a {version} client has no `{key}`"))
-            .maybe(near, || "the client would ignore it".to_owned()));
+        return Err(problem(format!(
+            "unknown property `{key}` for Java client {version}"
+        ))
+        .maybe(near, || "the client would ignore it".to_owned()));
     }
     if key == "transactional.id" {
         return Err(problem(

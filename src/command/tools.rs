@@ -27,37 +27,37 @@ use super::render::render;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Tool {
-    /// Kafka's own tool: see, create and delete topics, or give one more partitions
+    /// List, describe, create or delete topics, or add partitions
     #[command(name = "kafka-topics.sh", alias = "kafka-topics")]
     Topics(topics::KafkaTopics),
-    /// Kafka's own tool: elect leaders, preferred ones or whoever is alive
+    /// Run a preferred or unclean leader election
     #[command(name = "kafka-leader-election.sh", alias = "kafka-leader-election")]
     LeaderElection(leader_election::KafkaLeaderElection),
-    /// Kafka's own tool: move partitions to other brokers
+    /// Reassign partitions to other brokers
     #[command(
         name = "kafka-reassign-partitions.sh",
         alias = "kafka-reassign-partitions"
     )]
     ReassignPartitions(reassign_partitions::KafkaReassignPartitions),
-    /// Kafka's own tool: quotas of clients, configurations of topics and brokers
+    /// Describe or alter client quotas and topic or broker configurations
     #[command(name = "kafka-configs.sh", alias = "kafka-configs")]
     Configs(configs::KafkaConfigs),
-    /// Kafka's own tool: see transactions, find those that hang, and end them
+    /// List and describe transactions, or find and abort hanging ones
     #[command(name = "kafka-transactions.sh", alias = "kafka-transactions")]
     Transactions(transactions::KafkaTransactions),
-    /// Kafka's own tool: offsets, lag and members of consumer groups, and moving their offsets
+    /// Show consumer group offsets, lag and members, or reset offsets
     #[command(name = "kafka-consumer-groups.sh", alias = "kafka-consumer-groups")]
     ConsumerGroups(consumer_groups::KafkaConsumerGroups),
-    /// Kafka's own tool: the first and last offsets of partitions
+    /// Show partition offsets: earliest, latest or by timestamp
     #[command(name = "kafka-get-offsets.sh", alias = "kafka-get-offsets")]
     GetOffsets(get_offsets::KafkaGetOffsets),
-    /// Kafka's own tool: the batches, records and markers in a replica's files
+    /// Dump the batches, records and markers in a replica's log segments
     #[command(name = "kafka-dump-log.sh", alias = "kafka-dump-log")]
     DumpLog(dump_log::KafkaDumpLog),
-    /// Kafka's own tool: who controls the cluster, and who lags behind
+    /// Show the controller quorum's status and replication lag
     #[command(name = "kafka-metadata-quorum.sh", alias = "kafka-metadata-quorum")]
     MetadataQuorum(metadata_quorum::KafkaMetadataQuorum),
-    /// Kafka's own tool: the feature levels of the cluster
+    /// Show the cluster's feature levels
     #[command(name = "kafka-features.sh", alias = "kafka-features")]
     Features(features::KafkaFeatures),
 }

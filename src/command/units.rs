@@ -70,7 +70,7 @@ impl Quantity {
             Self::Size => "a size with its unit, such as \"16KiB\", \"2MiB\" or \"64KB\"",
             Self::ByteRate => "a byte rate, such as \"2MiB/s\", \"100Mbit/s\" or \"1Gbit/s\"",
             Self::RecordRate => "records per second, such as 20000 or 0.5",
-            Self::Share => "a share, such as 0.01 or \"1%\"",
+            Self::Share => "a fraction, such as 0.01 or \"1%\"",
         }
     }
 }

@@ -151,7 +151,10 @@ impl Timeline {
     fn all(&self) -> String {
         let mut text = String::new();
         if !self.original.is_empty() {
-            append(&mut text, format_args!("\n# As before:\n{}", self.original));
+            append(
+                &mut text,
+                format_args!("\n# Original timeline:\n{}", self.original),
+            );
         }
         append(&mut text, format_args!("{}", self.typed()));
         text
@@ -160,7 +163,7 @@ impl Timeline {
     fn typed(&self) -> String {
         match self.typed.as_str() {
             "" => String::new(),
-            typed => format!("\n# What was typed:\n{typed}"),
+            typed => format!("\n# Commands typed at the prompt:\n{typed}"),
         }
     }
 }
@@ -241,7 +244,10 @@ fn extending(scenario: &Scenario, parent: &str, timeline: &Timeline, expected: E
         &changes.chain(&overrides.set).cloned().collect::<Vec<_>>(),
     ));
     if expected == Expected::Nothing {
-        text.push_str("# The run ends before some of what was expected.\nexpect = []\n");
+        text.push_str(
+            "# Expectations are cleared because some fall after the end of this \
+                       run.\nexpect = []\n",
+        );
     }
     let mut changed = String::new();
     if let Some(seed) = overrides.seed {

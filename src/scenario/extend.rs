@@ -94,7 +94,7 @@ fn parent(
     names.push(sources.path(parent));
     let names = names.join(" → ");
     if chain.iter().any(|link| link.source == parent) {
-        return Err(Problem::new("`extends` goes in a circle").hint(names));
+        return Err(Problem::new("circular `extends`").hint(names));
     }
     if chain.len() >= EXTENDS_DEPTH_MAX {
         let title = format!("`extends` is deeper than {EXTENDS_DEPTH_MAX} files");
@@ -120,9 +120,9 @@ fn take_extends(table: &mut Table, findings: &mut Findings) -> Option<Entry> {
     };
     if let (Some(top), Some(inner)) = (&top, &inner) {
         findings.problem(
-            Problem::new("`extends` stands twice")
-                .at(inner.key_place, "this one or the other")
-                .at(top.key_place, "the other"),
+            Problem::new("`extends` is set twice")
+                .at(inner.key_place, "remove one of them")
+                .at(top.key_place, "also set here"),
         );
     }
     top.or(inner)
@@ -253,9 +253,9 @@ fn duplicates(table: &Table, findings: &mut Findings) {
             };
             match seen.get(&identity) {
                 Some(first) => findings.problem(
-                    Problem::new(format!("two of [[{}]] are called `{identity}`", field.name))
-                        .at(node.place, "again here")
-                        .at(*first, "first here"),
+                    Problem::new(format!("duplicate [[{}]] `{identity}`", field.name))
+                        .at(node.place, "duplicate")
+                        .at(*first, "first defined here"),
                 ),
                 None => {
                     seen.insert(identity, node.place);

@@ -64,10 +64,10 @@ pub struct NoSuchScenario {
 impl std::fmt::Display for NoSuchScenario {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let name = crate::text::strings::escaped(&self.name);
-        write!(f, "the embedded library has no `{name}`")?;
+        write!(f, "unknown built-in scenario `{name}`")?;
         match &self.nearest {
             Some(near) => write!(f, "\ndid you mean `{near}`?"),
-            None => write!(f, "\n`kdrill list` shows what there is"),
+            None => write!(f, "\nrun `kdrill list` to see the built-in scenarios"),
         }
     }
 }

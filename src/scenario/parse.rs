@@ -59,7 +59,7 @@ pub(crate) fn parse(
 }
 
 fn syntax(message: &str, place: Place, text: &str) -> Problem {
-    let problem = Problem::new(format!("not TOML: {message}")).at(place, "");
+    let problem = Problem::new(format!("invalid TOML: {message}")).at(place, "");
     let line = text.lines().nth(line_of(text, place)).unwrap_or("");
     let is_clash = message.contains("dotted key") || message.contains("duplicate key");
     if is_clash && line.trim_start().starts_with("config.") {
@@ -71,11 +71,12 @@ fn syntax(message: &str, place: Place, text: &str) -> Problem {
             value
         };
         return problem.hint(format!(
-            "where one Kafka name begins another, quote it: config.\"{name}\" ={value}"
+            "quote a Kafka property when one name is a prefix of another: config.\"{name}\" \
+             ={value}"
         ));
     }
     if message.contains("must be quoted") {
-        return problem.hint("strings, durations, sizes and names stand in quotes: \"5ms\"");
+        return problem.hint("quote strings, durations, sizes and names: \"5ms\"");
     }
     problem
 }

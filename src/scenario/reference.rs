@@ -1,60 +1,166 @@
-//! The format's reference as Markdown, out of the field tables.
+//! The scenario reference page, generated from the field tables.
 
-use crate::text::strings::append;
+use crate::command::units::Quantity;
+use crate::text::strings::{append, listed};
 
-use super::fields::{Kind, Presence, ROOT, TableSpec};
-use super::shape::described;
+use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
 
-/// Every table with its keys: what they take, what holds without them, what they mean.
+const INTRODUCTION: &str = r#"# Scenario reference
+
+A scenario is a TOML file. This page lists every key; [Writing scenarios](../writing-scenarios.md)
+has examples. `kdrill check FILE` validates a scenario, and `kdrill schema` prints a JSON Schema for
+editors. A required key may be inherited through `extends`.
+
+## Value types
+
+| Type | Format |
+|---|---|
+| duration | A string with a unit (`ns`, `us`, `ms`, `s`, `m`, `h`, `d`): `"5ms"`, `"1.5s"`, `"1m30s"` |
+| size | Bytes, or a string with a unit: `1024`, `"16KiB"`, `"64KB"` |
+| byte rate | Bytes or bits per second: `"2MiB/s"`, `"100Mbit/s"` |
+| record rate | Records per second: `20000`, `0.5`, `"20k"` |
+| fraction | From 0 to 1, or a percentage: `0.01`, `"1%"` |
+| name | A string of letters, digits, `.`, `_` and `-` |
+| path | A file path, relative to the file that contains it |
+| timestamp | A date and time in UTC: `"2026-01-01T00:00:00Z"` |
+| version | A release number: `"4.3"` |
+| command | A [command](../commands.md) line: `"broker kill 2"` |
+| properties | Kafka properties, with Kafka's names and units: `config.linger.ms = 5` |
+"#;
+
+/// A table, under the first dotted path that leads to it.
+struct Section {
+    path: String,
+    spec: &'static TableSpec,
+}
+
+/// The Markdown page that lists every key with its type, default and description.
 pub fn reference() -> String {
-    let mut tables: Vec<&'static TableSpec> = vec![&ROOT];
-    let mut at = 0;
-    while let Some(spec) = tables.get(at) {
-        for field in spec.fields {
-            inner(&field.kind, &mut tables);
-        }
-        at += 1;
-    }
-    let mut text = String::new();
-    for spec in tables {
+    let mut sections = Vec::new();
+    collect("", &Kind::Table(&ROOT), &mut sections);
+    let mut text = INTRODUCTION.to_owned();
+    for Section { path, spec } in &sections {
+        let level = if path.contains('.') { "###" } else { "##" };
+        let title = match path.as_str() {
+            "" => "Top-level keys".to_owned(),
+            _ if spec.name.starts_with('[') => format!("`{}`", spec.name),
+            _ => format!("`{path}`"),
+        };
         append(
             &mut text,
-            format_args!("## `{}`\n\n{}.\n\n", spec.name, spec.help),
+            format_args!("\n{level} {title}\n\n{}.\n\n", spec.help),
         );
-        text.push_str("| key | takes | default | meaning |\n|---|---|---|---|\n");
-        for field in spec.fields {
-            let default = match field.presence {
-                Presence::Required => "required",
-                Presence::Optional => "–",
-                Presence::Default(value) => value,
-                Presence::Later => continue,
-            };
-            let takes = described(&field.kind).replace('|', "\\|");
-            append(
-                &mut text,
-                format_args!("| `{}` | {takes} | {default} | ", field.name),
-            );
-            append(
-                &mut text,
-                format_args!("{} |\n", field.help.replace('|', "\\|")),
-            );
-        }
-        text.push('\n');
+        text.push_str("| Key | Type | Default | Description |\n|---|---|---|---|\n");
+        text.extend(spec.fields.iter().filter_map(|field| row(field, &sections)));
     }
-    text.truncate(text.trim_end().len());
-    text.push('\n');
     text
 }
 
-fn inner(kind: &'static Kind, tables: &mut Vec<&'static TableSpec>) {
-    match kind {
-        Kind::Table(spec) | Kind::Tables(spec, _)
-            if !tables.iter().any(|known| std::ptr::eq(*known, *spec)) =>
-        {
-            tables.push(spec);
+/// Lists tables depth first, so that nested tables follow their parent.
+fn collect(path: &str, kind: &Kind, sections: &mut Vec<Section>) {
+    match *kind {
+        Kind::Table(spec) | Kind::Tables(spec, _) if path_of(spec, sections).is_none() => {
+            sections.push(Section {
+                path: path.to_owned(),
+                spec,
+            });
+            for field in spec.fields {
+                let path = format!("{path}.{}", field.name);
+                collect(path.trim_start_matches('.'), &field.kind, sections);
+            }
         }
-        Kind::Either(kinds) => kinds.iter().for_each(|kind| inner(kind, tables)),
-        Kind::List(kind) | Kind::Numbered(kind) => inner(kind, tables),
+        Kind::Either(kinds) => kinds.iter().for_each(|kind| collect(path, kind, sections)),
+        Kind::List(kind) | Kind::Numbered(kind) => collect(path, kind, sections),
         _ => {}
+    }
+}
+
+fn path_of<'a>(spec: &TableSpec, sections: &'a [Section]) -> Option<&'a str> {
+    let section = sections.iter().find(|it| std::ptr::eq(it.spec, spec))?;
+    Some(&section.path)
+}
+
+fn row(field: &Field, sections: &[Section]) -> Option<String> {
+    let default = match field.presence {
+        Presence::Required => "required".to_owned(),
+        Presence::Optional => "–".to_owned(),
+        Presence::Default(value) => {
+            let is_bare = matches!(field.kind, Kind::Flag)
+                || value.parse::<u64>().is_ok()
+                || value.starts_with("{ ");
+            let quote = if is_bare { "" } else { "\"" };
+            format!("`{quote}{value}{quote}`")
+        }
+        Presence::Later => return None,
+    };
+    let kind = type_name(&field.kind, sections);
+    let help = field.help.replace('|', "\\|");
+    Some(format!(
+        "| `{}` | {kind} | {default} | {help} |\n",
+        field.name
+    ))
+}
+
+fn type_name(kind: &Kind, sections: &[Section]) -> String {
+    let names = alternatives(kind, sections);
+    listed(&names.iter().map(String::as_str).collect::<Vec<_>>(), "or")
+}
+
+fn alternatives(kind: &Kind, sections: &[Section]) -> Vec<String> {
+    let anchor = |spec| path_of(spec, sections).unwrap_or_default().replace('.', "");
+    let name = match *kind {
+        Kind::Word(words) => return words.iter().map(|word| format!("`\"{word}\"`")).collect(),
+        Kind::Either(kinds) => {
+            return kinds
+                .iter()
+                .flat_map(|kind| alternatives(kind, sections))
+                .collect();
+        }
+        Kind::Text | Kind::Payload | Kind::Call => "string",
+        Kind::Name => "name",
+        Kind::Flag => "boolean",
+        Kind::Whole(min, max) if min == max => &format!("`{min}`"),
+        Kind::Whole(min, max) if max >= i128::from(i32::MAX) => &format!("integer ≥ {min}"),
+        Kind::Whole(min, max) => &format!("integer {min}–{max}"),
+        Kind::Number(min, max) if max < 1e12 => &format!("number {min}–{max}"),
+        Kind::Number(min, _) if min >= 0.0 => &format!("number ≥ {min}"),
+        Kind::Number(..) => "number",
+        Kind::Bytes(max) => &format!("size up to {}", crate::text::number::bytes(max.into())),
+        Kind::Quantity(Quantity::Duration) => "duration",
+        Kind::Quantity(Quantity::Size) => "size",
+        Kind::Quantity(Quantity::ByteRate) => "byte rate",
+        Kind::Quantity(Quantity::RecordRate) => "record rate",
+        Kind::Quantity(Quantity::Share) => "fraction",
+        Kind::Instant => "timestamp",
+        Kind::Version => "version",
+        Kind::Path => "path",
+        Kind::Command => "command",
+        Kind::Kafka => "properties",
+        Kind::List(item) => &format!("array ({})", type_name(item, sections)),
+        Kind::Numbered(item) => &format!("table ({})", type_name(item, sections)),
+        Kind::Table(spec) => &format!("[table](#{})", anchor(spec)),
+        Kind::Tables(spec, _) => &format!("[array of tables](#{})", anchor(spec)),
+    };
+    vec![name.to_owned()]
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_link_leads_to_exactly_one_heading() {
+        let page = super::reference();
+        let headings = page.lines().filter(|line| line.starts_with('#'));
+        let anchors: Vec<_> = headings
+            .map(|line| line.replace(['#', ' ', '`', '[', ']', '.'], ""))
+            .collect();
+        assert!(page.contains("](#producerloadkeysalt)"));
+        for link in page.split("](#").skip(1) {
+            let (target, _) = link.split_once(')').unwrap();
+            assert_eq!(
+                anchors.iter().filter(|it| *it == target).count(),
+                1,
+                "{target}"
+            );
+        }
     }
 }

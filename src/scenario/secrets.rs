@@ -19,6 +19,9 @@ use super::tree::{Node, SourceId, Table, Value, from_toml};
 /// The fields that hold commands.
 const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
 
+/// Field names under which YAML files often hold credentials.
+const AMBIGUOUS_FIELDS: &[&str] = &["key", "value", "user", "config"];
+
 static FIELDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
     let (mut names, mut pending) = (BTreeSet::new(), vec![Kind::Table(&ROOT)]);
     while let Some(kind) = pending.pop() {
@@ -45,6 +48,17 @@ fn is_field(word: &str) -> bool {
     FIELDS.contains(word) || word.parse::<u16>().is_ok() || FIELDS.iter().any(is_typo)
 }
 
+/// The Kafka key in a path that lacks `config.`, such as `linger.ms` in `producer.linger.ms`.
+fn misplaced_key(mut path: &str) -> &str {
+    while is_secret(path)
+        && let Some((table, rest)) = path.split_once('.')
+        && is_field(table)
+    {
+        path = rest;
+    }
+    path
+}
+
 /// The replacement for the value at a dotted path, if it needs one.
 fn replacement(path: &str, value: &str) -> Option<String> {
     let field = path.rsplit('.').next().unwrap_or_default();
@@ -53,7 +67,7 @@ fn replacement(path: &str, value: &str) -> Option<String> {
         .any(|call| value.starts_with(call));
     let safe = match path.split_once("config.") {
         Some((_, key)) => shown(key, value).to_owned(),
-        None if !path.split('.').all(is_field) => shown(path, value).to_owned(),
+        None if !path.split('.').all(is_field) => shown(misplaced_key(path), value).to_owned(),
         None if field == "set" && value.contains('=') => redact_override(value),
         None if COMMAND_FIELDS.contains(&field) && !is_call => redact::masked(value),
         None => return None,
@@ -137,6 +151,9 @@ fn visible_bytes(line: &str) -> usize {
     {
         return line.len();
     }
+    if let Some(visible) = visible_in_yaml(line) {
+        return visible;
+    }
     let mut start = 0;
     for part in line.split_inclusive('=').filter(|part| part.ends_with('=')) {
         let key = part.trim_end_matches(['=', ' ']);
@@ -163,6 +180,18 @@ fn visible_bytes(line: &str) -> usize {
     } else {
         line.len()
     }
+}
+
+/// [`visible_bytes`] of a `key: value` line; `None` for other lines.
+fn visible_in_yaml(line: &str) -> Option<usize> {
+    let (key, value) = line.split_once(": ")?;
+    let key = key.trim().trim_matches(['"', '\'']);
+    let is_known = !is_secret(misplaced_key(key))
+        || (FIELDS.contains(key) && !AMBIGUOUS_FIELDS.contains(&key));
+    let is_single_value = !value.contains(['=', '@', '?', '{', '#']) && !value.contains(": ");
+    let is_safe =
+        is_known && is_single_value && !suggests_secret(value) && replacement(key, value).is_none();
+    is_plausible_key(key).then(|| line.len() - if is_safe { 0 } else { value.len() })
 }
 
 /// Valid TOML without its secret values.

@@ -49,8 +49,8 @@ pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> 
         (Some(found), 0) => found,
         _ => Err(nothing(
             wanted,
-            "has several scenarios",
-            "name a file instead of a folder",
+            "contains more than one scenario",
+            "specify a file instead of a directory",
         )),
     };
     let source = source.map_err(|nothing| nothing.to_string())?;
@@ -96,7 +96,7 @@ fn select_one(wanted: &Path) -> Vec<Result<Source, NothingThere>> {
             return vec![Err(nothing(
                 wanted,
                 "has no *.toml files",
-                "name a file, or a folder that has some",
+                "specify a scenario file or a directory that contains one",
             ))];
         }
         return files
@@ -117,7 +117,7 @@ fn by_name(wanted: &Path) -> Result<Source, NothingThere> {
         return Err(nothing(
             wanted,
             "does not exist",
-            "`kdrill list` shows the scenarios that kdrill brings along",
+            "run `kdrill list` to see the built-in scenarios",
         ));
     }
     match library::find(&name) {
@@ -125,11 +125,11 @@ fn by_name(wanted: &Path) -> Result<Source, NothingThere> {
         Err(missing) => {
             let hint = match missing.nearest {
                 Some(nearest) => format!("did you mean `{nearest}`?"),
-                None => "`kdrill list` shows all scenarios that kdrill brings along".to_owned(),
+                None => "run `kdrill list` to see the built-in scenarios".to_owned(),
             };
             Err(nothing(
                 wanted,
-                "is neither a file nor a scenario of the library",
+                "is neither a file nor a built-in scenario",
                 &hint,
             ))
         }

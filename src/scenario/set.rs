@@ -32,13 +32,13 @@ pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings
     sources.hide(source, secret.into_iter().collect());
     let Some((path, value)) = set.split_once('=') else {
         let place = Place::new(source, &(0..set.len()));
-        let problem = Problem::new("--set has no '='").at(place, "expected path=value");
+        let problem = Problem::new("missing '=' in --set").at(place, "expected path=value");
         return findings.problem(problem.hint("--set producer.trips.config.linger.ms=20"));
     };
     let Some(parts) = parts(path, source) else {
         let place = Place::new(source, &(0..path.len()));
-        let problem = Problem::new("--set has no path before its '='");
-        return findings.problem(problem.at(place, "expected keys with dots between them"));
+        let problem = Problem::new("invalid path in --set");
+        return findings.problem(problem.at(place, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
     if let Err(problem) = put(&ROOT, root, &parts, node) {
@@ -131,14 +131,14 @@ pub(crate) fn put(
         Some(Kind::Tables(inner, merge)) => put_in_item(inner, *merge, (table, first), rest, node),
         Some(kind) => match inner_spec(kind) {
             Some(inner) => put(inner, table_inside(table, first), rest, node),
-            None => Err(Problem::new(format!("`{}` has nothing inside", first.text))
-                .at(rest[0].place, "no key can follow")),
+            None => Err(Problem::new(format!("`{}` is not a table", first.text))
+                .at(rest[0].place, "unexpected nested key")),
         },
         None => {
             let near = crate::text::strings::nearest(&first.text, spec.names());
             Err(
                 Problem::new(format!("unknown key `{}` in {}", first.text, spec.name))
-                    .at(first.place, "not known here")
+                    .at(first.place, "unknown key")
                     .maybe(near),
             )
         }
@@ -190,7 +190,7 @@ fn put_in_item(
     node: Node,
 ) -> Result<(), Problem> {
     let none = || {
-        Problem::new(format!("the scenario has no [[{}]]", key.text)).at(key.place, "none there")
+        Problem::new(format!("the scenario has no [[{}]]", key.text)).at(key.place, "not defined")
     };
     let Some(Value::Array(items)) = table.get_mut(&key.text).map(|node| &mut node.value) else {
         return Err(none());
@@ -216,11 +216,12 @@ fn put_in_item(
             let near =
                 crate::text::strings::nearest(&rest[0].text, names.iter().map(String::as_str));
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            return Err(Problem::new(format!("no [[{}]] is called that", key.text))
-                .at(rest[0].place, "not there")
+            let title = format!("unknown {} `{}`", key.text, rest[0].text);
+            return Err(Problem::new(title)
+                .at(rest[0].place, "not defined")
                 .maybe(near)
                 .hint(format!(
-                    "there is {}",
+                    "available: {}",
                     crate::text::strings::listed(&names, "and")
                 )));
         }

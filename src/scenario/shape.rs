@@ -125,7 +125,7 @@ impl Shape<'_> {
     fn kafka(&mut self, table: &Table) {
         if let Some(entry) = table.entries.get(CONFIG_KEYS_MAX) {
             let problem = Problem::new(format!(
-                "a configuration has at most {CONFIG_KEYS_MAX} keys"
+                "too many configuration keys (limit: {CONFIG_KEYS_MAX})"
             ));
             return self.findings.problem(problem.at(entry.key_place, ""));
         }
@@ -137,8 +137,8 @@ impl Shape<'_> {
                 let problem = Problem::new(format!("`{}` is set twice", entry.key));
                 self.findings.problem(
                     problem
-                        .at(entry.key_place, "again here")
-                        .at(first.key_place, "first here"),
+                        .at(entry.key_place, "duplicate")
+                        .at(first.key_place, "first defined here"),
                 );
             }
             let shown = escaped(&entry.key);
@@ -160,7 +160,7 @@ impl Shape<'_> {
 
 fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
     let problem =
-        Problem::new(format!("unknown key `{key}` in {}", spec.name)).at(place, "not known here");
+        Problem::new(format!("unknown key `{key}` in {}", spec.name)).at(place, "unknown key");
     if let Some(near) = nearest(key, spec.names()) {
         return problem.hint(format!("did you mean `{near}`?"));
     }
@@ -169,30 +169,34 @@ fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
         .iter()
         .any(|field| matches!(field.kind, Kind::Kafka));
     let names: Vec<&str> = spec.names().collect();
-    let problem = problem.hint(format!("{} knows {}", spec.name, listed(&names, "and")));
+    let problem = problem.hint(format!(
+        "valid keys in {}: {}",
+        spec.name,
+        listed(&names, "and")
+    ));
     if takes_kafka {
-        problem.hint("Kafka's own keys go under `config.`")
+        problem.hint("Kafka properties go under `config.`")
     } else {
         problem
     }
 }
 
 fn not_yet(key: &str, place: Place) -> Problem {
-    Problem::new(format!("`{key}` is not yet in this version"))
-        .at(place, "known, but not simulated yet")
-        .hint("leave it out")
+    Problem::new(format!("`{key}` is not supported in this version"))
+        .at(place, "not simulated")
+        .hint("remove this key")
 }
 
 fn wrong_type(field: &Field, kind: &Kind, node: &Node) -> Problem {
     let name = field.name;
     if let (Kind::Tables(spec, _), Value::Table(_)) = (kind, &node.value) {
         return Problem::new(format!("`{name}` must be an array of tables"))
-            .at(node.place, "one pair of brackets")
+            .at(node.place, "expected double brackets")
             .hint(format!("write {}", spec.name));
     }
     if let (Kind::Table(spec), true) = (kind, node.is_array_of_tables()) {
-        return Problem::new(format!("there is one `{name}`, not several"))
-            .at(node.place, "two pairs of brackets")
+        return Problem::new(format!("`{name}` must be a single table"))
+            .at(node.place, "expected single brackets")
             .hint(format!("write {}", spec.name));
     }
     let found = node.value.type_name();
@@ -294,11 +298,11 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
             Err(problem.at(node.place, expected(whole)).maybe(near))
         }
         (Kind::Name, Value::Text(text)) => name_problem(name, text, node.place),
-        (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => {
-            Err(Problem::new(format!("`{name}` holds control characters"))
-                .at(node.place, format!("reads \"{text}\""))
-                .hint("a terminal would obey them: leave them out"))
-        }
+        (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => Err(Problem::new(
+            format!("`{name}` contains control characters"),
+        )
+        .at(node.place, format!("found \"{text}\""))
+        .hint("remove the control characters")),
         (Kind::Instant, value) if instant::parse(&written(value)).is_none() => {
             bad(format!("`{name}` is not a date and time in UTC"))
         }
@@ -317,7 +321,10 @@ fn name_problem(name: &str, text: &str, place: Place) -> Result<(), Problem> {
     let problem = if text.is_empty() {
         Problem::new(format!("`{name}` is empty"))
     } else if let Some(wrong) = text.chars().find(|c| !allowed(*c)) {
-        Problem::new(format!("`{name}` holds '{}'", wrong.escape_debug()))
+        Problem::new(format!(
+            "`{name}` contains the invalid character '{}'",
+            wrong.escape_debug()
+        ))
     } else if text.chars().count() > NAME_CHARS_MAX {
         Problem::new(format!(
             "`{name}` is longer than {NAME_CHARS_MAX} characters"
@@ -354,10 +361,10 @@ fn measure(quantity: Quantity, text: &str) -> Result<(), QuantityError> {
 fn most(quantity: Quantity) -> String {
     match quantity {
         Quantity::RecordRate => format!("at most {RATE_MAX} records per second"),
-        Quantity::Share => "at most 1, which is 100%".to_owned(),
+        Quantity::Share => "at most 1 (100%)".to_owned(),
         Quantity::Duration => {
             let days = DURATION_MAX.as_seconds() / 86_400.0;
-            format!("a run takes at most {days} days")
+            format!("at most {days} days")
         }
         Quantity::Size | Quantity::ByteRate => "at most 2^64 bytes".to_owned(),
     }
@@ -417,10 +424,10 @@ pub(crate) fn described(kind: &Kind) -> String {
         Kind::Bytes(most) => format!("bytes from 0 to {most}, such as 1024 or \"1KiB\""),
         Kind::Flag => "true or false".to_owned(),
         Kind::Whole(least, most) if *most >= i128::from(i64::MAX) => {
-            format!("a whole number of at least {least}")
+            format!("an integer of at least {least}")
         }
         Kind::Whole(least, most) if least == most => format!("{least}"),
-        Kind::Whole(least, most) => format!("a whole number from {least} to {most}"),
+        Kind::Whole(least, most) => format!("an integer from {least} to {most}"),
         Kind::Number(least, most) if *most < 1e12 => format!("a number from {least} to {most}"),
         Kind::Number(least, _) if *least == 0.0 => "a number of at least 0".to_owned(),
         Kind::Number(..) => "a number".to_owned(),

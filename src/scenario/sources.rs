@@ -79,7 +79,7 @@ impl Sources {
             return Ok(());
         }
         Err(Problem::new(format!(
-            "a scenario has at most {SOURCES_MAX} files and `set` entries"
+            "too many files and `set` entries in the scenario (limit: {SOURCES_MAX})"
         )))
     }
 
@@ -214,11 +214,11 @@ impl Sources {
                 let text = library::text_at(path).ok_or_else(|| unknown_name(path))?;
                 (path.clone(), text.to_owned())
             }
-            Location::Given => return Err(Problem::new("nothing to read")),
+            Location::Given => return Err(Problem::new("this source is not a file")),
         };
         if self.texts().map(str::len).sum::<usize>() + text.len() > TOTAL_BYTES_MAX {
             return Err(Problem::new(format!(
-                "the files of a scenario have at most {} MiB together",
+                "the scenario's files exceed the total limit of {} MiB",
                 TOTAL_BYTES_MAX >> 20
             )));
         }
@@ -293,9 +293,9 @@ fn normalized(path: &str) -> Option<String> {
 fn unreadable(path: &Path, kind: FileKind, error: &std::io::Error) -> Problem {
     let shown = path.display().to_string();
     if kind != FileKind::Scenario || error.kind() != std::io::ErrorKind::NotFound {
-        return Problem::new(format!("{shown} cannot be read: {error}"));
+        return Problem::new(format!("cannot read {shown}: {error}"));
     }
-    let problem = Problem::new(format!("there is no file {shown}"));
+    let problem = Problem::new(format!("file not found: {shown}"));
     let stem = path
         .file_stem()
         .map(|stem| stem.to_string_lossy().into_owned());
@@ -308,20 +308,22 @@ fn unreadable(path: &Path, kind: FileKind, error: &std::io::Error) -> Problem {
             .or_else(|| nearest(&stem, known))
             .map(str::to_owned)
     }) {
-        Some(name) => problem.hint(format!("the embedded library has `{name}`")),
-        None => problem.hint("`kdrill list` shows the embedded scenarios"),
+        Some(name) => problem.hint(format!("did you mean the built-in scenario `{name}`?")),
+        None => problem.hint("run `kdrill list` to see the built-in scenarios"),
     }
 }
 
 fn unknown_name(name: &str) -> Problem {
     let names = library::names();
     let near = nearest(name, names.iter().map(String::as_str)).map(str::to_owned);
-    Problem::new(format!("the embedded library has no `{name}`"))
+    Problem::new(format!("unknown built-in scenario `{name}`"))
         .maybe(near.as_deref())
-        .hint("`kdrill list` shows what there is")
+        .hint("run `kdrill list` to see the built-in scenarios")
 }
 
 fn too_large(path: &str, bytes: u64) -> Problem {
-    Problem::new(format!("{path} is too large: {bytes} bytes"))
-        .hint(format!("a file has at most {} MiB", FILE_BYTES_MAX >> 20))
+    Problem::new(format!("{path} is too large: {bytes} bytes")).hint(format!(
+        "the limit is {} MiB per file",
+        FILE_BYTES_MAX >> 20
+    ))
 }

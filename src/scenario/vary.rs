@@ -67,15 +67,15 @@ fn vary(
         (None, Some(list)) => {
             let items = list.as_array().unwrap_or(&[]);
             let place = stream.below(items.len() as u64) as usize;
-            let nothing = || Problem::new("`one-of` has nothing to take").at(list.place, "");
+            let nothing = || Problem::new("`one-of` is empty").at(list.place, "");
             items.get(place).ok_or_else(nothing)?.clone()
         }
         _ => {
-            let problem = Problem::new("`vary` draws in exactly one way");
-            return Err(problem.at(entry.place, "expected one of between or one-of"));
+            let problem = Problem::new("`vary` requires either `between` or `one-of`");
+            return Err(problem.at(entry.place, "set exactly one of them"));
         }
     };
-    let nowhere = || Problem::new("`path` is no path").at(path_node.place, "");
+    let nowhere = || Problem::new("invalid `path`").at(path_node.place, "");
     let mut parts = set::parts(path, path_node.place.source).ok_or_else(nowhere)?;
     for part in &mut parts {
         part.place = path_node.place;
@@ -129,7 +129,7 @@ impl Draws {
 
 /// A value between two, both included: whole numbers, durations, or byte rates.
 fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
-    let problem = |text: &str| Problem::new(text).at(between.place, "expected [a, b]");
+    let problem = |text: &str| Problem::new(text).at(between.place, "expected [min, max]");
     let [low, high] = between.as_array().unwrap_or(&[]) else {
         return Err(problem("`between` takes two values"));
     };
@@ -137,7 +137,7 @@ fn drawn_between(between: &Node, stream: &mut Draws) -> Result<Node, Problem> {
         let ordered = low <= high && high < u64::MAX;
         ordered
             .then(|| low + stream.below(high - low + 1))
-            .ok_or_else(|| problem("`between` is upside down"))
+            .ok_or_else(|| problem("the minimum of `between` is greater than its maximum"))
     };
     let value = match (&low.value, &high.value) {
         (Value::Integer(Some(low)), Value::Integer(Some(high))) => {

@@ -32,8 +32,8 @@ impl fmt::Display for SaveError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotTheSame => f.write_str(
-                "a file there would not give the same run: the original changed, or lies where it \
-                 cannot be named",
+                "the saved file would not reproduce this run: the original scenario changed or \
+                 cannot be referenced from that directory",
             ),
             Self::Unwritten(path, cause) => {
                 write!(f, "could not write {}: {cause}", path.display())
@@ -62,7 +62,7 @@ impl Session {
                 Err(failed) => return Err(unwritten(failed.error)),
             }
         }
-        let taken = io::Error::new(ErrorKind::AlreadyExists, "every name is taken");
+        let taken = io::Error::new(ErrorKind::AlreadyExists, "no unused file name is available");
         Err(SaveError::Unwritten(wanted, taken))
     }
 
@@ -108,7 +108,7 @@ fn written(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     if !folder.is_dir() {
         return Err(io::Error::new(
             ErrorKind::NotFound,
-            "there is no such folder",
+            "no such directory",
         ));
     }
     let mut builder = tempfile::Builder::new();

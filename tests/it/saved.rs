@@ -292,7 +292,7 @@ fn a_run_that_goes_nowhere_is_not_saved_and_leaves_nothing_behind() {
     let nowhere = folder.path().join("no/such/folder.toml");
     let error = session
         .save(Some(&nowhere))
-        .expect_err("there is no such folder");
+        .expect_err("no such directory");
     assert!(error.to_string().starts_with("could not write "), "{error}");
     assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
 }

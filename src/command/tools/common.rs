@@ -49,7 +49,7 @@ impl Resolver<'_> {
                 .map(|number| TopicPartition { topic, number })
                 .ok_or_else(|| {
                     let name = self.names.topic_name(topic);
-                    let message = format!("there is no partition `{text}` of {name}");
+                    let message = format!("unknown partition `{text}` of {name}");
                     CommandProblem::new(message, self.place.of(numbers))
                         .hint(format!("{name} has partitions 0 to {}", count.max(1) - 1))
                 })

@@ -1,4 +1,4 @@
-//! `kafka-configs.sh`: what its flags ask for.
+//! `kafka-configs.sh`: flags, parser and rendering.
 
 pub(crate) mod brokers;
 pub(crate) mod output;
@@ -45,7 +45,7 @@ enum Entity {
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaConfigs {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Change a configuration
@@ -54,13 +54,13 @@ pub(crate) struct KafkaConfigs {
     /// Show configurations
     #[arg(long)]
     describe: bool,
-    /// `topics`, `brokers`, `clients` or `users`; the last two can stand together
+    /// `topics`, `brokers`, `clients` or `users`; the last two can be combined
     #[arg(long, value_name = "TYPE")]
     entity_type: Vec<String>,
-    /// Which one
+    /// Entity name
     #[arg(long, value_name = "NAME")]
     entity_name: Vec<String>,
-    /// All that have nothing set by name
+    /// Select the default entity of the type
     #[arg(long)]
     entity_default: bool,
     /// Short for `--entity-type topics --entity-name`
@@ -78,7 +78,7 @@ pub(crate) struct KafkaConfigs {
     /// Short for `--entity-type clients --entity-default`
     #[arg(long)]
     client_defaults: bool,
-    /// Short for `--entity-type users --entity-name`; who does not log in is `ANONYMOUS`
+    /// Short for `--entity-type users --entity-name`; unauthenticated clients are `ANONYMOUS`
     #[arg(long, value_name = "USER")]
     user: Option<String>,
     /// Short for `--entity-type users --entity-default`
@@ -87,7 +87,7 @@ pub(crate) struct KafkaConfigs {
     /// `producer_byte_rate=1048576`, or `retention.ms=3600000,max.message.bytes=2000000`
     #[arg(long, value_name = "KEY=VALUE,…")]
     add_config: Option<String>,
-    /// What shall be as if it had never been set
+    /// Configuration overrides to remove
     #[arg(long, value_name = "KEY,…")]
     delete_config: Option<String>,
 }
@@ -155,13 +155,14 @@ impl Resolver<'_> {
                 ("clients", name) => quota.client_id = Some(name),
                 ("users", name) => quota.user = Some(name),
                 ("topics" | "broker-loggers" | "ips" | "client-metrics" | "groups", _) => {
-                    let message = format!("`--entity-type {kind}` is not yet in this version");
+                    let message =
+                        format!("`--entity-type {kind}` is not supported in this version");
                     return Err(CommandProblem::new(message, self.place.of(kind)));
                 }
                 _ => {
                     let message = format!("Invalid entity type {kind}");
                     let problem = CommandProblem::new(message, self.place.of(kind));
-                    return Err(problem.hint("it can be topics, brokers, clients or users"));
+                    return Err(problem.hint("expected topics, brokers, clients or users"));
                 }
             }
         }
@@ -227,7 +228,7 @@ impl Resolver<'_> {
             let message = "cleanup.policy cannot change during a run in this version";
             return Err(
                 CommandProblem::new(message, self.place.of("cleanup.policy"))
-                    .hint("say it in the topic's table"),
+                    .hint("set it in the scenario's [[topic]] table"),
             );
         }
         let defaults = TopicSettings::defaults();
@@ -258,12 +259,12 @@ impl Resolver<'_> {
         let mut producer_byte_rate = None;
         for (key, value) in changes {
             if OTHER_QUOTAS.contains(&key.as_str()) {
-                let message = format!("`{key}` is not yet in this version");
+                let message = format!("`{key}` is not supported in this version");
                 return Err(CommandProblem::new(message, 0..self.place.end));
             }
             if key != PRODUCER_BYTE_RATE {
                 return Err(refused(format!("Invalid configuration key {key}"))
-                    .hint("it can be producer_byte_rate"));
+                    .hint("expected producer_byte_rate"));
             }
             let Some(value) = value else {
                 producer_byte_rate = None;

@@ -1,4 +1,4 @@
-//! `kafka-consumer-groups.sh`: what its flags ask for (`ConsumerGroupCommand`).
+//! `kafka-consumer-groups.sh`: flags, parser and rendering (`ConsumerGroupCommand`).
 
 pub(super) mod output;
 #[cfg(test)]
@@ -7,7 +7,7 @@ mod tests;
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
 };
-use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{GroupIndex, TopicIndex};
 
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
@@ -24,34 +24,34 @@ const USAGE: &str = "usage: kafka-consumer-groups.sh --list | --describe --group
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaConsumerGroups {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Show the names of all groups
+    /// List consumer groups
     #[arg(long)]
     list: bool,
     /// Show offsets and lag of a group, its members, or its state
     #[arg(long)]
     describe: bool,
-    /// Set the offsets of a group without members
+    /// Reset the offsets of an inactive group
     #[arg(long)]
     reset_offsets: bool,
-    /// Forget offsets of a group without members
+    /// Delete the committed offsets of an inactive group
     #[arg(long)]
     delete_offsets: bool,
-    /// Forget a group without members
+    /// Delete an inactive group
     #[arg(long)]
     delete: bool,
-    /// Which group
+    /// Consumer group id
     #[arg(long, value_name = "GROUP")]
     group: Option<String>,
-    /// Every group
+    /// All consumer groups
     #[arg(long)]
     all_groups: bool,
-    /// Which topic: T, or some of its partitions: T:0,1
+    /// Topic, or selected partitions as TOPIC:0,1
     #[arg(long, value_name = "TOPIC")]
     topic: Vec<String>,
-    /// All topics that the group has offsets of
+    /// All topics for which the group has committed offsets
     #[arg(long)]
     all_topics: bool,
     /// With `--describe`: offsets, which is the default
@@ -60,31 +60,31 @@ pub(crate) struct KafkaConsumerGroups {
     /// With `--describe`: members
     #[arg(long)]
     members: bool,
-    /// With `--members`: what each of them reads
+    /// With `--members`: show partition assignments
     #[arg(long)]
     verbose: bool,
     /// With `--describe`: coordinator, assignor, state
     #[arg(long)]
     state: bool,
-    /// With `--reset-offsets`: do it
+    /// With `--reset-offsets`: apply the new offsets
     #[arg(long)]
     execute: bool,
-    /// With `--reset-offsets`: only show it
+    /// With `--reset-offsets`: show the new offsets without applying them
     #[arg(long)]
     dry_run: bool,
-    /// To the first offset kept
+    /// Reset to the log start offset
     #[arg(long)]
     to_earliest: bool,
-    /// To the high watermark
+    /// Reset to the high watermark
     #[arg(long)]
     to_latest: bool,
-    /// To what is committed
+    /// Reset to the committed offset
     #[arg(long)]
     to_current: bool,
-    /// So many records on, or back
+    /// Shift offsets by N, which can be negative
     #[arg(long, value_name = "N", allow_negative_numbers = true)]
     shift_by: Option<i64>,
-    /// To this offset
+    /// Reset to this offset
     #[arg(long, value_name = "OFFSET")]
     to_offset: Option<u64>,
 }

@@ -1,7 +1,7 @@
-//! What `kafka-dump-log.sh` prints (`DumpLogSegments`). It reads disks, those of dead brokers too.
+//! `kafka-dump-log.sh` (`DumpLogSegments`). It reads disks, those of dead brokers too.
 //!
-//! Simplifications: moments are milliseconds since the run began, and that of a batch whose records
-//! are not remembered is its append; `crc` is made of the header alone; generated values have a
+//! Simplifications: timestamps are milliseconds since the run began, and that of a batch whose records
+//! are not stored is its append; `crc` is made of the header alone; generated values have a
 //! size and no content. What is left out is said in a line that begins with `# kdrill:`.
 
 use crate::kafka::settings::{CompressionType, TimestampType};
@@ -19,10 +19,9 @@ use crate::text::strings::{append, escaped};
 
 /// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
 const LINES_MAX: usize = 2_000;
-const FOLDED: &str =
-    "# kdrill: earlier batches are not remembered; history = \"batches\" keeps them\n";
-const NO_RECORDS: &str = "# kdrill: records are not remembered; history = \"records\" keeps them\n";
-const CLEANED: &str = "# kdrill: segments that the cleaner has rewritten are not shown\n";
+const FOLDED: &str = "# kdrill: earlier batches are not stored; history = \"batches\" keeps them\n";
+const NO_RECORDS: &str = "# kdrill: records are not stored; history = \"records\" keeps them\n";
+const CLEANED: &str = "# kdrill: compacted segments are not shown\n";
 
 /// A broker's `log.dirs` is this and its id.
 pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
@@ -30,10 +29,10 @@ pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
 /// Flags of `DumpLogSegments`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaDumpLog {
-    /// `/tmp/kafka-logs-1/events-0/00000000000000000000.log`; `events-0` is all of its leader's
+    /// Segments, such as `/tmp/kafka-logs-1/events-0/*.log`; `events-0` is the leader's whole log
     #[arg(long, value_name = "FILE,…")]
     files: String,
-    /// Show records, too
+    /// Also show each record
     #[arg(long)]
     deep_iteration: bool,
     /// Show records with their keys and values
@@ -61,8 +60,8 @@ impl Resolver<'_> {
         let offset_of = |file: &str| {
             let offset = file.strip_suffix(".log").and_then(|name| name.parse().ok());
             offset.ok_or_else(|| {
-                CommandProblem::new(format!("`{file}` is no segment of a log"), 0..0)
-                    .hint("it can be 00000000000000000000.log, or *.log for all")
+                CommandProblem::new(format!("`{file}` is not a log segment"), 0..0)
+                    .hint("expected a name such as 00000000000000000000.log, or *.log")
             })
         };
         let base_offset = file
@@ -196,7 +195,7 @@ impl Dump<'_> {
         if cut > 0 {
             append(
                 text,
-                format_args!("# kdrill: {cut} earlier batches are left out\n"),
+                format_args!("# kdrill: {cut} earlier batches omitted\n"),
             );
         }
         let mut position = file.folded_bytes;

@@ -1,4 +1,4 @@
-//! What `kafka-features.sh describe` prints (`FeatureCommand`).
+//! `kafka-features.sh describe` (`FeatureCommand`).
 //!
 //! Simplifications: levels are those of a cluster that was formatted by its release, but for
 //! `transaction.version`, which the scenario says; features that a release only previews are left
@@ -17,10 +17,10 @@ const METADATA_VERSIONS: [&str; 4] = ["4.0-IV3", "4.1-IV1", "4.2-IV1", "4.3-IV0"
 /// Flags of `FeatureCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaFeatures {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Where it finds the controllers
+    /// Query the controllers directly; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_controller: Option<String>,
     #[command(subcommand)]

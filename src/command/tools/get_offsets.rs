@@ -1,4 +1,4 @@
-//! `kafka-get-offsets.sh`: what its flags ask for, and what it prints (`GetOffsetShell`).
+//! `kafka-get-offsets.sh`: flags, parser, rendering and output (`GetOffsetShell`).
 //!
 //! Simplifications: topic names are no regular expressions; a record's timestamp is when its client
 //! took it, in milliseconds since the run began, and is known only where a topic's records are
@@ -24,16 +24,16 @@ const NO_MATCH: &str = "Error occurred: Could not match any topic-partitions wit
 /// Flags of `GetOffsetShell`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaGetOffsets {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Which topic
+    /// Topic name
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
-    /// Which of its partitions: 0,2
+    /// Comma-separated partition numbers
     #[arg(long, value_name = "N,…")]
     partitions: Option<String>,
-    /// T, T:0 or T:0-3 (without 3), and more of these behind commas
+    /// Comma-separated list of T, T:0 or T:0-3 (end exclusive)
     #[arg(long, value_name = "T:N-M,…")]
     topic_partitions: Option<String>,
     /// `latest` (-1), `earliest` (-2), `max-timestamp` (-3), or milliseconds since the run began
@@ -52,7 +52,7 @@ impl Resolver<'_> {
             Some("max-timestamp" | "-3") => OffsetTime::MaxTimestamp,
             Some(other) => OffsetTime::At(other.parse().map_err(|_| {
                 let message = format!(
-                    "Error occurred: Malformed time argument {other}: it can be latest (-1), \
+                    "Error occurred: Malformed time argument {other}: expected latest (-1), \
                      earliest (-2), max-timestamp (-3) or milliseconds since the run began"
                 );
                 CommandProblem::new(message, self.place.of(other)).hint(USAGE)
@@ -117,7 +117,7 @@ impl Resolver<'_> {
     }
 }
 
-/// The line that asks for this.
+/// The canonical command line.
 pub(crate) fn line(inquiry: &OffsetsInquiry, names: &Names) -> String {
     let time = match inquiry.time {
         OffsetTime::Latest => String::new(),

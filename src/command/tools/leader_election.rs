@@ -1,4 +1,4 @@
-//! `kafka-leader-election.sh`: what its flags ask for, and what it prints
+//! `kafka-leader-election.sh`: flags, parser, rendering and output
 //! (`LeaderElectionCommand`).
 //!
 //! Simplification: of an election that fails the count of failures and the stack trace are left
@@ -22,16 +22,16 @@ const USAGE: &str = "usage: kafka-leader-election.sh --election-type preferred|u
 /// Flags of `LeaderElectionCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaLeaderElection {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Whom to elect
+    /// Election type
     #[arg(long, value_name = "preferred|unclean")]
     election_type: Option<String>,
-    /// Which topic
+    /// Topic name
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
-    /// Which of its partitions
+    /// Partition number
     #[arg(long = "partition", value_name = "N")]
     number: Option<u32>,
     /// All partitions of all topics
@@ -50,7 +50,7 @@ impl Resolver<'_> {
             Some(word) if word.eq_ignore_ascii_case("unclean") => ElectionType::Unclean,
             Some(word) => {
                 let message = format!(
-                    "Failed to convert '{word}' to an ElectionType: it can be preferred or unclean"
+                    "Failed to convert '{word}' to an ElectionType: expected preferred or unclean"
                 );
                 return Err(CommandProblem::new(message, self.place.of(word)).hint(USAGE));
             }

@@ -1,7 +1,7 @@
-//! What `kafka-metadata-quorum.sh describe` prints (`MetadataQuorumCommand`).
+//! `kafka-metadata-quorum.sh describe` (`MetadataQuorumCommand`).
 //!
 //! Simplifications: `ClusterId` is made of the seed; controllers that are machines of their own are
-//! three, with the ids behind those of brokers; moments are milliseconds since the run began.
+//! three, with the ids behind those of brokers; timestamps are milliseconds since the run began.
 
 use crate::kafka::transactions_command::pretty_print_table;
 use crate::sim::Simulation;
@@ -23,10 +23,10 @@ const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 /// Flags of `MetadataQuorumCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaMetadataQuorum {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Where it finds the controllers
+    /// Query the controllers directly; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_controller: Option<String>,
     #[command(subcommand)]
@@ -35,12 +35,12 @@ pub(crate) struct KafkaMetadataQuorum {
 
 #[derive(Debug, clap::Subcommand)]
 enum QuorumVerb {
-    /// Show the quorum of controllers
+    /// Describe the controller quorum
     Describe {
-        /// Its leader, voters and observers
+        /// Show the leader, voters and observers
         #[arg(long)]
         status: bool,
-        /// How far each of them is
+        /// Show each node's log end offset and lag
         #[arg(long)]
         replication: bool,
     },

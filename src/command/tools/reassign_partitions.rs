@@ -1,7 +1,7 @@
-//! `kafka-reassign-partitions.sh`: what its flags ask for, and what it prints
+//! `kafka-reassign-partitions.sh`: flags, parser, rendering and output
 //! (`ReassignPartitionsCommand`).
 //!
-//! The plan stands in the line itself, where the real tool takes a file's name.
+//! The plan is inline JSON; the real tool takes a file name.
 
 pub(crate) mod proposal;
 
@@ -33,40 +33,40 @@ const PARTITIONS_MAX: usize = 1_000;
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaReassignPartitions {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Begin to move partitions
+    /// Start the reassignment
     #[arg(long)]
     execute: bool,
-    /// Show how far they are, and lift throttles when all are there
+    /// Show progress, and remove throttles once complete
     #[arg(long)]
     verify: bool,
-    /// Give moves up
+    /// Cancel the reassignment
     #[arg(long)]
     cancel: bool,
-    /// Show what moves
+    /// List active reassignments
     #[arg(long)]
     list: bool,
-    /// Show where partitions are, and propose where they could be
+    /// Show the current assignment and propose a new one
     #[arg(long)]
     generate: bool,
-    /// The topics to propose for, as JSON in place of a file's name
+    /// Topics to move, as inline JSON instead of a file name
     #[arg(long, value_name = "JSON")]
     topics_to_move_json_file: Option<String>,
-    /// The brokers to propose: 1,2,3
+    /// Target broker ids, such as 1,2,3
     #[arg(long, value_name = "B,…")]
     broker_list: Option<String>,
-    /// The plan, as JSON in place of a file's name
+    /// Reassignment plan, as inline JSON instead of a file name
     #[arg(long, value_name = "JSON")]
     reassignment_json_file: Option<String>,
-    /// Bytes per second that each broker may copy
+    /// Replication throttle per broker, in bytes per second
     #[arg(long, value_name = "BYTES", value_parser = count_bytes)]
     throttle: Option<u64>,
-    /// Beside moves that are under way
+    /// Execute even if other reassignments are in progress
     #[arg(long)]
     additional: bool,
-    /// Leave throttles as they are
+    /// Keep the replication throttles
     #[arg(long)]
     preserve_throttles: bool,
 }
@@ -131,14 +131,15 @@ impl Resolver<'_> {
     fn plan(&self, json: &str) -> Result<Vec<Placement>, CommandProblem> {
         let wrong = |message: &str| CommandProblem::new(message, self.place.of(json)).hint(USAGE);
         let value: Value = serde_json::from_str(json)
-            .map_err(|error| wrong(&format!("the plan is no JSON: {error}")))?;
+            .map_err(|error| wrong(&format!("invalid reassignment JSON: {error}")))?;
         let partitions = value.get("partitions").and_then(Value::as_array);
-        let partitions = partitions.ok_or_else(|| wrong("the plan has no list `partitions`"))?;
+        let partitions =
+            partitions.ok_or_else(|| wrong("the reassignment JSON has no `partitions` array"))?;
         if partitions.is_empty() {
             return Err(wrong("Partition reassignment list cannot be empty"));
         }
         if partitions.len() > PARTITIONS_MAX {
-            let message = format!("a plan has at most {PARTITIONS_MAX} partitions");
+            let message = format!("too many partitions in the plan (limit: {PARTITIONS_MAX})");
             return Err(wrong(&message));
         }
         let mut plan: Vec<Placement> = Vec::new();
@@ -191,7 +192,7 @@ impl Resolver<'_> {
     }
 }
 
-/// The line that says this.
+/// The canonical command line.
 pub(crate) fn line(reassign: &Reassign, names: &Names) -> String {
     let preserved = |throttles: &Throttles| match throttles {
         Throttles::Lifted => "",

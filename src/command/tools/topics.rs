@@ -1,4 +1,4 @@
-//! `kafka-topics.sh`: what its flags ask for.
+//! `kafka-topics.sh`: flags, parser and rendering.
 
 pub(crate) mod create;
 pub(super) mod output;
@@ -20,61 +20,61 @@ pub(crate) const LIST_LINE: &str = "kafka-topics.sh --list";
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaTopics {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Change how many partitions a topic has
+    /// Increase a topic's partition count
     #[arg(long)]
     alter: bool,
     /// Show partitions, leaders and replicas
     #[arg(long)]
     describe: bool,
-    /// Show the names of all topics
+    /// List topics
     #[arg(long)]
     list: bool,
-    /// With `--describe`: only topics with settings of their own, without their partitions
+    /// With `--describe`: only topics with configuration overrides
     #[arg(long)]
     topics_with_overrides: bool,
-    /// With `--describe`: only partitions with replicas that are not in sync
+    /// With `--describe`: only under-replicated partitions
     #[arg(long)]
     under_replicated_partitions: bool,
-    /// With `--describe`: only partitions without a leader that is alive
+    /// With `--describe`: only offline partitions
     #[arg(long)]
     unavailable_partitions: bool,
-    /// With `--describe`: only partitions with fewer in-sync replicas than configured
+    /// With `--describe`: only partitions whose ISR is below `min.insync.replicas`
     #[arg(long)]
     under_min_isr_partitions: bool,
-    /// With `--describe`: only partitions with just as many in-sync replicas as configured
+    /// With `--describe`: only partitions whose ISR is at `min.insync.replicas`
     #[arg(long)]
     at_min_isr_partitions: bool,
-    /// Without the cluster's own topics, which are never shown here
+    /// Accepted for compatibility; internal topics are never shown
     #[arg(long)]
     exclude_internal: bool,
-    /// Make a topic
+    /// Create a topic
     #[arg(long)]
     create: bool,
     /// Delete a topic with all its records
     #[arg(long)]
     delete: bool,
-    /// Which topic
+    /// Topic name
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
-    /// How many partitions it shall have
+    /// Total number of partitions
     #[arg(long, value_name = "N")]
     partitions: Option<u32>,
-    /// The brokers of all its partitions, 1:2,2:3
+    /// Replica broker ids for every partition, such as 1:2,2:3
     #[arg(long, value_name = "B:B,…")]
     replica_assignment: Option<String>,
-    /// With `--create`: how many replicas each partition has
+    /// With `--create`: number of replicas per partition
     #[arg(long, value_name = "N")]
     replication_factor: Option<u32>,
-    /// With `--create`: a configuration of its own; any number
+    /// With `--create`: a topic configuration override; repeatable
     #[arg(long = "config", value_name = "KEY=VALUE")]
     topic_setting: Vec<String>,
-    /// With `--create`: do nothing where the topic exists
+    /// With `--create`: do nothing if the topic exists
     #[arg(long)]
     if_not_exists: bool,
-    /// With `--delete`: do nothing where the topic does not exist
+    /// With `--delete`: do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
 }
@@ -138,8 +138,8 @@ impl Resolver<'_> {
             for id in ids.split(':') {
                 let broker = self.names.broker(id.trim()).ok_or_else(|| {
                     let known: Vec<_> = self.names.brokers().map(|id| id.to_string()).collect();
-                    wrong(format!("there is no broker `{}`", id.trim()))
-                        .hint(format!("there are {}", known.join(", ")))
+                    wrong(format!("unknown broker `{}`", id.trim()))
+                        .hint(format!("available: {}", known.join(", ")))
                 })?;
                 if replicas.contains(&broker) {
                     return Err(wrong(format!(
@@ -158,8 +158,7 @@ impl Resolver<'_> {
         }
         if assignment.len() != partitions as usize {
             return Err(wrong(format!(
-                "--replica-assignment names the brokers of {} partitions, and --partitions says \
-                 {partitions}",
+                "--replica-assignment lists {} partitions, but --partitions is {partitions}",
                 assignment.len()
             )));
         }

@@ -1,4 +1,4 @@
-//! `kafka-transactions.sh`: what its flags ask for, and what it prints (`TransactionsCommand`).
+//! `kafka-transactions.sh`: flags, parser, rendering and output (`TransactionsCommand`).
 
 use crate::sim::Simulation;
 use crate::sim::command::{
@@ -18,7 +18,7 @@ const HANGING_USAGE: &str = "usage: kafka-transactions.sh find-hanging (--broker
 /// Flags of `TransactionsCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaTransactions {
-    /// Where the real tool finds the cluster; here there is one
+    /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     #[command(subcommand)]
@@ -29,49 +29,49 @@ pub(crate) struct KafkaTransactions {
 enum TransactionsVerb {
     /// Show every transactional id with its coordinator, producer id and state
     List {
-        /// Only transactions that began longer ago, in milliseconds; below 0 all
+        /// Minimum transaction duration in milliseconds; negative lists all
         #[arg(long, value_name = "MS", default_value_t = -1, allow_negative_numbers = true)]
         duration_filter: i64,
     },
-    /// Show one transactional id
+    /// Describe the state of a transactional id
     Describe {
-        /// Which one
+        /// Transactional id
         #[arg(long, value_name = "ID")]
         transactional_id: String,
     },
-    /// Show the producers that a partition knows
+    /// Show a partition's active producers
     DescribeProducers {
-        /// On which replica; by default on the leader
+        /// Replica to query; the leader by default
         #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
         broker: Option<String>,
-        /// Which topic
+        /// Topic name
         #[arg(long, value_name = "TOPIC")]
         topic: String,
-        /// Which of its partitions
+        /// Partition number
         #[arg(long = "partition", value_name = "N", value_parser = number)]
         number: u32,
     },
-    /// Show open transactions that no coordinator knows of
+    /// Find hanging transactions: open in a partition but unknown to the coordinator
     FindHanging {
-        /// In partitions that have a replica there
+        /// Search partitions with a replica on this broker
         #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
         broker: Option<String>,
-        /// Only those whose last record is older, in minutes
+        /// Minimum age of the transaction's last record, in minutes
         #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = number)]
         max_transaction_timeout: u32,
-        /// In this topic only
+        /// Search only this topic
         #[arg(long, value_name = "TOPIC")]
         topic: Option<String>,
-        /// In one of its partitions only
+        /// Search only this partition
         #[arg(long = "partition", value_name = "N", value_parser = number)]
         number: Option<u32>,
     },
-    /// End a hanging transaction in one partition
+    /// Abort a hanging transaction in one partition
     Abort(AbortFlags),
-    /// Take an id from its owner, and abort what is open
+    /// Fence the producer of a transactional id and abort its open transaction
     #[command(name = "forceTerminateTransaction")]
     ForceTerminateTransaction {
-        /// Which one
+        /// Transactional id
         #[arg(
             long = "transactionalId",
             alias = "transactional-id",
@@ -84,28 +84,28 @@ enum TransactionsVerb {
 /// Flags of `TransactionsCommand abort`.
 #[derive(Debug, clap::Args)]
 struct AbortFlags {
-    /// Which topic
+    /// Topic name
     #[arg(long, value_name = "TOPIC")]
     topic: String,
-    /// Which of its partitions
+    /// Partition number
     #[arg(long = "partition", value_name = "N", value_parser = number)]
     number: u32,
     /// First offset of the transaction
     #[arg(long, value_name = "OFFSET", value_parser = whole)]
     start_offset: Option<u64>,
-    /// For brokers before 3.0: whose transaction
+    /// Producer id (for brokers before 3.0)
     #[arg(long, value_name = "ID", allow_negative_numbers = true)]
     producer_id: Option<i64>,
-    /// For brokers before 3.0: its epoch
+    /// Producer epoch (for brokers before 3.0)
     #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
     producer_epoch: Option<i16>,
-    /// For brokers before 3.0: as `describe-producers` shows it
+    /// Coordinator epoch from `describe-producers` (for brokers before 3.0)
     #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
     coordinator_epoch: Option<i32>,
 }
 
 fn number(text: &str) -> Result<u32, &'static str> {
-    text.parse().map_err(|_| "expected a whole number")
+    text.parse().map_err(|_| "expected a non-negative integer")
 }
 
 impl Resolver<'_> {
@@ -155,7 +155,7 @@ impl Resolver<'_> {
             let topic = known;
             return Ok(TopicPartition { topic, number });
         }
-        let message = format!("there is no partition `{topic}-{number}`");
+        let message = format!("unknown partition `{topic}-{number}`");
         let problem = CommandProblem::new(message, self.place.of(&number.to_string()));
         Err(match partitions {
             0 => problem,
@@ -184,7 +184,7 @@ impl Resolver<'_> {
                 Ok(HangingScope::Partition(self.partition_of(topic, number)?))
             }
             (Some(_), Some(_), Some(_)) => {
-                let message = "a partition has one leader, which is asked: leave --broker-id out";
+                let message = "--broker-id cannot be combined with --partition";
                 Err(self.end(message, HANGING_USAGE))
             }
             (broker, Some(topic), None) => {
@@ -225,7 +225,7 @@ impl Resolver<'_> {
     }
 }
 
-/// The line that asks for this.
+/// The canonical command line.
 pub(crate) fn line(inquiry: &TransactionsInquiry, names: &Names) -> String {
     let asked = match inquiry {
         TransactionsInquiry::List {
@@ -296,7 +296,7 @@ pub(crate) fn terminated(id: &str, simulation: &Simulation) -> Result<String, St
     checked.map_or_else(|why| Err(why.into_owned()), |()| Ok(String::new()))
 }
 
-/// What the tool prints, and whether it fails.
+/// The output or error message.
 pub(crate) fn answer(
     inquiry: &TransactionsInquiry,
     simulation: &Simulation,

@@ -8,55 +8,55 @@ use crate::sim::config::CONSUMERS_MAX;
 
 pub(crate) static CONSUMER: TableSpec = TableSpec {
     name: "[[consumer]]",
-    help: "Members of a consumer group: Java clients and the application that polls",
+    help: "Java consumers in a consumer group, and the application that polls them",
     fields: &[
         required(
             "group",
             Kind::Name,
-            "group.id: what it is called, here and in commands; several tables can have one group",
+            "the `group.id`, also used in commands; several tables can share a group",
         ),
         required(
             "topic",
             Kind::Either(&[Kind::Name, Kind::List(&Kind::Name)]),
-            "the topic that it subscribes to, or several",
+            "topic or topics to subscribe to",
         ),
-        optional("name", Kind::Name, "what `extends` and --set know it by"),
+        optional(
+            "name",
+            Kind::Name,
+            "identifies this table for `extends` and `--set`",
+        ),
         default(
             "members",
             Kind::Whole(1, CONSUMERS_MAX as i128),
             "1",
-            "that many of them: GROUP/1, GROUP/2, …",
+            "number of consumers, named GROUP/1, GROUP/2, …",
         ),
         optional(
             "rate",
             RECORD_RATE,
-            "records per second that one member can process; by default they take no time",
+            "records per second that one member can process; unlimited by default",
         ),
         optional(
             "version",
             Kind::Version,
-            "the client's version; by default the cluster's",
+            "client version; defaults to `scenario.kafka`",
         ),
         default(
             "start",
             DURATION,
             "0s",
-            "when the application constructs the consumer",
+            "time at which the application creates the consumer",
         ),
-        optional("rack", Kind::Name, "client.rack"),
+        optional("rack", Kind::Name, "the consumer's `client.rack`"),
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_PROFILE,
         CONFIG_SECTION,
-        optional(
-            "config",
-            Kind::Kafka,
-            "consumer configuration by its real names",
-        ),
+        optional("config", Kind::Kafka, "Kafka consumer properties"),
         optional(
             "isolation",
             Kind::Word(&["read_uncommitted", "read_committed"]),
-            "isolation.level: whether it sees records of open and aborted transactions",
+            "the `isolation.level`; read_committed hides records of open and aborted transactions",
         ),
     ],
 };

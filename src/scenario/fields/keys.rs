@@ -8,120 +8,121 @@ pub(crate) const VALUE_BYTES_MAX: u32 = 256 << 20;
 
 pub(crate) static KEY: TableSpec = TableSpec {
     name: "key = { … }",
-    help: "Keys: exactly one of uniform, zipf, cycle, weighted and file",
+    help: "Key distribution. Set exactly one of `uniform`, `zipf`, `cycle`, `weighted` and `file`",
     fields: &[
         optional(
             "uniform",
             Kind::Whole(1, KEYS_MAX as i128),
-            "that many keys, drawn equally often",
+            "number of keys, chosen uniformly at random",
         ),
         optional(
             "zipf",
             Kind::Number(0.0, 20.0),
-            "key n with weight n^-s, for this s; `count` says how many keys",
+            "Zipf exponent s: key n has weight n^-s; requires `count`",
         ),
         optional(
             "cycle",
             Kind::Whole(1, KEYS_MAX as i128),
-            "that many keys in turn, evenly",
+            "number of keys, used round robin",
         ),
         optional(
             "weighted",
             Kind::List(&WEIGHTED_KEY),
-            "keys by name, with their weights",
+            "explicit keys with their weights",
         ),
         optional(
             "file",
             Kind::Path,
-            "a text file with a key in each line, drawn equally often, or by a weight behind a tab",
+            "file with one key per line, optionally followed by a tab and a weight",
         ),
         optional(
             "file-format",
             Kind::Word(crate::import::keys::FORMATS),
-            "the format of file; detected by default",
+            "format of `file`; detected by default",
         ),
         optional(
             "null-marker",
             Kind::Payload,
-            "the text in file that means a record without a key",
+            "text in `file` that represents a null key",
         ),
         optional(
             "count",
             Kind::Whole(1, KEYS_MAX as i128),
-            "how many keys, for zipf",
+            "number of keys for `zipf`",
         ),
         default(
             "format",
             Kind::Payload,
             "key-{n}",
-            "a key's text, {n} being its number from 1",
+            "key template; {n} is the key number, starting at 1",
         ),
         default(
             "as",
             Kind::Word(&["string", "int32", "int64", "json"]),
             "string",
-            "serializer: text, the number itself in 4 or 8 bytes, or a JSON string",
+            "key serializer: UTF-8 text, a 4-byte or 8-byte integer, or a JSON string",
         ),
         optional(
             "salt",
             Kind::Table(&SALT),
-            "spreads the hottest keys over several: KEY#0, KEY#1, …",
+            "salts the hottest keys: KEY#0, KEY#1, …",
         ),
         optional(
             "sub-keys",
             Kind::Table(&SUB_KEYS),
-            "splits keys by what they contain: KEY/1, KEY/2, …",
+            "splits keys into composite keys: KEY/1, KEY/2, …",
         ),
     ],
 };
 
 pub(crate) static SALT: TableSpec = TableSpec {
     name: "salt = { … }",
-    help: "Salt for hot keys: each of their records draws one of several keys",
+    help: "Key salting: each record of a hot key gets a random suffix",
     fields: &[
         required(
             "hottest",
             Kind::Whole(1, KEYS_MAX as i128),
-            "how many keys are salted, those with the largest weights",
+            "number of keys to salt, highest weight first",
         ),
         required(
             "over",
             Kind::Whole(2, 65_536),
-            "how many keys each becomes, drawn equally often",
+            "number of sub-keys per key, chosen uniformly unless `zipf` is set",
         ),
         default(
             "format",
             Kind::Payload,
             "{key}#{n}",
-            "a salted key's text, {n} being its number from 0",
+            "salted key template; {key} is the original key and {n} the salt, starting at 0",
         ),
     ],
 };
 
 pub(crate) static SUB_KEYS: TableSpec = TableSpec {
     name: "sub-keys = { … }",
-    help: "Keys by what they contain, such as a tenant's users: each key becomes several",
+    help: "Composite keys, such as tenant and user: each key is split into sub-keys",
     fields: &[
         required(
             "count",
             Kind::Whole(1, KEYS_MAX as i128),
-            "how many keys each becomes, drawn equally often",
+            "number of sub-keys per key, chosen uniformly unless `zipf` is set",
         ),
         optional(
             "zipf",
             Kind::Number(0.0, 20.0),
-            "sub-key n of a key with weight n^-s instead, for this s",
+            "Zipf exponent s: sub-key n has weight n^-s",
         ),
         optional(
             "hottest",
             Kind::Whole(1, KEYS_MAX as i128),
-            "only that many keys are split, those with the largest weights",
+            "number of keys to split, highest weight first; all by default",
         ),
         default(
             "format",
             Kind::Payload,
             "{key}/{n}",
-            "a sub-key's text, {n} being its number from 1",
+            "sub-key template; {key} is the original key and {n} the sub-key number, starting \
+             at 1",
         ),
     ],
 };
@@ -132,51 +133,48 @@ pub(crate) static WEIGHTED_KEY: Kind =
 
 pub(crate) static WEIGHTED_KEY_TABLE: TableSpec = TableSpec {
     name: "{ key, weight }",
-    help: "One key with its weight",
+    help: "A key and its weight",
     fields: &[
-        required("key", Kind::Payload, "the key's text"),
+        required("key", Kind::Payload, "record key"),
         default(
             "weight",
             Kind::Number(0.0, 1e15),
             "1",
-            "how often, relative to the others",
+            "frequency relative to the other keys",
         ),
     ],
 };
 
 pub(crate) static VALUE: TableSpec = TableSpec {
     name: "value = { … }",
-    help: "Values: bytes, min and max, or a sample of real ones",
+    help: "Record values. Set `bytes`, both `min` and `max`, or `sample`",
     fields: &[
-        optional(
-            "bytes",
-            Kind::Bytes(VALUE_BYTES_MAX),
-            "always this many bytes",
-        ),
+        optional("bytes", Kind::Bytes(VALUE_BYTES_MAX), "fixed value size"),
         optional(
             "min",
             Kind::Bytes(VALUE_BYTES_MAX),
-            "smallest of a uniform spread",
+            "minimum size of a uniform distribution",
         ),
         optional(
             "max",
             Kind::Bytes(VALUE_BYTES_MAX),
-            "largest of a uniform spread",
+            "maximum size of a uniform distribution",
         ),
         optional(
             "sample",
             Kind::Path,
-            "a text file with a real payload in each line, sent one after the other",
+            "file with one payload per line, sent in order",
         ),
         optional(
             "as",
             Kind::Word(&["text", "base64"]),
-            "how each line of the sample is decoded; by default text, unless the file is a JSON array or indented JSON",
+            "encoding of the lines in `sample`; text by default, unless the file is a JSON \
+             array or indented JSON",
         ),
         optional(
             "compresses-to",
             Kind::Number(0.0, 1.0),
-            "what values without content shrink to in compression, as a share; 1 by default",
+            "compression ratio (compressed / original size) of generated values; 1 by default",
         ),
     ],
 };

@@ -7,36 +7,40 @@ use crate::sim::config::{PARTITIONS_MAX, THREADS_MAX};
 
 static REBUILD: TableSpec = TableSpec {
     name: "on-fenced = { … }",
-    help: "Another client in place of the fenced one",
+    help: "Replaces a fenced producer with a new client",
     fields: &[required(
         "rebuild-after",
         DURATION,
-        "how long the application waits before it makes one",
+        "delay before the application creates the new client",
     )],
 };
 
 static TRANSACTION: TableSpec = TableSpec {
     name: "transaction = { … }",
-    help: "When a transaction is committed: one of records and every",
+    help: "When to commit a transaction. Set either `records` or `every`",
     fields: &[
         optional(
             "records",
             Kind::Whole(1, u32::MAX as i128),
-            "after so many records over all loads of the producer",
+            "commit after this many records, counted across the producer's loads",
         ),
-        optional("every", DURATION, "so long after it began"),
+        optional(
+            "every",
+            DURATION,
+            "commit this long after the transaction began",
+        ),
     ],
 };
 
 pub(crate) static LOAD: TableSpec = TableSpec {
     name: "[[producer.load]]",
-    help: "Generated load; any number of them",
+    help: "A generated workload. A producer can have several",
     fields: &[
-        required("topic", Kind::Name, "where records go"),
+        required("topic", Kind::Name, "destination topic"),
         optional(
             "replay",
             Kind::Name,
-            "a topic whose records are sent once more, each partition in order, with their keys",
+            "source topic to copy, preserving keys and per-partition order",
         ),
         required(
             "rate",
@@ -45,26 +49,26 @@ pub(crate) static LOAD: TableSpec = TableSpec {
                 Kind::Word(&["max"]),
                 Kind::Tables(&RATE_STEP, Merge::Replace),
             ]),
-            "records per second over all threads, steps of it, or \"max\"",
+            "records per second across all threads, a list of rate steps, or \"max\"",
         ),
         default(
             "pacing",
             Kind::Word(&["closed", "open"]),
             "closed",
-            "closed: a loop that spends 1/rate of its own time per record and then calls send(); \
-             open: records arrive whatever happens, and wait outside",
+            "closed: the application works for 1/rate between send() calls, so blocking lowers \
+             the rate; open: records arrive regardless and queue outside the client",
         ),
         default(
             "arrival",
             Kind::Word(&["constant", "poisson"]),
             "constant",
-            "how the time between records is spread",
+            "distribution of the time between records",
         ),
         default(
             "threads",
             Kind::Whole(1, THREADS_MAX as i128),
             "1",
-            "application threads; each can block",
+            "number of application threads; each blocks independently",
         ),
         default(
             "key",
@@ -74,18 +78,18 @@ pub(crate) static LOAD: TableSpec = TableSpec {
                 Kind::List(&super::keys::WEIGHTED_KEY),
             ]),
             "none",
-            "the records' keys",
+            "record keys, or \"none\" for null keys",
         ),
         default(
             "value",
             Kind::Either(&[Kind::Word(&["null"]), Kind::Table(&VALUE)]),
             "{ bytes = 1024 }",
-            "the records' values, or \"null\" for tombstones",
+            "record values, or \"null\" for tombstones",
         ),
         optional(
             "partition",
             Kind::Whole(0, PARTITIONS_MAX as i128 - 1),
-            "the partition that every record names; by default the partitioner chooses",
+            "explicit partition for every record; by default the partitioner chooses",
         ),
         optional(
             "partition-weights",
@@ -96,13 +100,14 @@ pub(crate) static LOAD: TableSpec = TableSpec {
             "await",
             Kind::Either(&[Kind::Word(&["none", "each"]), Kind::Table(&AWAIT)]),
             "none",
-            "when the application waits for acknowledgements; \"each\" is the .get() loop",
+            "when the application waits for acknowledgements; \"each\" is a synchronous \
+             send().get()",
         ),
         optional(
             "poll",
             Kind::Either(&[Kind::Word(&["never"]), DURATION, Kind::Table(&POLL)]),
-            "librdkafka: who serves delivery reports; each thread after so many of its calls \
-             (by default after every call), one more thread every so often, or nobody",
+            "librdkafka only: when poll() serves delivery reports; a duration polls from a \
+             background thread; by default each thread polls after every produce()",
         ),
         default(
             "on-refused",
@@ -111,38 +116,43 @@ pub(crate) static LOAD: TableSpec = TableSpec {
                 Kind::Table(&PAUSE),
             ]),
             "drop",
-            "a record that send() refused: counted and gone, the same again, into a local queue \
-             that is sent in order once a send succeeds, or no call for a time and then again; \
-             librdkafka can also block until there is room in its queue",
+            "what to do when send() rejects a record: drop it, retry it, spill it to a local \
+             queue that drains in order once a send succeeds, pause and retry, or block until \
+             the queue has capacity (librdkafka only)",
         ),
         default(
             "on-failed",
             Kind::Word(&["count", "resend", "spill"]),
             "count",
-            "a record whose callback brought an error",
+            "what to do when the delivery callback reports an error: count the record as \
+             failed, resend it, or spill it to a local queue",
         ),
-        optional("throttle", Kind::Table(&THROTTLE), "slows down by a metric"),
+        optional(
+            "throttle",
+            Kind::Table(&THROTTLE),
+            "Java only: reduces the rate while a producer metric is high",
+        ),
         optional(
             "records",
             Kind::Whole(1, i64::MAX as i128),
-            "how many; by default until the end of the run",
+            "total number of records to send; unlimited by default",
         ),
         default(
             "at-end",
             Kind::Word(&["idle", "flush", "close", "exit"]),
             "idle",
-            "what the application does after the last of `records`",
+            "what the application does after sending all `records`",
         ),
         default(
             "on-fenced",
             Kind::Either(&[Kind::Word(&["exit"]), Kind::Table(&REBUILD)]),
             "exit",
-            "what the application does when its transactional client is fenced or broken for good",
+            "what to do when a transactional producer is fenced or has a fatal error",
         ),
         optional(
             "transaction",
             Kind::Table(&TRANSACTION),
-            "when transactions are committed; all loads of a producer share them",
+            "when to commit; requires `transactional.id` and applies to all loads of the producer",
         ),
         later("source"),
     ],
@@ -150,59 +160,60 @@ pub(crate) static LOAD: TableSpec = TableSpec {
 
 static RATE_STEP: TableSpec = TableSpec {
     name: "rate = [{ … }]",
-    help: "The rate from a moment on",
+    help: "One step of a rate schedule",
     fields: &[
-        default("from", DURATION, "0s", "when this rate begins"),
-        required("rate", RECORD_RATE, "records per second; 0 is a pause"),
+        default("from", DURATION, "0s", "start time of the step"),
+        required("rate", RECORD_RATE, "records per second; 0 pauses the load"),
         default(
             "ramp",
             DURATION,
             "0s",
-            "linear change from the previous rate over this time",
+            "duration of a linear ramp from the previous rate",
         ),
     ],
 };
 
 static AWAIT: TableSpec = TableSpec {
     name: "await = { … }",
-    help: "Waits for acknowledgements every so many records",
+    help: "Waits for acknowledgements periodically",
     fields: &[required(
         "every",
         Kind::Whole(1, u32::MAX as i128),
-        "after how many records",
+        "number of records between waits",
     )],
 };
 
 static POLL: TableSpec = TableSpec {
     name: "poll = { … }",
-    help: "Serves delivery reports every so many calls",
+    help: "Calls poll() periodically to serve delivery reports",
     fields: &[required(
         "every",
         Kind::Whole(1, u32::MAX as i128),
-        "after how many calls of a thread",
+        "number of produce() calls per thread between polls",
     )],
 };
 
 static PAUSE: TableSpec = TableSpec {
     name: "on-refused = { … }",
-    help: "No call for a time, then the same record again",
-    fields: &[required("pause", DURATION, "how long")],
+    help: "Pauses after a rejected send, then retries the record",
+    fields: &[required("pause", DURATION, "delay before the retry")],
 };
 
 static THROTTLE: TableSpec = TableSpec {
     name: "throttle = { … }",
-    help: "Rate × factor while a metric is above a bound, looked at every second",
+    help: "Multiplies the rate by `factor` while a metric exceeds a threshold, checked every \
+           second",
     fields: &[
-        required("metric", Kind::Name, "a producer metric by its Kafka name"),
+        required(
+            "metric",
+            Kind::Name,
+            "Kafka producer metric name, such as `bufferpool-wait-ratio`",
+        ),
         required(
             "above",
             Kind::Number(0.0, 1e18),
-            "the bound, in the metric's own unit",
+            "threshold, in the metric's unit",
         ),
-        required(
-            "factor",
-            Kind::Number(0.0, 1.0),
-            "what the rate is multiplied with",
-        ),
+        required("factor", Kind::Number(0.0, 1.0), "rate multiplier"),
     ],
 };

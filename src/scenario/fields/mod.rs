@@ -168,7 +168,7 @@ pub(crate) const fn later(name: &'static str) -> Field {
         name,
         kind: Kind::Text,
         presence: Presence::Later,
-        help: "not yet in this version",
+        help: "not supported in this version",
     }
 }
 
@@ -180,20 +180,21 @@ pub(crate) const SHARE: Kind = Kind::Quantity(Quantity::Share);
 const CONFIG_FILE: Field = optional(
     "config-file",
     Kind::Path,
-    "a configuration file (properties, YAML, JSON, env, Python or a log); keys under config override it",
+    "configuration file to import (properties, YAML, JSON, env, Python or a log); `config` \
+     overrides it",
 );
 const CONFIG_FORMAT: Field = optional(
     "config-format",
     Kind::Word(crate::import::config::FORMATS),
-    "the format of config-file; detected by default",
+    "format of `config-file`; detected by default",
 );
 const CONFIG_PROFILE: Field = optional(
     "config-profile",
     Kind::Text,
-    "the active profiles of config-file, separated by commas",
+    "comma-separated active profiles of `config-file`",
 );
 const CONFIG_SECTION: Field = optional(
     "config-section",
     Kind::Text,
-    "which client or broker to read, if config-file has several",
+    "client or broker to read, if `config-file` has several",
 );

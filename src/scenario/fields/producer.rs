@@ -8,39 +8,39 @@ use crate::sim::config::PRODUCERS_MAX;
 
 pub(crate) static PRODUCER: TableSpec = TableSpec {
     name: "[[producer]]",
-    help: "One producer: a client and the application that uses it",
+    help: "A producer client and the application that uses it",
     fields: &[
         required(
             "name",
             Kind::Name,
-            "what it is called, here and in commands",
+            "producer name, used in commands and metric paths",
         ),
         default(
             "client",
             Kind::Word(&["java", "librdkafka"]),
             "java",
-            "which client library; detected if there is a config-file",
+            "client library; detected if `config-file` is set",
         ),
         optional(
             "version",
             Kind::Version,
-            "the client's version; by default the cluster's, and 2.16 of librdkafka",
+            "client version; defaults to `scenario.kafka` for Java and 2.16 for librdkafka",
         ),
         optional(
             "count",
             Kind::Whole(1, PRODUCERS_MAX as i128),
-            "that many of them: NAME-1, NAME-2, …",
+            "number of instances, named NAME-1, NAME-2, …",
         ),
         default(
             "start",
             DURATION,
             "0s",
-            "when the application constructs the producer",
+            "time at which the application creates the producer",
         ),
         optional(
             "rack",
             Kind::Name,
-            "the rack it stands in; client.rack too, for clients that know it (4.4)",
+            "rack of the producer's host; also sets `client.rack` on Java clients from 4.4",
         ),
         CONFIG_FILE,
         CONFIG_FORMAT,
@@ -49,51 +49,46 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
         optional(
             "config",
             Kind::Kafka,
-            "client configuration by its real names; partitioner.class also takes \
+            "Kafka producer properties; `partitioner.class` also accepts \
              com.example.HotKeySpread, com.example.VipRouting and com.example.Crc32",
         ),
         optional(
             "delivery-report",
             Kind::Word(&["callback", "none"]),
-            "librdkafka: whether the application has a delivery-report callback, as it has by \
-             default; without one, acknowledged messages leave the queue at once",
+            "librdkafka only: whether a delivery report callback is registered (the default); \
+             without one, acknowledged messages leave the queue immediately",
         ),
         optional(
             "trace",
             Kind::List(&Kind::Payload),
-            "keys whose every record is remembered",
+            "keys whose records are traced for the `follow` command",
         ),
         optional(
             "monitor",
             Kind::Table(&MONITOR),
-            "an agent in the application's process that reads all metrics of a Java client; by \
-             default nobody does, and what kdrill shows leaves no trace",
+            "Java only: a monitoring agent that reads the client's metrics; none by default, \
+             and kdrill's own sampling does not affect them",
         ),
         optional(
             "load",
             Kind::Tables(&LOAD, Merge::Replace),
-            "generated load",
+            "generated workloads",
         ),
         optional(
             "script",
             Kind::Tables(&SCRIPT, Merge::Replace),
-            "exact calls of one more application thread",
+            "client calls made in order by an additional application thread",
         ),
     ],
 };
 
 static MONITOR: TableSpec = TableSpec {
     name: "monitor = { … }",
-    help: "Who reads the client's metrics: a rate's first window begins with the first look, and \
-           windows that passed without events begin anew with the next",
+    help: "A monitoring agent. Reading a rate metric starts its first sample window and resets \
+           windows that expired without events",
     fields: &[
-        required("every", DURATION, "from one look to the next"),
-        default(
-            "from",
-            DURATION,
-            "0s",
-            "the first look, from the start of the run",
-        ),
+        required("every", DURATION, "interval between reads"),
+        default("from", DURATION, "0s", "time of the first read"),
     ],
 };
 
@@ -105,16 +100,16 @@ static SCRIPT: TableSpec = TableSpec {
             "at",
             DURATION,
             "0s",
-            "not before this, nor before the previous call returned",
+            "earliest time of the call; it also waits for the previous call to return",
         ),
         required(
             "do",
             Kind::Call,
-            "`produce TOPIC [key=K] [value=V] [partition=N] [await=true]`, `flush`, \
-             `close [TIMEOUT]`, `new_producer`, `exit`, `init_transactions`, \
-             `begin_transaction`, `send_offsets_to_transaction GROUP TOPIC-N=OFFSET …`, \
-             `commit_transaction`, `abort_transaction`, and for librdkafka `poll [TIMEOUT]` and \
-             `timeout=TIME` behind transactional calls",
+            "`produce TOPIC [key=K] [value=V] [partition=N] [await=true]`, `flush`, `close \
+             [TIMEOUT]`, `new_producer`, `exit`, `init_transactions`, `begin_transaction`, \
+             `send_offsets_to_transaction GROUP TOPIC-N=OFFSET …`, `commit_transaction` or \
+             `abort_transaction`; librdkafka also has `poll [TIMEOUT]`, and `timeout=TIME` \
+             after blocking transactional calls",
         ),
     ],
 };

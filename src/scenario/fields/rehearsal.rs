@@ -6,135 +6,136 @@ use super::{DURATION, Field, Kind, Merge, SHARE, TableSpec, default, optional, r
 const METRIC: Field = optional(
     "metric",
     Kind::Text,
-    "a path: producer.trips.bufferpool-wait-ratio; looked at at every sample",
+    "metric path, such as `producer.trips.bufferpool-wait-ratio`; evaluated at every sample",
 );
-const BELOW: Field = optional(
-    "below",
+const BELOW: Field = optional("below", ANY, "exclusive upper bound, in the metric's unit");
+const ABOVE: Field = optional("above", ANY, "exclusive lower bound, in the metric's unit");
+const EQUALS: Field = optional(
+    "equals",
     ANY,
-    "strictly below this, in the metric's own unit",
+    "required value, to within rounding of its last digit",
 );
-const ABOVE: Field = optional("above", ANY, "strictly above this");
-const EQUALS: Field = optional("equals", ANY, "equal, to within rounding of the last digit");
-const BETWEEN: Field = optional("between", Kind::List(&ANY), "[a, b], both ends included");
+const BETWEEN: Field = optional("between", Kind::List(&ANY), "inclusive range [min, max]");
 const GROWTH: Field = optional(
     "increase-over",
     DURATION,
-    "the figure is what the metric grew by over this time, as PromQL's increase()",
+    "compare the metric's increase over this window, like PromQL's increase()",
 );
 const EVENT: Field = optional(
     "event",
     Kind::Name,
-    "an exception that the application received, or a kind of event: leader-changed",
+    "an exception that the application received, or an event kind such as `leader-changed`",
 );
-const PRODUCER: Field = optional("producer", Kind::Name, "only at this producer");
+const PRODUCER: Field = optional("producer", Kind::Name, "count only this producer's events");
 const OFTEN: Field = optional(
     "count",
     Kind::Table(&COUNT),
-    "how often since the start; by default at least once",
+    "number of events since the start of the run; at least one by default",
 );
 const FOR: Field = default(
     "for",
     DURATION,
     "0s",
-    "how long it must hold without a break",
+    "how long the condition must hold continuously",
 );
-const ALERT_NAME: Field = optional("alert", Kind::Text, "an alert that fires, by its name");
+const ALERT_NAME: Field = optional("alert", Kind::Text, "name of an alert that must be firing");
 
 pub(crate) static REHEARSAL: TableSpec = TableSpec {
     name: "[rehearsal]",
-    help: "What makes a scenario a rehearsal",
+    help: "Settings of an on-call rehearsal",
     fields: &[
         required(
             "briefing",
             Kind::Text,
-            "what the person on call knows at the start",
+            "briefing shown to the operator at the start",
         ),
-        required(
-            "cause",
-            Kind::Text,
-            "what really happened; told in the debrief",
-        ),
+        required("cause", Kind::Text, "root cause, shown in the debrief"),
         optional(
             "solution",
             Kind::List(&Kind::Text),
-            "commands that win, each with its moment: \"at 75s broker start 2\" or, after the \
-             first page, \"at page+5s broker start 2\"",
+            "timed commands that resolve the incident: \"at 75s broker start 2\" or, relative \
+             to the first page, \"at page+5s broker start 2\"",
         ),
         optional(
             "trap",
             Kind::List(&Kind::Text),
-            "what is usually tried and does not help, as in solution; told in the debrief",
+            "common but ineffective fixes, in the format of `solution`; shown in the debrief",
         ),
         optional(
             "begins",
             DURATION,
-            "nothing is decided before; by default the first moment of the timeline",
+            "earliest time at which the outcome can be decided; defaults to the first timeline \
+             entry",
         ),
         optional(
             "deadline",
             DURATION,
-            "it is lost when it is not won by then; by default the end of the run",
+            "time by which the incident must be resolved; defaults to the end of the run",
         ),
         optional(
             "objective",
             Kind::Table(&OBJECTIVE),
-            "which share of records must be acknowledged in time: the error budget",
+            "service level objective, which sets the error budget",
         ),
         optional(
             "vary",
             Kind::Tables(&VARY, Merge::Replace),
-            "what is drawn anew by a seed, so that it cannot be learnt by heart",
+            "values randomized by the seed, so that attempts differ",
         ),
     ],
 };
 
 static OBJECTIVE: TableSpec = TableSpec {
     name: "objective = { … }",
-    help: "A service level objective; refused, failed, lost and late records count against it",
+    help: "A service level objective. Rejected, failed, lost and late records count against it",
     fields: &[
-        required("share", SHARE, "share of records that must be good"),
+        required(
+            "share",
+            SHARE,
+            "fraction of records that must be acknowledged in time",
+        ),
         default(
             "within",
             DURATION,
             "2s",
-            "from a batch's first record to its acknowledgement",
+            "latency target, from a batch's first record to its acknowledgement",
         ),
     ],
 };
 
 static VARY: TableSpec = TableSpec {
     name: "vary = [{ … }]",
-    help: "One value that is drawn anew: exactly one of between and one-of",
+    help: "A randomized value. Set either `between` or `one-of`",
     fields: &[
         required(
             "path",
             Kind::Text,
-            "what --set would change: cluster.append-rate, timeline.1.at",
+            "path as for `--set`, such as `cluster.append-rate` or `timeline.1.at`",
         ),
         optional(
             "between",
             Kind::List(&Kind::Either(&[Kind::Text, ANY])),
-            "[a, b]: durations, byte rates or numbers, both ends included",
+            "inclusive range [min, max] of durations, byte rates or numbers",
         ),
         optional(
             "one-of",
             Kind::List(&Kind::Either(&[Kind::Text, ANY, Kind::List(&Kind::Text)])),
-            "values of which one is taken",
+            "values to choose from",
         ),
         optional(
             "together",
             Kind::Name,
-            "entries with the same word here take the same place of their `one-of`",
+            "group name; entries in a group choose the same index of their `one-of`",
         ),
     ],
 };
 
 pub(crate) static ALERT: TableSpec = TableSpec {
     name: "[[alert]]",
-    help: "A rule that pages, inactive, pending, firing and resolved as Prometheus has it; it \
-           looks at every sample",
+    help: "An alerting rule, evaluated at every sample. As in Prometheus, it is inactive, \
+           pending, firing or resolved",
     fields: &[
-        required("name", Kind::Text, "what the page is called"),
+        required("name", Kind::Text, "alert name"),
         METRIC,
         BELOW,
         ABOVE,
@@ -145,13 +146,13 @@ pub(crate) static ALERT: TableSpec = TableSpec {
         PRODUCER,
         OFTEN,
         FOR,
-        optional("say", Kind::Text, "what the page says"),
+        optional("say", Kind::Text, "message shown when the alert fires"),
     ],
 };
 
 static CONDITION: TableSpec = TableSpec {
     name: "when = { … }",
-    help: "A condition: exactly one of metric, event and alert",
+    help: "A condition. Set exactly one of `metric`, `event` and `alert`",
     fields: &[
         METRIC, BELOW, ABOVE, EQUALS, BETWEEN, GROWTH, EVENT, PRODUCER, OFTEN, ALERT_NAME, FOR,
     ],
@@ -159,12 +160,12 @@ static CONDITION: TableSpec = TableSpec {
 
 pub(crate) static VICTORY: TableSpec = TableSpec {
     name: "[[victory]]",
-    help: "What has to be reached; all of them at once, after the first page",
+    help: "A recovery condition. All of them must hold at the same time, after the first page",
     fields: &[
         optional(
             "name",
             Kind::Text,
-            "a sentence; by default one is made from the parts",
+            "display name; generated from the condition by default",
         ),
         METRIC,
         BELOW,
@@ -186,9 +187,9 @@ pub(crate) static STEP: TableSpec = TableSpec {
         required(
             "when",
             Kind::Either(&[DURATION, Kind::Table(&CONDITION)]),
-            "when it opens: a moment, or a condition such as { alert = \"SendErrors\" }",
+            "time or condition that opens the step, such as { alert = \"SendErrors\" }",
         ),
-        required("say", Kind::Text, "what is told then"),
+        required("say", Kind::Text, "message shown when the step opens"),
         optional(
             "require",
             Kind::Either(&[
@@ -196,17 +197,17 @@ pub(crate) static STEP: TableSpec = TableSpec {
                 Kind::List(&Kind::Command),
                 Kind::Table(&CONDITION),
             ]),
-            "what has to be done: a command, one of several, or a condition",
+            "what completes the step: a command, any of several commands, or a condition",
         ),
         optional(
             "before",
             DURATION,
-            "how long after it opened at most; later costs score",
+            "time allowed after the step opens; exceeding it lowers the score",
         ),
         optional(
             "hints",
             Kind::List(&Kind::Text),
-            "what helps, the vaguest first; each costs score",
+            "hints, least specific first; each one used lowers the score",
         ),
     ],
 };

@@ -10,79 +10,84 @@ use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 /// What can stand at the top of a file.
 pub(crate) static ROOT: TableSpec = TableSpec {
     name: "the scenario",
-    help: "A scenario file",
+    help: "The top level of a scenario file",
     fields: &[
         EXTENDS,
         optional(
             "set",
             Kind::List(&Kind::Text),
-            "single values that change after all that, as with --set: \"producer.trips.load.1.rate=500\"",
+            "overrides applied after `extends`, as with `--set`: \
+             \"producer.trips.load.1.rate=500\"",
         ),
-        required("scenario", Kind::Table(&SCENARIO), "the run itself"),
+        required(
+            "scenario",
+            Kind::Table(&SCENARIO),
+            "title, duration and other run settings",
+        ),
         required(
             "cluster",
             Kind::Table(&CLUSTER),
-            "the brokers and what lies between",
+            "broker and network defaults",
         ),
         optional(
             "broker",
             Kind::Tables(&BROKER, Merge::By("id")),
-            "one broker, where they differ",
+            "per-broker overrides",
         ),
         optional(
             "link",
             Kind::Tables(&LINK, Merge::By("between")),
-            "the link of one pair, where it differs",
+            "per-link network overrides",
         ),
         optional(
             "topic",
             Kind::Tables(&TOPIC, Merge::By("name")),
-            "one topic",
+            "topics that exist at the start",
         ),
         required(
             "producer",
             Kind::Tables(&PRODUCER, Merge::By("name")),
-            "one producer",
+            "producers and their workloads",
         ),
         optional(
             "consumer",
             Kind::Tables(&CONSUMER, Merge::By("name")),
-            "members of a consumer group",
+            "consumer group members",
         ),
         optional(
             "quota",
             Kind::Tables(&QUOTA, Merge::Replace),
-            "how much some clients may send",
+            "producer quotas",
         ),
         optional(
             "timeline",
             Kind::Tables(&TIMELINE, Merge::Replace),
-            "what happens when",
+            "scheduled faults and operator commands",
         ),
         optional(
             "expect",
             Kind::Tables(&EXPECT, Merge::Replace),
-            "what must hold",
+            "assertions about the run",
         ),
         optional(
             "rehearsal",
             Kind::Table(&REHEARSAL),
-            "what makes it a rehearsal: briefing, cause, solution",
+            "briefing, root cause and solution of a rehearsal",
         ),
         optional(
             "alert",
             Kind::Tables(&ALERT, Merge::Replace),
-            "rules that page",
+            "alerting rules",
         ),
         optional(
             "step",
             Kind::Tables(&STEP, Merge::Replace),
-            "the playbook, told while it runs",
+            "playbook steps, shown during a rehearsal",
         ),
         optional(
             "victory",
             Kind::Tables(&VICTORY, Merge::Replace),
-            "what has to be reached, all of it at once",
+            "recovery conditions that win a rehearsal",
         ),
     ],
 };
@@ -90,182 +95,170 @@ pub(crate) static ROOT: TableSpec = TableSpec {
 const EXTENDS: Field = optional(
     "extends",
     Kind::Path,
-    "another scenario, by path or by name, that this one changes: tables merge by key; \
-     producers, topics and consumers by name, brokers by id, links by pair; load, script, \
-     timeline, expect, alert, step and victory replace the other's",
+    "path or built-in name of a base scenario. Tables merge by key; producers, topics and \
+     consumers by name, brokers by id, and links by endpoints. Arrays of load, script, quota, \
+     timeline, expect, alert, step and victory replace those of the base",
 );
 
 pub(crate) static SCENARIO: TableSpec = TableSpec {
     name: "[scenario]",
-    help: "The run itself",
+    help: "Run settings",
     fields: &[
         EXTENDS,
-        default("format", Kind::Whole(1, 1), "1", "version of this format"),
-        required("title", Kind::Text, "a few words"),
+        default("format", Kind::Whole(1, 1), "1", "scenario format version"),
+        required("title", Kind::Text, "short title"),
         optional(
             "description",
             Kind::Text,
-            "what there is to see, in a paragraph",
+            "one paragraph on what the scenario demonstrates",
         ),
         optional(
             "level",
             Kind::Word(&["beginner", "intermediate", "advanced"]),
-            "how much Kafka it takes to follow",
+            "Kafka experience that the scenario assumes",
         ),
-        required(
-            "duration",
-            DURATION,
-            "how long the run takes in simulated time",
-        ),
+        required("duration", DURATION, "length of the run in simulated time"),
         default(
             "seed",
             Kind::Whole(0, u64::MAX as i128),
             "1",
-            "seed of every random draw",
+            "random seed; the same seed gives the same run",
         ),
         default(
             "kafka",
             Kind::Version,
             "4.3",
-            "behaviour line of brokers and clients",
+            "Kafka version of the brokers, and the default for Java clients",
         ),
         default(
             "start",
             Kind::Instant,
             "2026-01-01T00:00:00Z",
-            "what simulated wall clocks show at the start",
+            "simulated wall-clock time at the start of the run",
         ),
-        default(
-            "sample",
-            DURATION,
-            "100ms",
-            "every how long sampled figures are taken",
-        ),
+        default("sample", DURATION, "100ms", "metric sampling interval"),
         default(
             "blind",
             Kind::Flag,
             "false",
-            "whether a rehearsal hides title, timeline and cause until its debrief",
+            "hide the title, timeline and root cause of a rehearsal until its debrief",
         ),
     ],
 };
 
 pub(crate) static CLUSTER: TableSpec = TableSpec {
     name: "[cluster]",
-    help: "The brokers and what lies between",
+    help: "Broker and network defaults",
     fields: &[
         optional(
             "brokers",
             Kind::Whole(1, BROKERS_MAX as i128),
-            "how many, with ids from 1; [[broker]] tables give single ones their own values, or \
-             stand alone",
+            "number of brokers, with ids from 1; omit it to define each broker in a [[broker]] \
+             table",
         ),
         optional(
             "link",
             Kind::Table(&LINK_DEFAULT),
-            "the link between every pair",
+            "default settings of all network links",
         ),
         optional(
             "append-rate",
             BYTE_RATE,
-            "what one broker's disk takes, as leader and as follower together; without it a disk \
-             holds nothing up",
+            "disk write throughput per broker, shared by leader and follower appends; unlimited \
+             by default",
         ),
         default(
             "request-time",
             DURATION,
             "100us",
-            "time a broker spends on one Produce request; others take none",
+            "processing time per Produce request; other requests take no time",
         ),
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_SECTION,
-        optional(
-            "config",
-            Kind::Kafka,
-            "broker configuration by its real names",
-        ),
+        optional("config", Kind::Kafka, "Kafka broker properties"),
         default(
             "transaction-version",
             Kind::Whole(1, 2),
             "2",
-            "the finalized feature transaction.version: how clients from 4.0 on run transactions",
+            "finalized `transaction.version` feature, which selects the transaction protocol of \
+             clients from 4.0",
         ),
         default(
             "next-producer-id",
             Kind::Whole(0, (i64::MAX / 2) as i128),
             "0",
-            "the first producer id that the controller gives away",
+            "first producer id that the controller assigns",
         ),
         optional(
             "controllers",
             Kind::List(&Kind::Whole(0, i32::MAX as i128)),
-            "brokers that are controllers too (process.roles=broker,controller), by id, the first \
-             active at the start; without it controllers are machines of their own that never fail",
+            "ids of brokers with process.roles=broker,controller; the first starts as the \
+             active controller. By default, controllers are dedicated nodes that never fail",
         ),
         default(
             "moved-leader",
             Kind::Word(&["named", "unnamed"]),
             "named",
-            "what a broker that does not lead says of who does: its name since 3.7 (KIP-951), \
-             nothing before; all else is as in the line of `kafka`",
+            "whether a NOT_LEADER_OR_FOLLOWER response names the current leader (KIP-951, since \
+             Kafka 3.7)",
         ),
     ],
 };
 
 static BROKER: TableSpec = TableSpec {
     name: "[[broker]]",
-    help: "One broker; what is absent is the cluster's",
+    help: "One broker. Omitted keys default to those of [cluster]",
     fields: &[
-        required("id", Kind::Whole(0, i32::MAX as i128), "Kafka's node id"),
-        optional("rack", Kind::Name, "broker.rack"),
-        optional("append-rate", BYTE_RATE, "what its disk takes"),
+        required(
+            "id",
+            Kind::Whole(0, i32::MAX as i128),
+            "the broker's `node.id`",
+        ),
+        optional("rack", Kind::Name, "the broker's `broker.rack`"),
+        optional("append-rate", BYTE_RATE, "disk write throughput"),
         optional(
             "request-time",
             DURATION,
-            "time it spends on one Produce request",
+            "processing time per Produce request",
         ),
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_SECTION,
-        optional(
-            "config",
-            Kind::Kafka,
-            "broker configuration by its real names",
-        ),
+        optional("config", Kind::Kafka, "Kafka broker properties"),
     ],
 };
 
 /// Fields of a link, with its defaults.
 static LINK_DEFAULT: TableSpec = TableSpec {
     name: "link = { … }",
-    help: "The link between every pair that no [[link]] names",
+    help: "Network settings of every link without a [[link]] table",
     fields: &[
-        default("rtt", DURATION, "1ms", "time there and back"),
+        default("rtt", DURATION, "1ms", "round-trip time"),
         default(
             "jitter",
             DURATION,
             "0s",
-            "upper bound of a random extra delay per message",
+            "maximum random extra delay per message",
         ),
         default(
             "bandwidth",
             BYTE_RATE,
             "1Gbit/s",
-            "bytes or bits per second in each direction",
+            "bandwidth in each direction",
         ),
         default(
             "loss",
             SHARE,
             "0",
-            "share of messages that TCP has to send again, and are late",
+            "fraction of messages delayed by TCP retransmission",
         ),
     ],
 };
 
 static LINK: TableSpec = TableSpec {
     name: "[[link]]",
-    help: "The link of one pair; what is absent is the cluster's",
+    help: "One network link. Omitted keys default to those of `cluster.link`",
     fields: &[
         required(
             "between",
@@ -273,23 +266,16 @@ static LINK: TableSpec = TableSpec {
                 Kind::Text,
                 Kind::Whole(0, i32::MAX as i128),
             ])),
-            "the two ends: a producer's name, a broker's id, \"controller\" or \"*\"",
+            "two endpoints, each a producer, a consumer group, a broker id, \"controller\" or \
+             \"*\"",
         ),
-        optional("rtt", DURATION, "time there and back"),
-        optional(
-            "jitter",
-            DURATION,
-            "upper bound of a random extra delay per message",
-        ),
-        optional(
-            "bandwidth",
-            BYTE_RATE,
-            "bytes or bits per second in each direction",
-        ),
+        optional("rtt", DURATION, "round-trip time"),
+        optional("jitter", DURATION, "maximum random extra delay per message"),
+        optional("bandwidth", BYTE_RATE, "bandwidth in each direction"),
         optional(
             "loss",
             SHARE,
-            "share of messages that TCP has to send again, and are late",
+            "fraction of messages delayed by TCP retransmission",
         ),
     ],
 };
@@ -298,18 +284,18 @@ static TOPIC: TableSpec = TableSpec {
     name: "[[topic]]",
     help: "One topic",
     fields: &[
-        required("name", Kind::Name, "Kafka's topic name"),
+        required("name", Kind::Name, "topic name"),
         default(
             "partitions",
             Kind::Whole(1, PARTITIONS_MAX as i128),
             "1",
-            "how many partitions",
+            "number of partitions",
         ),
         default(
             "replication-factor",
             Kind::Whole(1, BROKERS_MAX as i128),
             "1",
-            "how many brokers hold each partition",
+            "number of replicas per partition",
         ),
         optional(
             "leaders",
@@ -329,50 +315,51 @@ static TOPIC: TableSpec = TableSpec {
         optional(
             "start-offsets",
             Kind::Numbered(&Kind::Whole(0, i64::MAX as i128)),
-            "first offset of some partitions' logs: { 2 = 40 }",
+            "initial log offset by partition number, such as { 2 = 40 }",
         ),
         optional(
             "history",
             Kind::Word(&["records", "batches", "sums"]),
-            "how much of its logs is kept; by default records where scripts, traced keys, \
-             compaction or a log expectation need them, else sums",
+            "log detail to keep: every record, every batch, or only totals; \"records\" by \
+             default if scripts, traced keys, compaction or a log expectation need it, \
+             otherwise \"sums\"",
         ),
-        optional(
-            "config",
-            Kind::Kafka,
-            "topic configuration by its real names",
-        ),
+        optional("config", Kind::Kafka, "Kafka topic properties"),
     ],
 };
 
 static QUOTA: TableSpec = TableSpec {
     name: "[[quota]]",
-    help: "How much some clients may send to each broker; of several that fit, the most specific \
-           one holds",
+    help: "A producer quota, enforced per broker. The most specific matching quota applies",
     fields: &[
         optional(
             "client-id",
             Kind::Text,
-            "a client.id, or \"<default>\" for all others; who shares one shares its quota",
+            "a `client.id`, or `<default>` for all others; clients with the same id share the \
+             quota",
         ),
         optional(
             "user",
             Kind::Text,
-            "a user, or \"<default>\"; here everybody is ANONYMOUS",
+            "a user principal, or `<default>`; all simulated clients are ANONYMOUS",
         ),
         required(
             "producer-byte-rate",
             BYTE_RATE,
-            "producer_byte_rate: bytes of requests per second",
+            "the `producer_byte_rate`, in request bytes per second",
         ),
     ],
 };
 
 static TIMELINE: TableSpec = TableSpec {
     name: "[[timeline]]",
-    help: "What happens when",
+    help: "A scheduled command",
     fields: &[
-        required("at", DURATION, "when, from the start of the run"),
-        required("do", Kind::Command, "a command as typed at ':' in the app"),
+        required("at", DURATION, "time since the start of the run"),
+        required(
+            "do",
+            Kind::Command,
+            "command to run, as typed at the `:` prompt",
+        ),
     ],
 };

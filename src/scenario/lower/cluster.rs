@@ -41,13 +41,16 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
         } else if !ids.contains(&id) {
             let count = ids.len();
             world.problem(
-                Problem::new(format!("there is no broker {id}"))
+                Problem::new(format!("unknown broker {id}"))
                     .at(
                         broker.place_of("id"),
-                        format!("the cluster has 1 to {count}"),
+                        format!("expected an id from 1 to {count}"),
                     )
-                    .at(cluster.place_of("brokers"), "because of this")
-                    .hint("raise `brokers`, or leave it out and write a [[broker]] for each"),
+                    .at(cluster.place_of("brokers"), "broker count set here")
+                    .hint(
+                        "increase `brokers`, or remove it and define each broker in a \
+                           [[broker]] table",
+                    ),
             );
         }
     }
@@ -95,7 +98,7 @@ fn broker(
     let append_rate = rate.byte_rate("append-rate");
     if append_rate == Some(0) {
         let problem = Problem::new("`append-rate` is zero");
-        world.problem(problem.at(rate.place_of("append-rate"), "expected more than nothing"));
+        world.problem(problem.at(rate.place_of("append-rate"), "must be greater than 0"));
     }
 
     if let Some(own) = own {
@@ -134,17 +137,17 @@ pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<Broker
             .map(|broker| broker.id.to_string())
             .position(|known| known == id);
         let Some(at) = at.map(|at| BrokerIndex(at as u16)) else {
-            let problem = Problem::new(format!("there is no broker {id}"));
+            let problem = Problem::new(format!("unknown broker {id}"));
             world.problem(
                 problem
-                    .at(item.place, "a controller here is a broker, too")
-                    .hint("without `controllers` they are machines of their own that never fail"),
+                    .at(item.place, "expected a broker id")
+                    .hint("remove `controllers` to use dedicated controllers that never fail"),
             );
             continue;
         };
         if found.contains(&at) {
-            let problem = Problem::new(format!("broker {id} is twice in `controllers`"));
-            world.problem(problem.at(item.place, "once is enough"));
+            let problem = Problem::new(format!("duplicate broker {id} in `controllers`"));
+            world.problem(problem.at(item.place, "remove this entry"));
             continue;
         }
         found.push(at);
@@ -203,7 +206,7 @@ pub(super) fn links(
         let link = link(world, fields, default);
         let ends = fields.items("between");
         let [a, b] = ends else {
-            let problem = Problem::new("a link is between two ends");
+            let problem = Problem::new("`between` requires exactly two endpoints");
             world.problem(problem.at(fields.place_of("between"), "expected [A, B]"));
             continue;
         };
@@ -238,8 +241,8 @@ fn link(world: &mut World<'_>, fields: Fields<'_>, default: LinkConfig) -> LinkC
     if bandwidth == Some(0) {
         world.problem(
             Problem::new("`bandwidth` is zero")
-                .at(fields.place_of("bandwidth"), "expected more than nothing")
-                .hint("a link that passes nothing is a command: link cut A B"),
+                .at(fields.place_of("bandwidth"), "must be greater than 0")
+                .hint("to block traffic, add `link cut A B` to the timeline"),
         );
     }
     LinkConfig {
@@ -294,14 +297,14 @@ fn peers(world: &mut World<'_>, fields: Fields<'_>, name: &str) -> Vec<Peer> {
         let ids = ids.iter().map(String::as_str);
         let known: Vec<&str> = producers.chain(groups).chain(ids).collect();
         let near = nearest(name, known.iter().copied()).filter(|near| near.len() > 1);
-        let problem = Problem::new(format!("a link cannot end at `{name}`"))
+        let problem = Problem::new(format!("unknown link endpoint `{name}`"))
             .at(
                 fields.place_of("between"),
-                "no producer, no consumer group, no broker, not \"controller\" or \"*\"",
+                "expected a producer, a consumer group, a broker id, \"controller\" or \"*\"",
             )
             .maybe(near);
         let few = known.len() <= 12;
-        let hint = format!("there are {}", listed(&known, "and"));
+        let hint = format!("available: {}", listed(&known, "and"));
         world.problem(if few { problem.hint(hint) } else { problem });
     }
     found

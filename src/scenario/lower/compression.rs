@@ -123,8 +123,8 @@ fn note_unknown(
     let loads = fields.tables("load");
     for (load, place) in producer.loads.iter().zip(loads) {
         if is_unknown(load) {
-            let note = Problem::new("nothing is known of what these values are made of");
-            let label = "compressed, they stay as large as they are";
+            let note = Problem::new("the compression ratio of these values is unknown");
+            let label = "treated as incompressible";
             let hint = "value = { sample = \"file\" }, or { bytes = 1024, compresses-to = 0.3 }";
             let note = note.at(place.place_of("value"), label).hint(hint);
             world.findings.note(note);

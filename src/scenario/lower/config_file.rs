@@ -62,7 +62,7 @@ pub(super) fn import(
     };
     let summary = match &imported.mismatch {
         // Not an error, because format 1 loads such a scenario.
-        Some(why) => Some(format!("NOT APPLIED, the defaults hold: {why}")),
+        Some(why) => Some(format!("NOT APPLIED, using the defaults: {why}")),
         None => (!is_expected).then(|| format!("read as {}{client}", imported.format)),
     };
     for note in summary.iter().chain(&imported.notes) {
@@ -100,7 +100,7 @@ fn read(
     let imported = imported.map_err(|why| Problem::new(format!("{name}: {why}")))?;
     if imported.settings.len() > CONFIG_KEYS_MAX {
         return Err(Problem::new(format!(
-            "{name}: a configuration has at most {CONFIG_KEYS_MAX} keys"
+            "{name}: too many configuration keys (limit: {CONFIG_KEYS_MAX})"
         )));
     }
     let mut places = vec![None; imported.settings.len()];

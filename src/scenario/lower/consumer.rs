@@ -31,12 +31,12 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
             continue;
         }
         let place = fields.place_of("group");
-        let title = format!("a consumer group cannot be called `{name}`");
+        let title = format!("invalid consumer group name `{name}`");
         if is_reserved(name) {
-            let label = "in commands this names a broker or the controller";
+            let label = "reserved for brokers and the controller";
             world.problem(Problem::new(title).at(place, label));
         } else if world.producers.iter().any(|producer| producer == name) {
-            let label = "in commands this names a producer";
+            let label = "already used by a producer";
             world.problem(Problem::new(title).at(place, label));
         }
         world.groups.push((name.to_owned(), 0));
@@ -100,11 +100,11 @@ fn members(world: &mut World<'_>, plan: &Plan<'_>) -> ConsumerConfig {
     let fields = plan.fields;
     let rate = fields.record_rate("rate").filter(|_| fields.has("rate"));
     if rate == Some(0) {
-        let problem = Problem::new("`rate` is nothing");
+        let problem = Problem::new("`rate` is zero");
         world.problem(
             problem
                 .at(fields.place_of("rate"), "expected more than 0 records/s")
-                .hint("a consumer that does not read is a command: consumer pause GROUP"),
+                .hint("to stop consuming, add `consumer pause GROUP` to the timeline"),
         );
     }
     ConsumerConfig {
@@ -119,7 +119,7 @@ fn members(world: &mut World<'_>, plan: &Plan<'_>) -> ConsumerConfig {
 }
 
 fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
-    const WAITS: &str = "the consumer reads nothing until it is there";
+    const WAITS: &str = "the consumer receives no records until the topic is created";
     let place = fields.place_of("topic");
     let mut topics: Vec<TopicIndex> = match fields.text("topic") {
         Some(name) => vec![world.topic_that(name, place, WAITS)],
@@ -176,8 +176,8 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ConsumerSettings {
     if let Some(id) = settings.get("group.id")
         && Some(id.value.as_str()) != fields.text("group")
     {
-        let problem = Problem::new("`group.id` is not what `group` says");
-        let label = "leave it out: `group` is group.id";
+        let problem = Problem::new("`group.id` conflicts with `group`");
+        let label = "remove it; `group` sets group.id";
         world.problem(problem.at(id.place, label));
     }
     settings

@@ -21,18 +21,16 @@ impl Dialect {
     /// What becomes of records for a topic that the cluster does not have.
     pub(super) const fn of_unknown_topic(self) -> &'static str {
         match self {
-            Self::Java => "send() waits for its metadata, up to max.block.ms",
-            Self::Librdkafka(_) => {
-                "messages wait for it, for topic.metadata.propagation.max.ms, and then fail"
-            }
+            Self::Java => "send() blocks on metadata for up to max.block.ms",
+            Self::Librdkafka(_) => "messages fail after topic.metadata.propagation.max.ms",
         }
     }
 
     /// What becomes of records for a partition that the topic does not have.
     pub(super) const fn of_unknown_partition(self) -> &'static str {
         match self {
-            Self::Java => "send() waits for this one, up to max.block.ms",
-            Self::Librdkafka(_) => "messages for this one fail (_UNKNOWN_PARTITION)",
+            Self::Java => "send() to this partition blocks for up to max.block.ms",
+            Self::Librdkafka(_) => "messages for this partition fail with _UNKNOWN_PARTITION",
         }
     }
 }
@@ -43,7 +41,7 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
         return world.kafka;
     };
     if let Err(problem) = check_java(version) {
-        world.problem(problem.at(fields.place_of("version"), "not known"));
+        world.problem(problem.at(fields.place_of("version"), "not supported"));
     }
     version
 }
@@ -62,15 +60,15 @@ pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> Rdk
     let Err(problem) = check_rdkafka(version) else {
         return version;
     };
-    world.problem(problem.at(fields.place_of("version"), "not known"));
+    world.problem(problem.at(fields.place_of("version"), "not supported"));
     RdkafkaVersion::DEFAULT
 }
 
 pub(super) fn check_java(version: KafkaVersion) -> Result<(), Problem> {
     let (oldest, newest) = (KafkaVersion::OLDEST_CLIENT, KafkaVersion::NEWEST);
     version.is_supported_client().then_some(()).ok_or_else(|| {
-        Problem::new(format!("Java client {version} cannot be simulated")).hint(format!(
-            "clients from {oldest} to {newest} are known, and librdkafka is another `client`"
+        Problem::new(format!("unsupported Java client version {version}")).hint(format!(
+            "supported versions: {oldest} to {newest}; for librdkafka, set `client`"
         ))
     })
 }
@@ -78,7 +76,7 @@ pub(super) fn check_java(version: KafkaVersion) -> Result<(), Problem> {
 pub(super) fn check_rdkafka(version: RdkafkaVersion) -> Result<(), Problem> {
     let (oldest, newest) = (RdkafkaVersion::OLDEST, RdkafkaVersion::NEWEST);
     version.is_supported().then_some(()).ok_or_else(|| {
-        Problem::new(format!("librdkafka {version} cannot be simulated"))
-            .hint(format!("releases from {oldest} to {newest} are known"))
+        Problem::new(format!("unsupported librdkafka version {version}"))
+            .hint(format!("supported versions: {oldest} to {newest}"))
     })
 }

@@ -57,13 +57,13 @@ fn from_table(world: &mut World<'_>, fields: &Fields<'_>) -> KeyConfig {
     let used: Vec<&str> = forms.into_iter().filter(|form| fields.has(form)).collect();
     let [form] = used[..] else {
         let problem = match used[..] {
-            [] => Problem::new("`key` does not say which keys").at(fields.place, ""),
-            [.., last] => Problem::new("`key` says twice which keys").at(
+            [] => Problem::new("`key` has no distribution").at(fields.place, ""),
+            [.., last] => Problem::new("`key` has more than one distribution").at(
                 fields.place_of(last),
-                format!("and `{}` stands there too", used[0]),
+                format!("conflicts with `{}`", used[0]),
             ),
         };
-        world.problem(problem.hint("exactly one of uniform, zipf, cycle, weighted and file"));
+        world.problem(problem.hint("set exactly one of uniform, zipf, cycle, weighted and file"));
         return none();
     };
     let serializer = match fields.text("as") {
@@ -106,18 +106,18 @@ fn serialized(world: &mut World<'_>, texts: Option<Texts>, serializer: KeySerial
 /// Keys of the table that mean nothing with this form.
 fn misplaced(world: &mut World<'_>, fields: &Fields<'_>, form: &str, serializer: KeySerializer) {
     if fields.has("count") && form != "zipf" {
-        let problem = Problem::new(format!("`count` does not go with `{form}`"));
-        let label = format!("`{form}` says how many");
+        let problem = Problem::new(format!("`count` cannot be combined with `{form}`"));
+        let label = format!("`{form}` sets the number of keys");
         world.problem(problem.at(fields.place_of("count"), label));
     }
     let is_numbered = matches!(form, "uniform" | "cycle" | "zipf");
     let is_number = is_number(serializer);
     if fields.has("format") && (!is_numbered || is_number) {
-        let problem = Problem::new("`format` has nothing to format here");
+        let problem = Problem::new("`format` does not apply to these keys");
         let label = if is_number {
-            "the keys are the numbers themselves"
+            "the keys are serialized as integers"
         } else {
-            "keys are given"
+            "the keys are listed explicitly"
         };
         world.problem(problem.at(fields.place_of("format"), label));
     }
@@ -167,9 +167,9 @@ fn format<'a>(world: &mut World<'_>, fields: &Fields<'a>, count: u32) -> &'a str
     let place = fields.place_of("format");
     if count > 1 && !format.contains(NUMBER) {
         let problem = Problem::new("`format` makes every key the same");
-        world.problem(problem.at(place, "expected {n} in it, the key's number"));
+        world.problem(problem.at(place, "must contain {n}, the key number"));
     } else if format.replace(NUMBER, "").contains(['{', '}']) {
-        let note = Problem::new("`format` knows only {n}; other braces stay as they are");
+        let note = Problem::new("`format` only substitutes {n}; other braces are literal");
         world.findings.note(note.at(place, ""));
     }
     format
@@ -179,7 +179,7 @@ fn format<'a>(world: &mut World<'_>, fields: &Fields<'a>, count: u32) -> &'a str
 fn zipf(world: &mut World<'_>, fields: &Fields<'_>, serializer: KeySerializer) -> Option<Texts> {
     let exponent = fields.number("zipf").unwrap_or(1.0);
     if !fields.has("count") {
-        let problem = Problem::new("`zipf` does not say how many keys");
+        let problem = Problem::new("`zipf` requires `count`");
         let place = fields.place_of("zipf");
         world.problem(
             problem
@@ -257,7 +257,7 @@ fn weighted(
 fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoice {
     if !weights.iter().any(|weight| *weight > 0.0) && !weights.is_empty() {
         let problem = Problem::new("all weights are zero");
-        world.problem(problem.at(place, "one must be above 0"));
+        world.problem(problem.at(place, "at least one must be greater than 0"));
     }
     let is_even = weights
         .windows(2)
@@ -272,7 +272,7 @@ fn choice_by(world: &mut World<'_>, weights: Vec<f64>, place: Place) -> KeyChoic
 fn unfit_key(text: &str, unfit: Unfit, place: Place) -> Problem {
     let problem = Problem::new(format!("the key `{}` {unfit}", escaped(text)));
     let kind = Kind::Whole(i128::from(i64::MIN), i128::from(i64::MAX));
-    problem.at(place, "because of `as`").hint(format!(
+    problem.at(place, "required by `as`").hint(format!(
         "`as` = \"int32\" or \"int64\" takes {}",
         described(&kind)
     ))

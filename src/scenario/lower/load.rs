@@ -75,7 +75,8 @@ fn transaction(world: &mut World<'_>, fields: &Fields<'_>) -> Option<LoadTransac
         (Some(records), None) => TransactionEnd::Records(records),
         (None, Some(every)) if every > SimSpan::ZERO => TransactionEnd::Every(every),
         _ => {
-            let problem = Problem::new("a transaction ends in one way");
+            let problem =
+                Problem::new("`transaction` requires either `records` or a non-zero `every`");
             let label = "expected { records = 500 } or { every = \"1s\" }";
             world.problem(problem.at(table.place, label));
             return None;
@@ -90,17 +91,17 @@ fn transaction(world: &mut World<'_>, fields: &Fields<'_>) -> Option<LoadTransac
 /// The topic that a load copies.
 fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Option<TopicIndex> {
     let place = fields.place_of("replay");
-    let source = world.topic_that(fields.text("replay")?, place, "there is nothing to copy");
+    let source = world.topic_that(fields.text("replay")?, place, "no records to replay");
     let exists = world
         .topics
         .get(source.index())
         .is_some_and(|topic| topic.existing.is_some());
     if source == topic {
-        let problem = Problem::new("a load cannot copy a topic into itself");
+        let problem = Problem::new("`replay` and `topic` must differ");
         world.problem(problem.at(place, "expected another topic"));
     } else if !exists {
-        let problem = Problem::new("there is no such topic to copy");
-        world.problem(problem.at(place, "expected a topic of the cluster"));
+        let problem = Problem::new("unknown `replay` topic");
+        world.problem(problem.at(place, "expected an existing topic"));
     }
     let others = [
         "key",
@@ -111,16 +112,19 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
         "on-failed",
     ];
     for other in others.into_iter().filter(|other| fields.has(other)) {
-        let problem = Problem::new(format!("a load with `replay` takes no `{other}`"));
-        let label = "keys, values and their order are those of the topic that is copied";
+        let problem = Problem::new(format!("`replay` cannot be combined with `{other}`"));
+        let label = "keys, values and order come from the source topic";
         world.problem(problem.at(fields.place_of(other), label));
     }
     if fields
         .whole::<u32>("threads")
         .is_some_and(|threads| threads > 1)
     {
-        let problem = Problem::new("a load with `replay` has one thread");
-        world.problem(problem.at(fields.place_of("threads"), "several would break the order"));
+        let problem = Problem::new("`replay` requires `threads = 1`");
+        world.problem(problem.at(
+            fields.place_of("threads"),
+            "multiple threads would reorder records",
+        ));
     }
     Some(source)
 }
@@ -135,7 +139,9 @@ fn explicit_partition(world: &mut World<'_>, fields: &Fields<'_>, topic: usize, 
     if let (Some(partition), Some(count)) = (fields.whole::<usize>("partition"), partitions)
         && partition >= count
     {
-        let note = Problem::new(format!("the topic has {count} partitions, from 0"));
+        let note = Problem::new(format!(
+            "`partition` is out of range: the topic has {count} partitions, numbered from 0"
+        ));
         let label = dialect.of_unknown_partition();
         world
             .findings
@@ -153,8 +159,8 @@ fn rate(world: &mut World<'_>, fields: &Fields<'_>) -> Rate {
             let problem = Problem::new("`rate` is zero");
             world.problem(
                 problem
-                    .at(fields.place_of("rate"), "expected more than nothing")
-                    .hint("a load that starts later: rate = [{ from = \"10s\", rate = 1000 }]"),
+                    .at(fields.place_of("rate"), "must be greater than 0")
+                    .hint("to delay the load, use rate = [{ from = \"10s\", rate = 1000 }]"),
             );
         }
         return Rate::Steps(vec![RateStep {
@@ -171,8 +177,8 @@ fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) 
     for step in steps {
         let from = world.moment(step, "from").unwrap_or(SimTime::ZERO);
         if lowered.last().is_some_and(|last| last.from >= from) {
-            let problem = Problem::new("steps of `rate` are not in the order of time");
-            world.problem(problem.at(step.place, "not after the one before"));
+            let problem = Problem::new("`rate` steps are not in chronological order");
+            world.problem(problem.at(step.place, "must start after the previous step"));
         }
         lowered.push(RateStep {
             from,
@@ -184,8 +190,8 @@ fn rate_steps(world: &mut World<'_>, fields: &Fields<'_>, steps: &[Fields<'_>]) 
         .iter()
         .all(|step| step.micro_records_per_second == 0);
     if fields.has("rate") && is_silent && world.findings.is_clean() {
-        let problem = Problem::new("`rate` is zero all the time");
-        world.problem(problem.at(fields.place_of("rate"), "expected more than nothing"));
+        let problem = Problem::new("`rate` is zero in every step");
+        world.problem(problem.at(fields.place_of("rate"), "must be greater than 0"));
     }
     lowered
 }
@@ -219,10 +225,10 @@ fn throttle(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Throttle> {
     let Some(metric) = ProducerMetric::from_name(name) else {
         let known = ProducerMetric::ALL.iter().map(|metric| metric.name());
         let near = crate::text::strings::nearest(name, known);
-        let problem = Problem::new(format!("a producer has no metric `{name}`"));
+        let problem = Problem::new(format!("unknown producer metric `{name}`"));
         world.problem(
             problem
-                .at(table.place_of("metric"), "not known")
+                .at(table.place_of("metric"), "not supported")
                 .maybe(near),
         );
         return None;

@@ -33,8 +33,8 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
     for fields in root.tables("producer") {
         let name = fields.text("name").unwrap_or("?");
         if is_reserved(name) {
-            let label = "in commands this names a broker or the controller";
-            let problem = Problem::new(format!("a producer cannot be called `{name}`"));
+            let label = "reserved for brokers and the controller";
+            let problem = Problem::new(format!("invalid producer name `{name}`"));
             world.problem(problem.at(fields.place_of("name"), label));
         }
         let names: Vec<String> = match fields.whole::<u32>("count") {
@@ -50,9 +50,12 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
             let other = first_at.insert(name.clone(), fields);
             if let Some(other) = other.filter(|other| other.has("count") || fields.has("count")) {
                 world.problem(
-                    Problem::new(format!("two producers are called `{name}`"))
-                        .at(fields.place_of("name"), "again here, with its `count`")
-                        .at(other.place_of("name"), "first here"),
+                    Problem::new(format!("duplicate producer name `{name}`"))
+                        .at(
+                            fields.place_of("name"),
+                            "duplicate after `count` is expanded",
+                        )
+                        .at(other.place_of("name"), "first defined here"),
                 );
             }
         }
@@ -90,7 +93,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
     if threads > THREADS_MAX {
         let most = THREADS_MAX as usize;
         world.problem(too_many(
-            "threads over all loads of a producer",
+            "threads across the loads of a producer",
             most,
             fields.place,
         ));
@@ -100,7 +103,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
         let note = Problem::new(format!("producer `{name}` sends nothing"));
         world
             .findings
-            .note(note.at(fields.place, "neither load nor script"));
+            .note(note.at(fields.place, "no load or script"));
     }
     let first = ProducerConfig {
         name: String::new(),
@@ -132,10 +135,10 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
 fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Option<Monitor> {
     let table = fields.table("monitor")?;
     if dialect != Dialect::Java {
-        let problem = Problem::new("librdkafka's statistics are emitted, and not read");
+        let problem = Problem::new("`monitor` is not supported by librdkafka");
         world.problem(
             problem
-                .at(fields.place_of("monitor"), "for a Java client only")
+                .at(fields.place_of("monitor"), "Java client only")
                 .hint("set config.statistics.interval.ms"),
         );
         return None;
@@ -208,21 +211,25 @@ fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig
     let tables = fields.tables("load");
     let says = |load: &Fields<'_>| load.has("transaction");
     for load in tables.iter().filter(|load| says(load) && !is_transactional) {
-        let problem = Problem::new("a load has transactions, and its producer has none");
+        let problem = Problem::new("`transaction` requires a transactional producer");
         let place = load.place_of("transaction");
-        let hint = "give the producer a config.transactional.id";
-        world.problem(problem.at(place, "without a transactional.id").hint(hint));
+        let hint = "set config.transactional.id on the producer";
+        world.problem(
+            problem
+                .at(place, "the producer has no transactional.id")
+                .hint(hint),
+        );
     }
     let Some(first) = tables.first() else { return };
     if is_transactional && !tables.iter().any(says) {
         let problem = Problem::new("a load of a transactional producer needs `transaction`");
-        let hint = "such as transaction = { records = 500 }";
-        let label = "nobody says when its transactions end";
+        let hint = "for example, transaction = { records = 500 }";
+        let label = "no commit interval is set";
         world.problem(problem.at(first.place, label).hint(hint));
     }
     for load in tables.iter().filter(|load| says(load)).skip(1) {
-        let problem = Problem::new("the loads of a producer share its transactions");
-        let label = "said already by an earlier load";
+        let problem = Problem::new("`transaction` can be set on only one load per producer");
+        let label = "already set by an earlier load";
         world.problem(problem.at(load.place_of("transaction"), label));
     }
 }
@@ -238,12 +245,12 @@ fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientCo
         return;
     }
     let title = format!(
-        "`__transaction_state` wants {factor} replicas, and there are {brokers} brokers: \
+        "`__transaction_state` needs {factor} replicas but the cluster has {brokers} broker(s): \
          init_transactions will time out"
     );
-    let note = Problem::new(title).at(fields.place, "transactional, in this cluster");
-    let hint = "set config.transaction.state.log.replication.factor of the [cluster], and \
-                config.transaction.state.log.min.isr with it";
+    let note = Problem::new(title).at(fields.place, "this producer is transactional");
+    let hint = "lower config.transaction.state.log.replication.factor and \
+                config.transaction.state.log.min.isr in [cluster]";
     world.findings.note(note.hint(hint));
 }
 
@@ -283,9 +290,11 @@ fn rack(
     let is_known = config::java::find(KEY).is_some_and(|key| key.is_known_to(version));
     if !is_known {
         let note = Problem::new(format!(
-            "`rack` is where the machine stands: a {version} client has no {KEY}"
+            "`rack` only sets the host's location: Java client {version} has no {KEY}"
         ));
-        return world.findings.note(note.at(place, "it came with 4.4"));
+        return world
+            .findings
+            .note(note.at(place, "the property was added in 4.4"));
     }
     let (key, value) = (KEY.to_owned(), rack.to_owned());
     settings.put(Setting {

@@ -24,7 +24,8 @@ pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
             client_id: name("client-id"),
         };
         if entity.user.is_none() && entity.client_id.is_none() {
-            let problem = Problem::new("a quota of nobody").at(fields.place, "");
+            let problem =
+                Problem::new("[[quota]] requires `client-id` or `user`").at(fields.place, "");
             world.problem(problem.hint("client-id = \"NAME\", or \"<default>\" for all others"));
             continue;
         }
@@ -34,7 +35,7 @@ pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
         if producer_byte_rate == 0 {
             let problem = Problem::new("`producer-byte-rate` is zero");
             let place = fields.place_of("producer-byte-rate");
-            world.problem(problem.at(place, "expected more than nothing"));
+            world.problem(problem.at(place, "must be greater than 0"));
             continue;
         }
         quotas.retain(|quota| quota.entity != entity);

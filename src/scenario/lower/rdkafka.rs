@@ -20,7 +20,8 @@ pub(super) fn client(
 ) -> (RdkafkaProducerSettings, Vec<(String, String)>) {
     let version = rdkafka_version(world, fields);
     if fields.has("rack") {
-        let note = Problem::new("`rack` has no effect: only librdkafka's consumers have a rack");
+        let note =
+            Problem::new("`rack` has no effect: librdkafka uses client.rack only for consumers");
         let place = fields.place_of("rack");
         world.findings.note(note.at(place, "client.rack"));
     }
@@ -41,13 +42,9 @@ pub(super) fn client(
 /// `delivery-report` of a client that has no such thing.
 pub(super) fn no_delivery_report(world: &mut World<'_>, fields: &Fields<'_>) {
     if fields.has("delivery-report") {
-        let problem = Problem::new("a Java client always calls back");
+        let problem = Problem::new("`delivery-report` is not supported by the Java client");
         let place = fields.place_of("delivery-report");
-        world.problem(
-            problem
-                .at(place, "for librdkafka only")
-                .hint("leave it out"),
-        );
+        world.problem(problem.at(place, "librdkafka only").hint("remove this key"));
     }
 }
 
@@ -56,12 +53,9 @@ pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Diale
     let place = fields.place_of("poll");
     if dialect == Dialect::Java {
         if fields.has("poll") {
-            let problem = Problem::new("a Java client is not polled: its own thread calls back");
-            world.problem(
-                problem
-                    .at(place, "for librdkafka only")
-                    .hint("leave it out"),
-            );
+            let problem =
+                Problem::new("the Java producer has no `poll`: callbacks run on its I/O thread");
+            world.problem(problem.at(place, "librdkafka only").hint("remove this key"));
         }
         return Polling::Never;
     }
@@ -70,7 +64,8 @@ pub(super) fn polling(world: &mut World<'_>, fields: &Fields<'_>, dialect: Diale
     }
     match fields.duration("poll") {
         Some(SimSpan::ZERO) => {
-            let problem = Problem::new("`poll` is nothing").at(place, "expected some time");
+            let problem =
+                Problem::new("the `poll` interval is zero").at(place, "must be greater than 0");
             world.problem(problem.hint("poll = { every = 1 } polls after every call"));
             Polling::Never
         }
@@ -90,10 +85,11 @@ pub(super) fn check_load(
 ) {
     let Dialect::Librdkafka(reports) = dialect else {
         if on_refused == OnRefused::Block {
-            let problem = Problem::new("a Java client's send() waits by itself");
-            let label = "RD_KAFKA_MSG_F_BLOCK is librdkafka's";
+            let problem =
+                Problem::new("on-refused = \"block\" is not supported by the Java client");
+            let label = "RD_KAFKA_MSG_F_BLOCK is librdkafka only";
             let problem = problem.at(fields.place_of("on-refused"), label);
-            world.problem(problem.hint("it waits for config.max.block.ms, and then refuses"));
+            world.problem(problem.hint("send() already blocks for up to config.max.block.ms"));
         }
         return;
     };
@@ -101,27 +97,27 @@ pub(super) fn check_load(
         && reports != DeliveryReports::None
         && !matches!(polling, Polling::Interval(_))
     {
-        let note = Problem::new("nobody polls while `produce()` waits for room");
+        let note = Problem::new("no thread calls poll() while `produce()` blocks on a full queue");
         let note = note.at(
             fields.place_of("on-refused"),
-            "once it waits, it waits for ever",
+            "deadlocks once the queue is full",
         );
         world
             .findings
-            .note(note.hint("poll = \"100ms\" polls by another thread"));
+            .note(note.hint("poll = \"100ms\" polls from a background thread"));
     }
     if fields.has("throttle") {
-        let problem = Problem::new("`throttle` looks at a Java client's metrics");
+        let problem = Problem::new("`throttle` requires Java client metrics");
         let place = fields.place_of("throttle");
         world.problem(
             problem
-                .at(place, "librdkafka has none")
-                .hint("leave it out"),
+                .at(place, "not available in librdkafka")
+                .hint("remove this key"),
         );
     }
     for (name, harmless, label) in [
-        ("await", "none", "would wait for ever"),
-        ("on-failed", "count", "would never do so"),
+        ("await", "none", "would wait forever"),
+        ("on-failed", "count", "would never be triggered"),
     ] {
         let is_asked = fields.has(name) && fields.text(name) != Some(harmless);
         // A failed message is reported in any case, if there is somebody to hear it.
@@ -140,9 +136,7 @@ pub(super) fn check_load(
 /// What is wrong with waiting for a report that is not given.
 pub(super) const fn unheard(reports: DeliveryReports) -> &'static str {
     match reports {
-        DeliveryReports::None => {
-            "nobody hears what becomes of messages: `delivery-report` is \"none\""
-        }
-        _ => "nobody hears of delivered messages: delivery.report.only.error is true",
+        DeliveryReports::None => "delivery reports are disabled: `delivery-report` is \"none\"",
+        _ => "successful deliveries are not reported: delivery.report.only.error is true",
     }
 }

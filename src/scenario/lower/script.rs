@@ -65,11 +65,11 @@ fn call(
     fields: &Fields<'_>,
     dialect: Dialect,
 ) -> Result<Call, CommandProblem> {
-    let words = words::split(line)
-        .map_err(|open| CommandProblem::new("a quote is not closed", open.range))?;
+    let words =
+        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
     let Some((verb, rest)) = words.split_first() else {
-        let hint = format!("it can be {}", strings::listed(&CALLS, "or"));
-        return Err(CommandProblem::new("an empty call", 0..line.len()).hint(hint));
+        let hint = format!("expected {}", strings::listed(&CALLS, "or"));
+        return Err(CommandProblem::new("empty script call", 0..line.len()).hint(hint));
     };
     let call = match verb.text.as_str() {
         "produce" => {
@@ -77,9 +77,9 @@ fn call(
             return Ok(Call::Produce(record(topic, rest, dialect)?));
         }
         "poll" if dialect == Dialect::Java => {
-            let message = "a Java client is not polled: its own thread calls back";
+            let message = "the Java producer has no `poll`: callbacks run on its I/O thread";
             let problem = CommandProblem::new(message, verb.range.clone());
-            return Err(problem.hint("leave it out, or use client = \"librdkafka\""));
+            return Err(problem.hint("remove the call, or set client = \"librdkafka\""));
         }
         "poll" => return Ok(Call::Poll(timeout(rest)?.unwrap_or(SimSpan::ZERO))),
         "flush" => Call::Flush,
@@ -107,9 +107,9 @@ fn transactional(
     let given = rest.last().filter(|word| word.text.starts_with("timeout="));
     let (rest, limit) = match given {
         Some(word) if dialect == Dialect::Java => {
-            let message = "a Java client's transactional calls take max.block.ms";
+            let message = "transactional calls of the Java client have no `timeout` argument";
             let problem = CommandProblem::new(message, word.range.clone());
-            return Err(problem.hint("leave it out, and set config.max.block.ms"));
+            return Err(problem.hint("set config.max.block.ms instead"));
         }
         Some(word) if !begins => {
             let (last, before) = (std::slice::from_ref(word), &rest[..rest.len() - 1]);
@@ -143,7 +143,7 @@ fn unknown(name: &str, verb: &Word) -> CommandProblem {
     let problem = CommandProblem::new(format!("unknown call `{name}`"), verb.range.clone());
     let near = strings::nearest(name, CALLS);
     problem.maybe(near, || {
-        format!("it can be {}", strings::listed(&CALLS, "or"))
+        format!("expected {}", strings::listed(&CALLS, "or"))
     })
 }
 
@@ -159,7 +159,7 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
         .iter()
         .position(|(name, _)| *name == group.text)
     else {
-        let message = format!("there is no consumer group `{}`", group.text);
+        let message = format!("unknown consumer group `{}`", group.text);
         return Err(CommandProblem::new(message, group.range.clone()).hint(usage));
     };
     let mut offsets = Vec::new();
@@ -174,7 +174,10 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
             ))
         });
         let Some(known) = known else {
-            let message = format!("`{}` is not TOPIC-N=OFFSET of a known topic", word.text);
+            let message = format!(
+                "invalid offset `{}`: expected TOPIC-N=OFFSET with an existing topic",
+                word.text
+            );
             return Err(CommandProblem::new(message, word.range.clone()).hint(usage));
         };
         offsets.push(known);
@@ -185,7 +188,7 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
 fn nothing_more(rest: &[Word]) -> Result<(), CommandProblem> {
     match rest.first() {
         Some(word) => {
-            let message = format!("`{}` does not belong here", word.text);
+            let message = format!("unexpected argument `{}`", word.text);
             Err(CommandProblem::new(message, word.range.clone()))
         }
         None => Ok(()),
@@ -238,7 +241,7 @@ fn record(
             Some(("value", value)) => record.value = Some(value.as_bytes().to_vec()),
             Some(("partition", number)) => match number.parse::<u32>() {
                 Ok(number) => record.partition = Some(number),
-                Err(_) => return problem(format!("`{number}` is not a partition's number")),
+                Err(_) => return problem(format!("invalid partition number `{number}`")),
             },
             Some(("await", "true")) => match dialect {
                 Dialect::Librdkafka(reports) if reports != DeliveryReports::All => {
@@ -247,7 +250,7 @@ fn record(
                 _ => record.await_ack = AwaitAcks::Every(1),
             },
             Some(("await", "false")) => record.await_ack = AwaitAcks::None,
-            _ => return problem(format!("`{}` does not belong here", option.text)),
+            _ => return problem(format!("unexpected argument `{}`", option.text)),
         }
     }
     Ok(record)

@@ -95,7 +95,9 @@ impl Settings {
             let problem = match refused.hint {
                 Some(hint) => problem.hint(hint),
                 None => match setting.and_then(bare_number) {
-                    Some(bare) => problem.hint(format!("Kafka takes bare numbers here: {bare}")),
+                    Some(bare) => problem.hint(format!(
+                        "this Kafka property takes a number without a unit: {bare}"
+                    )),
                     None => problem,
                 },
             };

@@ -30,22 +30,24 @@ pub(super) fn timeline(
             continue;
         };
         if let Some(verb) = screen::verb(line) {
-            let title = format!("`{verb}` is for the screen: it moves nothing in the world");
+            let title =
+                format!("`{verb}` is an interactive command and cannot be used in the timeline");
             let problem = Problem::new(title).at(fields.place_of("do"), "");
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
         match newcomer.map_or_else(|| command::parse_action(line, names), |it| Ok(it.into())) {
             Ok(Action::Command(command)) if config.lacks_place_for(&command) => {
-                let problem = Problem::new("this clones a clone that a later line makes");
-                world.problem(problem.at(fields.place_of("do"), "write it behind that line"));
+                let problem =
+                    Problem::new("cannot clone a producer that a later timeline entry creates");
+                world.problem(problem.at(fields.place_of("do"), "move this entry after that one"));
             }
             // What this tool shows becomes an event.
             Ok(command @ Action::Command(Command::Inquire(Inquiry::Transactions(_)))) => {
                 timeline.extend(at.map(|at| (at, command)));
             }
             Ok(Action::Command(Command::Inquire(_) | Command::Follow { .. })) => {
-                let problem = Problem::new("this command only looks, and nobody sees it here");
+                let problem = Problem::new("this read-only command cannot be used in the timeline");
                 let problem = problem.at(fields.place_of("do"), "");
                 world.problem(problem.hint("type it at the prompt"));
             }

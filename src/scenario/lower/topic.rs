@@ -29,7 +29,7 @@ pub(super) fn topics(world: &mut World<'_>, root: Fields<'_>) {
         if partitions > partitions_left {
             let most = PARTITIONS_MAX as usize;
             let place = fields.place_of("partitions");
-            return world.problem(too_many("partitions over all topics", most, place));
+            return world.problem(too_many("partitions across all topics", most, place));
         }
         partitions_left -= partitions;
         let existing = existing(world, &fields, partitions);
@@ -107,8 +107,8 @@ fn leaders(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Vec<u
             .iter()
             .position(|broker| broker.id.to_string() == id);
         if at.is_none() {
-            let problem = Problem::new(format!("there is no broker {id}"));
-            world.problem(problem.at(item.place, "cannot lead a partition"));
+            let problem = Problem::new(format!("unknown broker {id}"));
+            world.problem(problem.at(item.place, "expected a broker id"));
         }
         named.push(at.unwrap_or(0));
     }
@@ -118,7 +118,7 @@ fn leaders(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Vec<u
         world.problem(Problem::new(title).at(place, format!("expected at most {partitions}")));
     }
     if fields.has("leaders") && named.is_empty() {
-        let problem = Problem::new("`leaders` names nobody");
+        let problem = Problem::new("`leaders` is empty");
         world.problem(problem.at(fields.place_of("leaders"), "expected broker ids"));
     }
     (0..partitions as usize)
@@ -141,7 +141,7 @@ fn start_offsets(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) ->
             continue;
         };
         let Some(slot) = offsets.get_mut(partition as usize) else {
-            let problem = Problem::new(format!("there is no partition {partition}"));
+            let problem = Problem::new(format!("unknown partition {partition}"));
             let last = partitions.saturating_sub(1);
             world.problem(problem.at(entry.key_place, format!("expected 0 to {last}")));
             continue;
@@ -194,17 +194,17 @@ pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[Pr
         }
         let compacts = existing.settings.cleanup_policy.compacts();
         if compacts && existing.history != HistoryDetail::Records {
-            let problem = Problem::new("the cleaner of a compacted topic needs every record");
+            let problem = Problem::new("a compacted topic requires record history");
             world.findings.problem(problem.at(
                 fields.place_of("history"),
-                "expected \"records\", or no `history`",
+                "set \"records\" or remove `history`",
             ));
         }
         if is_named && existing.history != HistoryDetail::Records {
-            let problem = Problem::new("a log expectation needs every record of this topic");
+            let problem = Problem::new("a log expectation requires record history for this topic");
             world.findings.problem(problem.at(
                 fields.place_of("history"),
-                "expected \"records\", or no `history`",
+                "set \"records\" or remove `history`",
             ));
         }
     }

@@ -38,7 +38,10 @@ pub(super) fn values(world: &mut World<'_>, load: &Fields<'_>) -> ValueConfig {
         ["min"] if fields.has("max") => uniform(world, &fields),
         ["sample"] if !fields.has("max") => sample(world, &fields),
         _ => {
-            let problem = Problem::new("`value` must say sizes in one way").at(fields.place, "");
+            let problem = Problem::new(
+                "`value` requires exactly one of `bytes`, `min` with `max`, and `sample`",
+            )
+            .at(fields.place, "");
             let hint = "{ bytes = 1024 }, { min = 100, max = 2000 } or { sample = \"file\" }";
             world.problem(problem.hint(hint));
             ValueConfig::Fixed(DEFAULT_BYTES)
@@ -52,11 +55,11 @@ fn uniform(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
         fields.whole("max").unwrap_or(0),
     );
     if least > most {
-        let problem = Problem::new("`min` is above `max`");
+        let problem = Problem::new("`min` is greater than `max`");
         world.problem(
             problem
                 .at(fields.place_of("min"), "")
-                .at(fields.place_of("max"), "smaller than that"),
+                .at(fields.place_of("max"), "must be at least `min`"),
         );
         return ValueConfig::Fixed(0);
     }
@@ -73,11 +76,14 @@ pub(super) fn compresses_to_ppm(load: &Fields<'_>) -> Option<u32> {
 fn fits(world: &mut World<'_>, fields: &Fields<'_>, name: &str) {
     let has_sample = fields.has("sample");
     let (is_misplaced, label) = match name {
-        "compresses-to" => (has_sample, "a sample is compressed as it is"),
-        _ => (!has_sample, "only a sample's lines are decoded"),
+        "compresses-to" => (
+            has_sample,
+            "the compression ratio is measured from `sample`",
+        ),
+        _ => (!has_sample, "requires `sample`"),
     };
     if fields.has(name) && is_misplaced {
-        let problem = Problem::new(format!("`{name}` has no meaning here"));
+        let problem = Problem::new(format!("`{name}` does not apply here"));
         world.problem(problem.at(fields.place_of(name), label));
     }
 }
@@ -125,7 +131,7 @@ fn sample(world: &mut World<'_>, fields: &Fields<'_>) -> ValueConfig {
             ValueConfig::Sample(values)
         }
         Err(problem) => {
-            world.problem(problem.at(fields.place_of("sample"), "expected a payload in each line"));
+            world.problem(problem.at(fields.place_of("sample"), "expected one payload per line"));
             ValueConfig::Fixed(0)
         }
     }
@@ -140,7 +146,7 @@ fn read(world: &mut World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<
         .is_some()
     {
         return Err(Problem::new(format!(
-            "a sample has at most {LOAD_ENTRIES_MAX} lines"
+            "the sample has too many lines (limit: {LOAD_ENTRIES_MAX})"
         )));
     }
     if line == Line::Detected {
@@ -171,7 +177,9 @@ fn read(world: &mut World<'_>, source: SourceId, line: Line) -> Result<Arc<[Box<
             .decode(text)
             .map(Vec::into_boxed_slice)
             .map_err(|error| {
-                Problem::new(format!("line {number} of the sample is no Base64: {error}"))
+                Problem::new(format!(
+                    "line {number} of the sample is not valid Base64: {error}"
+                ))
             }),
     });
     let values = values.collect::<Result<Vec<Box<[u8]>>, _>>()?;

@@ -59,23 +59,23 @@ fn what_cannot_be_divided_says_why() {
     for (key, why) in [
         (
             "{ cycle = 5, salt = { hottest = 1, over = 8 } }",
-            "`salt` does not go with `cycle`",
+            "`salt` cannot be combined with `cycle`",
         ),
         (
             "{ uniform = 5, as = \"int64\", sub-keys = { count = 8 } }",
-            "`sub-keys` makes text of keys",
+            "`sub-keys` requires string keys",
         ),
         (
             "{ uniform = 5, salt = { hottest = 1, over = 8, format = \"{key}\" } }",
-            "the `format` of `salt` makes different keys the same",
+            "the `format` of `salt` generates duplicate keys",
         ),
         (
             "{ uniform = 5, salt = { hottest = 1, over = 8, format = \"#{n}\" } }",
-            "the `format` of `salt` makes different keys the same",
+            "the `format` of `salt` generates duplicate keys",
         ),
         (
             "{ uniform = 1000, sub-keys = { count = 1001 } }",
-            "`sub-keys` makes too many keys",
+            "`sub-keys` generates too many keys",
         ),
         ("{ uniform = 5, salt = { hottest = 1 } }", "`over`"),
     ] {
@@ -102,5 +102,8 @@ fn a_file_has_a_key_in_each_line_and_its_weight_behind_a_tab() {
     assert_eq!(*choice, KeyChoice::Uniform);
     let text = load_with_keys("a\t1\n\nb\tx\n").unwrap_err();
     let text = text.render(Paint::Plain);
-    assert!(text.contains("line 3 of the file has no weight"), "{text}");
+    assert!(
+        text.contains("line 3 of the file has an invalid or negative weight"),
+        "{text}"
+    );
 }

@@ -141,7 +141,7 @@ fn a_full_queue_can_block_and_a_note_says_what_that_means_without_another_thread
         OnRefused::Block
     );
     assert!(
-        noted(&blocks).contains("nobody polls while"),
+        noted(&blocks).contains("no thread calls poll() while"),
         "{}",
         noted(&blocks)
     );
@@ -182,7 +182,7 @@ fn what_librdkafka_silently_changes_is_noted() {
         "",
     ));
     for part in [
-        "only librdkafka's consumers have a rack",
+        "uses client.rack only for consumers",
         "do not stick",
         "reads 16",
     ] {

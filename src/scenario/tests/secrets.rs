@@ -76,6 +76,36 @@ fn a_secret_of_the_command_line_is_hidden_too() {
 }
 
 #[test]
+fn harmless_values_are_shown_when_misplaced_or_written_as_yaml() {
+    for line in [
+        "linger.ms = 5",
+        "client.id = \"web\"",
+        "config.linger.ms: 5",
+        "bootstrap.servers: host:9092",
+        "count: 3",
+    ] {
+        let said = refused(&with_client(line));
+        assert!(said.contains(&format!("| {line}\n")), "{said}");
+    }
+}
+
+#[test]
+fn other_values_stay_hidden_when_misplaced_or_written_as_yaml() {
+    for line in [
+        "ssl.key.password = \"sesame\"",
+        "vault.client.id = \"sesame\"",
+        "bootstrap.servers = \"me:sesame@host\"",
+        "bootstrap.servers: me:sesame@host",
+        "pin: sesame",
+        "value: sesame",
+        "acks: 1, pin: sesame",
+    ] {
+        let said = without_secret(refused(&with_client(line)));
+        assert!(said.contains(line.split(' ').next().unwrap()), "{said}");
+    }
+}
+
+#[test]
 fn a_long_line_hides_its_secret_wherever_it_is_cut() {
     let long = "sesame".repeat(60);
     for client in [

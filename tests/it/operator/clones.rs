@@ -60,7 +60,7 @@ fn going_back_takes_a_clone_away_even_from_a_pane_that_shows_it() {
     );
     desk.0.ask(metric.unwrap()).unwrap();
     desk.0.rewind_to(seconds(0.5));
-    desk.is_refused("producer crash shop-clone", "there is no producer");
+    desk.is_refused("producer crash shop-clone", "unknown producer");
 }
 
 #[test]

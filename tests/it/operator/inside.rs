@@ -24,7 +24,7 @@ fn a_log_of_sums_ends_like_one_of_batches_and_says_what_it_lacks() {
     let whole = SHOP.replace("partitions =", "history = 'batches'\npartitions =");
     let [sums, whole] =
         [SHOP, &whole].map(|it| Desk::of(it).waits(9.0).reads(&format!("{DUMP} events-0")));
-    assert!(sums.contains("# kdrill: earlier batches are not remembered"));
+    assert!(sums.contains("# kdrill: earlier batches are not stored"));
     assert_eq!(sums.lines().last(), whole.lines().last());
 }
 
@@ -33,7 +33,7 @@ fn a_long_dump_shows_its_end() {
     let mut desk = Desk::shop("trace = ['key-1']");
     desk.types("rate shop 3000")
         .waits(4.0)
-        .sees(&format!("{DUMP} events-0 --print-data-log"), "are left out");
+        .sees(&format!("{DUMP} events-0 --print-data-log"), "batches omitted");
 }
 
 #[test]

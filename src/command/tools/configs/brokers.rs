@@ -1,4 +1,4 @@
-//! `broker config`, and `kafka-configs.sh` of brokers: what they ask for.
+//! `broker config`, and `kafka-configs.sh` of brokers: parser and rendering.
 
 use crate::kafka::config::broker::dynamic;
 use crate::sim::command::{Command, Inquiry};
@@ -63,7 +63,7 @@ impl Resolver<'_> {
         if changes.iter().any(|(key, _)| key == "log.cleanup.policy") {
             let message = "log.cleanup.policy cannot change during a run in this version";
             return Err(
-                CommandProblem::new(message, 0..self.place.end).hint("say it in [cluster.config]")
+                CommandProblem::new(message, 0..self.place.end).hint("set it in [cluster.config]")
             );
         }
         dynamic::check(&changes).map_err(|refused| {

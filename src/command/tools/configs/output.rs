@@ -1,4 +1,4 @@
-//! What `kafka-configs.sh` prints (`ConfigCommand`).
+//! Output of `kafka-configs.sh` (`ConfigCommand`).
 //!
 //! Simplification: the synonyms of a topic's keys are those of the first broker, where the real
 //! tool asks any.

@@ -1,4 +1,4 @@
-//! `kafka-consumer-groups.sh`: what it prints (`ConsumerGroupCommand`).
+//! `kafka-consumer-groups.sh`: output (`ConsumerGroupCommand`).
 //!
 //! Simplifications: groups come in the order of the scenario; a simulated machine has no address,
 //! so each is 127.0.0.1, with the ports 19091, 19092 and so on; a member's id ends with its number.

@@ -40,7 +40,7 @@ fn a_reset_needs_to_know_where_to_and_of_what() {
 fn a_group_that_is_not_there_gets_the_nearest_name() {
     let line = "kafka-consumer-groups.sh --describe --group biling";
     let problem = parse(line, &names()).unwrap_err();
-    assert_eq!(problem.message, "there is no consumer group `biling`");
+    assert_eq!(problem.message, "unknown consumer group `biling`");
     assert_eq!(problem.hint.as_deref(), Some("did you mean `billing`?"));
 }
 

@@ -1,4 +1,4 @@
-//! `kafka-reassign-partitions.sh --generate`: what its flags ask for, and what it prints.
+//! `kafka-reassign-partitions.sh --generate`: flags, parser, rendering and output.
 //!
 //! Source: `ReassignPartitionsCommand.generateAssignment`, `AdminUtils.assignReplicasToBrokers`.
 //!
@@ -35,7 +35,7 @@ impl Resolver<'_> {
         let mut brokers = Vec::new();
         for id in list.split(',') {
             let broker = self.names.broker(id.trim()).ok_or_else(|| {
-                let message = format!("there is no broker `{}`", id.trim());
+                let message = format!("unknown broker `{}`", id.trim());
                 CommandProblem::new(message, self.place.of(list)).hint(USAGE)
             })?;
             if brokers.contains(&broker) {
@@ -52,28 +52,28 @@ impl Resolver<'_> {
     fn topics_to_move(&self, json: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
         let wrong = |message: &str| CommandProblem::new(message, self.place.of(json)).hint(USAGE);
         let value: Value = serde_json::from_str(json)
-            .map_err(|error| wrong(&format!("the topics are no JSON: {error}")))?;
+            .map_err(|error| wrong(&format!("invalid topics JSON: {error}")))?;
         let listed = value.get("topics").and_then(Value::as_array);
-        let listed = listed.ok_or_else(|| wrong("there is no list `topics`"))?;
+        let listed = listed.ok_or_else(|| wrong("the JSON has no `topics` array"))?;
         let mut topics = Vec::new();
         for entry in listed {
             let name = entry.get("topic").and_then(Value::as_str);
             let name = name.ok_or_else(|| wrong("each entry of `topics` needs a `topic`"))?;
             let found = self.names.topic(name);
             let topic = found.filter(|topic| self.names.partitions_of(*topic) > 0);
-            let topic = topic.ok_or_else(|| wrong(&format!("there is no topic `{name}`")))?;
+            let topic = topic.ok_or_else(|| wrong(&format!("unknown topic `{name}`")))?;
             if !topics.contains(&topic) {
                 topics.push(topic);
             }
         }
         if topics.is_empty() {
-            return Err(wrong("the list `topics` is empty"));
+            return Err(wrong("the `topics` array is empty"));
         }
         Ok(topics)
     }
 }
 
-/// The line that asks for this.
+/// The canonical command line.
 pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names) -> String {
     let topics = topics
         .iter()
@@ -87,7 +87,7 @@ pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names
     )
 }
 
-/// What the tool prints, and whether it fails.
+/// The output or error message.
 pub(crate) fn answer(
     topics: &[TopicIndex],
     brokers: &[BrokerIndex],

@@ -52,7 +52,7 @@ impl Resolver<'_> {
         let next = TopicIndex(self.names.topics().count() as u16);
         let topic = self.names.topic(name).unwrap_or(next);
         if topic.index() >= TOPICS_MAX {
-            return Err(self.refused(&format!("a run has at most {TOPICS_MAX} topics."), name));
+            return Err(self.refused(&format!("too many topics (limit: {TOPICS_MAX})."), name));
         }
         Ok(NewTopic {
             topic,
@@ -122,7 +122,7 @@ fn flaw(name: &str) -> Option<String> {
     Some(match name {
         "" => "the empty string is not allowed".to_owned(),
         "." | ".." => format!("'{name}' is not allowed"),
-        _ if INTERNAL.contains(&name) => format!("'{name}' is the cluster's own"),
+        _ if INTERNAL.contains(&name) => format!("'{name}' is an internal topic"),
         _ if name.chars().count() > NAME_CHARS_MAX => {
             format!("the length of '{name}' is longer than the max allowed length {NAME_CHARS_MAX}")
         }
@@ -134,7 +134,7 @@ fn flaw(name: &str) -> Option<String> {
     })
 }
 
-/// What the tool prints, or why it fails.
+/// The output or error message.
 pub(crate) fn outcome(command: &Command, simulation: &Simulation) -> Result<String, String> {
     let checked = simulation.check_admin(command);
     checked.map_err(|text| format!("{TOPICS_COMMAND_ERROR}{text}"))?;

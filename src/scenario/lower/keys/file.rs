@@ -34,7 +34,10 @@ pub(super) fn keys(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Texts> 
     if list.null_weight > 0.0 {
         let percent =
             100.0 * list.null_weight / (list.null_weight + list.weights.iter().sum::<f64>());
-        notes.push(format!("{percent:.0}% of the records have no key and are left out; send them with a second load that has key = \"none\""));
+        notes.push(format!(
+            "skipped the {percent:.0}% of records that have no key; send them \
+                            with a second load that has key = \"none\""
+        ));
     }
     for note in notes {
         world.findings.note(Problem::new(note).at(place, ""));
@@ -58,12 +61,13 @@ fn read(reader: &mut KeyReader, text: &str) -> Result<List, String> {
         let weight = row.count.map_or(Some(1.0), |count| {
             String::from_utf8_lossy(&count).trim().parse().ok()
         });
-        let weight = weight.filter(|weight| (0.0..=WEIGHT_MAX).contains(weight)).ok_or_else(|| format!("line {number} of the file has no weight of at least 0; for keys with values set file-format = \"console\""))?;
+        let weight = weight.filter(|weight| (0.0..=WEIGHT_MAX).contains(weight)).ok_or_else(|| format!("line {number} of the file has an invalid or negative weight; for keys with values, \
+             set file-format = \"console\""))?;
         if row.is_null {
             list.null_weight += weight;
         } else if list.keys.len() == KEYS_MAX as usize {
             return Err(format!(
-                "the file has too many keys: a load has at most {KEYS_MAX}"
+                "the file has too many keys (limit: {KEYS_MAX} per load)"
             ));
         } else {
             list.keys

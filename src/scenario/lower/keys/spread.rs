@@ -75,8 +75,8 @@ fn divided(
     let hottest = division.hottest.min(keys);
     let total = keys + hottest.saturating_mul(division.parts.len() - 1);
     if (KEYS_MAX as usize) < total {
-        let problem = Problem::new(format!("`{}` makes too many keys", division.name));
-        let label = format!("{total}, and a load has at most {KEYS_MAX}");
+        let problem = Problem::new(format!("`{}` generates too many keys", division.name));
+        let label = format!("{total} keys (limit: {KEYS_MAX} per load)");
         world.problem(problem.at(division.place, label));
         return None;
     }
@@ -130,20 +130,18 @@ fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
     let (name, format) = (division.name, division.format);
     let place = division.place;
     if fields.has("cycle") {
-        let problem = Problem::new(format!("`{name}` does not go with `cycle`"));
-        return Some(problem.at(place, "keys in turn have no weights to divide"));
+        let problem = Problem::new(format!("`{name}` cannot be combined with `cycle`"));
+        return Some(problem.at(place, "round-robin keys have no weights"));
     }
     if matches!(fields.text("as"), Some("int32" | "int64")) {
-        let problem = Problem::new(format!("`{name}` makes text of keys"));
-        let label = "and `as` says that they are numbers";
+        let problem = Problem::new(format!("`{name}` requires string keys"));
+        let label = "`as` selects an integer serializer";
         return Some(problem.at(place, label).hint("as = \"string\""));
     }
     let has_number = division.parts.len() == 1 || format.contains(NUMBER);
     if !has_number || !format.contains(KEY) {
-        let problem = Problem::new(format!(
-            "the `format` of `{name}` makes different keys the same"
-        ));
-        return Some(problem.at(place, "expected {key} and {n} in it"));
+        let problem = Problem::new(format!("the `format` of `{name}` generates duplicate keys"));
+        return Some(problem.at(place, "must contain {key} and {n}"));
     }
     None
 }
