@@ -1,4 +1,4 @@
-//! The command line: what can be written, and nothing else.
+//! The command-line definition.
 
 mod diff;
 mod keys;
@@ -47,17 +47,18 @@ pub fn command() -> clap::Command {
 
 /// Rehearse Kafka producer incidents in a terminal.
 ///
-/// Without arguments, pick a scenario from the library. With a scenario, run it: on the screen
-/// when there is a terminal, headless otherwise.
+/// Without arguments, open the scenario picker. A scenario runs in the dashboard on a terminal, and
+/// headless otherwise.
 #[derive(Debug, Parser)]
 #[command(name = "kdrill", version, args_conflicts_with_subcommands = true)]
 #[command(max_term_width = 80)]
 #[command(
-    after_help = "Exit codes of headless runs: 0 everything held, 1 an expectation failed, \
-    2 wrong usage or scenario, 3 the run ended first, 4 the report could not be written."
+    after_help = "Exit codes of headless runs: 0 all expectations passed, 1 an expectation \
+     failed, 2 invalid usage or scenario, 3 the run ended with an expectation \
+     undecided, 4 the report could not be written."
 )]
 pub struct Cli {
-    /// What to do.
+    /// The subcommand.
     #[command(subcommand)]
     pub action: Option<Action>,
     /// What to run when there is no subcommand.
@@ -65,58 +66,57 @@ pub struct Cli {
     pub run: RunArgs,
 }
 
-/// What to do.
+/// The subcommand.
 #[derive(Debug, Subcommand)]
 pub enum Action {
     /// Run scenarios (the default).
     Run(RunArgs),
-    /// Say what is wrong with scenario files, without running them.
+    /// Validate scenario files without running them.
     Check {
-        /// Files, and folders with `*.toml` files.
+        /// Scenario files, or folders of `*.toml` files.
         #[arg(required = true, value_name = "FILE|FOLDER")]
         paths: Vec<PathBuf>,
     },
-    /// List the scenarios that kdrill brings along.
+    /// List the library scenarios.
     List,
-    /// Print a scenario of the library, as a start for one's own.
+    /// Print the TOML source of a library scenario.
     Show {
-        /// Its name.
+        /// Scenario name.
         name: String,
     },
-    /// Rehearse an incident: be paged, act, win or lose, and read the debrief.
+    /// Rehearse an incident: respond to a page, then read the debrief.
     Rehearse(RehearseArgs),
-    /// Record a run as an asciinema recording, without a terminal and without waiting.
+    /// Render a run as an asciinema recording.
     Record(RecordArgs),
-    /// Write one frame of a run to a file: as a picture, or as text.
+    /// Save a dashboard screenshot as SVG, ANSI or text.
     Shot(ShotArgs),
-    /// Run two scenarios side by side, on the screen or for a report of what differs.
+    /// Compare two runs side by side or in a report.
     Diff(DiffArgs),
-    /// Say which partition each key goes to, with every partitioner of both clients.
+    /// Map keys to partitions with the Java and librdkafka partitioners.
     Keys(KeysArgs),
-    /// Print a commented scenario to start from, or one of a real client and real topics.
+    /// Generate a scenario, from a template or from your own clients and cluster.
     New(NewArgs),
-    /// Explain a client's configuration file: what is refused, what silently changes, and what it
-    /// means in seconds and bytes.
+    /// Validate a producer configuration and explain its limits and guarantees.
     Lint(LintArgs),
-    /// Run random clusters, clients and faults, and check what must always hold.
+    /// Check simulator invariants with random clusters, clients and faults.
     Swarm(SwarmArgs),
-    /// Print a JSON schema of scenario files, for editors.
+    /// Print the JSON Schema for scenario files.
     Schema,
-    /// Make, find or check the configuration file: theme, presets, keys.
+    /// Manage the configuration file: theme, presets and key bindings.
     Config {
-        /// What to do with it.
+        /// The configuration subcommand.
         #[command(subcommand)]
         action: ConfigAction,
     },
-    /// Print what makes a shell complete kdrill's words.
+    /// Generate shell completions.
     Completions {
-        /// Which shell.
+        /// Target shell.
         #[arg(value_enum)]
         shell: clap_complete::Shell,
     },
-    /// Print the manual page, or write those of all subcommands into a folder.
+    /// Print the man page, or write all man pages to a folder.
     Man {
-        /// Where kdrill.1, kdrill-run.1 and so on are written.
+        /// Output folder for kdrill.1, kdrill-run.1 and the other pages.
         #[arg(value_name = "FOLDER")]
         folder: Option<PathBuf>,
     },
@@ -125,10 +125,10 @@ pub enum Action {
 /// The released subset of [`LintOptions`].
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// A .properties file, as the client takes it.
+    /// A client .properties file.
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// Whose configuration it is.
+    /// The client library.
     #[arg(long, value_name = "CLIENT", value_enum, default_value_t)]
     pub client: ClientName,
     /// The client's release, such as 3.9; the latest known one by default.
@@ -137,10 +137,10 @@ pub struct LintArgs {
     /// Records per second.
     #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..))]
     pub rate: u64,
-    /// Bytes of a record's value.
+    /// Size of a record's value in bytes.
     #[arg(long, value_name = "BYTES", default_value_t = 1_024, value_parser = clap::value_parser!(u32).range(0..1 << 30))]
     pub value_bytes: u32,
-    /// Partitions that are written to.
+    /// Number of partitions that the producer writes to.
     #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..))]
     pub partitions: u32,
 }
@@ -151,65 +151,65 @@ pub struct NewArgs {
     /// The producer's client configuration: a .properties file.
     #[arg(long, value_name = "FILE")]
     pub properties: Option<PathBuf>,
-    /// Whose configuration it is.
+    /// The client library.
     #[arg(long, value_name = "CLIENT", value_enum, default_value_t)]
     pub client: ClientName,
-    /// The topics: what `kafka-topics.sh --describe` printed.
+    /// Output of `kafka-topics.sh --describe`.
     #[arg(long, value_name = "FILE")]
     pub describe: Option<PathBuf>,
-    /// Write the scenario to a file that is not there yet.
+    /// Write the scenario to FILE, which must not exist.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
 
-/// What to run, and how.
+/// Options of `kdrill run`.
 #[derive(Debug, Args)]
 pub struct RunArgs {
-    /// A file, a folder, or the name of a scenario of the library; an existing path wins.
+    /// Scenario file, folder or library name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenarios: Vec<PathBuf>,
-    /// Run without a screen and print a report.
+    /// Run without the dashboard and print a report.
     #[arg(long)]
     pub headless: bool,
-    /// Another seed for all random streams.
+    /// Override the random seed.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
     /// Stop at this simulated time, such as 90s.
     #[arg(long, value_name = "TIME", value_parser = duration)]
     pub until: Option<SimSpan>,
-    /// Change a value of the scenario, such as producer.trips.config.linger.ms=20.
+    /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// Sample this figure, too, for --format csv and openmetrics, such as
-    /// producer.trips.record-error-rate; * stands for any text.
+    /// Add a metric to --format csv and openmetrics, such as producer.trips.record-error-rate; * is
+    /// a wildcard.
     #[arg(long = "metric", value_name = "PATH")]
     pub metrics: Vec<String>,
-    /// What the report is written as; implies --headless.
+    /// Report format; implies --headless.
     #[arg(long, value_name = "FORMAT", value_enum)]
     pub format: Option<FormatName>,
-    /// Write the report to a file, whole or not at all; implies --headless.
+    /// Write the report to FILE atomically; implies --headless.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
-    /// What other programs get beside the report.
+    /// Metrics endpoint and trace options.
     #[command(flatten)]
     pub outputs: OutputArgs,
-    /// What the screen looks like, and how fast it goes.
+    /// Dashboard options.
     #[command(flatten)]
     pub screen: ScreenArgs,
 }
 
-/// What a report is written as.
+/// A report format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum FormatName {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs.
+    /// Machine-readable JSON.
     Json,
-    /// For CI servers.
+    /// XML test results for CI.
     Junit,
-    /// The sampled series as rows.
+    /// Metric samples as rows.
     Csv,
-    /// The sampled series for Prometheus, with moments.
+    /// Timestamped samples for Prometheus backfill.
     Openmetrics,
 }
 
@@ -219,7 +219,7 @@ fn duration(text: &str) -> Result<SimSpan, units::QuantityError> {
 
 /// A factor above 0; `max` is infinite.
 fn speed(text: &str) -> Result<f64, &'static str> {
-    const EXPECTED: &str = "a speed is a number above 0, a fraction such as 1/2, or max";
+    const EXPECTED: &str = "expected a number above 0, a fraction such as 1/2, or max";
     if text == "max" {
         return Ok(f64::INFINITY);
     }

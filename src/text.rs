@@ -2,3 +2,4 @@
 
 pub mod number;
 pub mod strings;
+pub(crate) mod wrap;

@@ -1,8 +1,7 @@
-//! `kdrill diff`: two runs from the start in lock-step, the moment at which they part, and every
-//! figure that differs in the end.
+//! `kdrill diff`: runs two scenarios in lock-step and reports when they diverge and which final
+//! values differ.
 //!
-//! Invariants: each run is the one that `kdrill run` gives; equal figures are not mentioned; the
-//! report is written whole or not at all.
+//! Each run is identical to `kdrill run`. The report is written atomically.
 
 mod differences;
 mod text;
@@ -149,7 +148,7 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, S
         (Some(Ok(source)), 0) => source,
         (Some(Err(nothing)), 0) => return Err(nothing.to_string()),
         _ => {
-            let what = "error: two runs are compared, not folders";
+            let what = "error: diff compares two scenarios, not folders";
             return Err(format!("{what}\n\nname a file instead of a folder"));
         }
     };

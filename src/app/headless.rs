@@ -1,8 +1,7 @@
-//! Runs without a screen: scenarios one after another, one report, one exit code.
+//! Headless runs: one report and one exit code for a list of scenarios.
 //!
-//! Invariants: the same [`Session`] as on the screen, in budget slices, so that Ctrl+C is answered
-//! at once; the report is written whole or not at all; what goes to standard error (problems,
-//! notes, progress) never mixes with the report.
+//! The [`Session`] advances in slices so that Ctrl+C takes effect promptly. The report is written
+//! atomically; errors, notes and progress go to standard error.
 
 mod metrics;
 pub(crate) mod options;

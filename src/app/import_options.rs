@@ -53,7 +53,7 @@ impl ClientFileArgs {
     }
 }
 
-/// Validate a producer's configuration and explain it in seconds and bytes.
+/// Validate a producer configuration and explain its limits and guarantees.
 #[derive(Clone, Debug, Args)]
 #[non_exhaustive]
 pub struct LintOptions {
@@ -68,7 +68,7 @@ pub struct LintOptions {
     /// Size of a record's value, such as 200 or 1KiB.
     #[arg(long, value_name = "BYTES", default_value_t = 1_024, value_parser = value_bytes)]
     pub(crate) value_bytes: u32,
-    /// Partitions that are written to.
+    /// Number of partitions that the producer writes to.
     #[arg(long, value_name = "N", default_value_t = 12, value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) partitions: u32,
 }
@@ -131,12 +131,12 @@ fn value_bytes(text: &str) -> Result<u32, &'static str> {
         .ok_or("expected a size below 1GiB, such as 200 or 1KiB")
 }
 
-/// Whose configuration a file is.
+/// A client library.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum ClientName {
-    /// Apache Kafka's own client.
+    /// The Apache Kafka Java client.
     #[default]
     Java,
-    /// The C library, and what is built on it.
+    /// librdkafka and its language bindings.
     Librdkafka,
 }

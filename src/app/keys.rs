@@ -1,10 +1,8 @@
-//! `kdrill keys`: which partition each key goes to, with every partitioner of both clients.
+//! `kdrill keys`: maps keys to partitions with the Java and librdkafka partitioners.
 //!
-//! One pass over the keys, with constant memory however many there are: rows leave as they come,
-//! what is summed up is as large as the topic.
-//!
-//! Invariants: nothing is invented where draws or stickiness decide; a file appears whole or not
-//! at all; after the first key that does not fit its serializer no row is written any more.
+//! Keys are streamed in one pass; memory depends only on the partition count. Random and sticky
+//! assignments are not guessed. Files are written atomically, and rows stop at the first key that
+//! cannot be serialized.
 
 mod csv_rows;
 mod input;

@@ -1,8 +1,6 @@
-//! `kdrill lint`: what a real client configuration means.
+//! `kdrill lint`: validates a producer configuration and explains it for a given load.
 //!
-//! The file is read as a scenario's `config-file` is, so refusals and notes are the client's own,
-//! with carets. What it means is then worked out for a load: seconds of buffer, memory of
-//! partitions, how long calls block and records are tried, and what is promised.
+//! The file is parsed like a scenario's `config-file`, so errors and notes match the client's.
 
 mod java;
 mod rdkafka;
@@ -14,7 +12,9 @@ use crate::app::import_options::{ClientFileArgs, LintOptions};
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
+use crate::text::number::{bytes, seconds};
 use crate::text::strings::{append, escaped};
+use crate::text::wrap::wrapped;
 
 /// What is looked at, and for which load.
 #[derive(Clone, Debug)]
@@ -144,52 +144,21 @@ fn text(file: &ProducerFile, request: &LintOptions) -> String {
 
 /// A topic, and beside it the text in lines that fit.
 fn paragraph(meaning: &Meaning, text: &mut String) {
-    let mut line = format!("{:<TOPIC_CELLS$}", meaning.topic);
-    for word in meaning.text.split(' ') {
-        if line.chars().count() + 1 + word.chars().count() > LINE_CELLS {
-            text.push_str(line.trim_end());
-            text.push('\n');
-            line = " ".repeat(TOPIC_CELLS);
-        }
-        line.push_str(word);
-        line.push(' ');
+    let mut topic = meaning.topic;
+    for line in wrapped(&meaning.text, LINE_CELLS - TOPIC_CELLS - 1).lines() {
+        append(text, format_args!("{topic:<TOPIC_CELLS$}{line}\n"));
+        topic = "";
     }
-    text.push_str(line.trim_end());
-    text.push('\n');
 }
 
 fn meaning(topic: &'static str, text: String) -> Meaning {
     Meaning { topic, text }
 }
 
-/// Seconds for people: two digits that count.
-fn seconds(seconds: f64) -> String {
-    if seconds >= 10.0 {
-        format!("{seconds:.0} s")
-    } else if seconds >= 1.0 {
-        format!("{seconds:.1} s")
-    } else {
-        format!("{:.0} ms", seconds * 1e3)
-    }
-}
-
-/// Milliseconds of a configuration for people.
+/// Formats a configured timeout.
 fn span(milliseconds: u64) -> String {
     if milliseconds >= u64::MAX / 2 {
-        return "for ever".to_owned();
+        return "unlimited".to_owned();
     }
     seconds(milliseconds as f64 / 1e3)
-}
-
-/// Bytes for people.
-fn bytes(bytes: u64) -> String {
-    const KIB: f64 = 1024.0;
-    let bytes = bytes as f64;
-    if bytes >= KIB * KIB {
-        format!("{:.1} MiB", bytes / KIB / KIB)
-    } else if bytes >= KIB {
-        format!("{:.1} KiB", bytes / KIB)
-    } else {
-        format!("{bytes:.0} bytes")
-    }
 }

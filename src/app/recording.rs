@@ -148,7 +148,7 @@ fn record(
             return Some(cast.finish());
         }
     }
-    print_error("note: the recording is as long as it can be, and ends here");
+    print_error("note: the recording was truncated at its maximum length");
     Some(cast.finish())
 }
 

@@ -1,4 +1,4 @@
-//! Rehearsals without a screen: a script instead of a person, the debrief, one exit code.
+//! Scripted headless rehearsals.
 
 pub mod attempts;
 pub mod picker;
@@ -109,7 +109,7 @@ fn rehearse(request: &Request) -> Result<Exit, Failure> {
     play(&mut session, &lines).map_err(|problem| Failure::usage(format!("error: {problem}")))?;
     let debrief = session
         .debrief()
-        .ok_or_else(|| Failure::usage("error: there is nothing to rehearse".to_owned()))?;
+        .ok_or_else(|| Failure::usage("error: no incident to rehearse".to_owned()))?;
     let exit = exit_of(session.verdict());
     match publish(&debrief, file, request.format) {
         Exit::Held => Ok(exit),
@@ -156,8 +156,8 @@ pub fn open_rehearsal(source: &Source, seed: Option<u64>) -> Result<Loaded, Stri
     }
     let name = escaped(&scenario.name);
     Err(format!(
-        "error: `{name}` is no rehearsal: it has no [[victory]]\n\n`kdrill list` shows those under \
-         `incidents`; `kdrill run {name}` runs it"
+        "error: `{name}` is not a rehearsal: it has no [[victory]]\n\n\
+         see `incidents` in `kdrill list`, or use `kdrill run {name}`"
     ))
 }
 

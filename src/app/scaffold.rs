@@ -194,20 +194,20 @@ fn quoted(text: &str) -> String {
 const HEAD: &str = r#"# What happens when the link from the application to one broker is cut for half a minute?
 #
 # The first line is the question that this scenario answers. Change anything, then:
-#   kdrill check FILE    all problems at once      kdrill FILE               watch it
-#   kdrill schema        every key there is        kdrill FILE --headless    a report
+#   kdrill check FILE    validate this file        kdrill FILE               dashboard
+#   kdrill schema        list all keys             kdrill FILE --headless    report
 # Values marked "guessed" came from none of your files. The timeline is an example.
 
 [scenario]
 format = 1
 title = "A link is cut"
 duration = "120s"
-seed = 1                                # another seed, other random draws
+seed = 1                                # random seed
 kafka = "4.3"                           # guessed: the version of brokers and Java clients
 "#;
 
 const TAIL: &str = r#"
-[[timeline]]                            # the same words as at the ':' prompt: broker kill 2
+[[timeline]]                            # same commands as at the ':' prompt: broker kill 2
 at = "30s"
 do = "link cut LINK"
 
@@ -215,7 +215,7 @@ do = "link cut LINK"
 at = "60s"
 do = "link heal LINK"
 
-[[expect]]                              # what must hold; a headless run ends with 1 if it does not
-name = "nothing that was acknowledged is lost"
+[[expect]]                              # a headless run exits with 1 if this fails
+name = "no acknowledged record is lost"
 no = ["acknowledged-loss"]
 "#;

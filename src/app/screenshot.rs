@@ -1,8 +1,7 @@
-//! `kdrill shot`: one frame of a run, as it would stand on a screen, in a file.
+//! `kdrill shot`: writes one dashboard frame atomically.
 //!
-//! Invariants: the frame is the one that the screen draws; it depends on the scenario, the moment,
-//! the size and the looks that were asked for, never on the terminal or the environment; the file
-//! is written whole or not at all.
+//! The frame depends only on the scenario, time, size and appearance options, never on the terminal
+//! or environment.
 
 pub mod ansi;
 mod svg;

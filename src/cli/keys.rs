@@ -8,50 +8,53 @@ use clap::{Args, ValueEnum};
 /// Partitions at most, as the command states it.
 const PARTITIONS_MAX: i64 = 1_000_000;
 
-/// Which keys, how they become bytes, and how the answer looks.
+/// Options of `kdrill keys`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Lines: a key, or a key, a tab and its count of records. CSV, `uniq -c` and \
-    console consumer output are detected. An empty line between keys is an empty key.\n\n\
-    Where no key decides (a NULL key, an empty one with consistent_random), the answer is \
-    `random`: the partition is drawn, or sticks for a while. The Java client's choice is that of \
-    murmur2_random.\n\n\
-    Examples:\n  \
-    kdrill keys user-1 user-2 user-3 --partitions 6\n  \
-    kdrill keys --file tenants.tsv --partitions 12 --grow 18\n  \
-    kdrill keys 42 --serializer int64 --partitions 6\n  \
-    kcat -C -t orders -e -f '%k\\n' | kdrill keys --partitions 24 --list 0\n  \
-    kdrill keys --file users.txt --partitions 6 --format csv -o users.csv"
+    after_help = "Each input line is a key, optionally followed by a tab and a record count. \
+     CSV, `uniq -c` and console consumer output are detected. An empty line \
+     between keys is an empty key.\n\n\
+     Keys that are not hashed (NULL, or empty with consistent_random) show \
+     `random`: the partition is random or sticky. The Java client matches \
+     murmur2_random.\n\n\
+     Examples:\n  \
+     kdrill keys user-1 user-2 user-3 --partitions 6\n  \
+     kdrill keys --file tenants.tsv --partitions 12 --grow 18\n  \
+     kdrill keys 42 --serializer int64 --partitions 6\n  \
+     kcat -C -t orders -e -f '%k\\n\
+     ' | kdrill keys --partitions 24 --list 0\n  \
+     kdrill keys --file users.txt --partitions 6 --format csv -o users.csv"
 )]
 pub struct KeysArgs {
-    /// Keys; without any, and without --file, they are read from standard input.
+    /// Keys to map; read from standard input if neither keys nor --file are given.
     #[arg(value_name = "KEY", conflicts_with = "file")]
     pub keys: Vec<String>,
-    /// Read keys from a file, one in each line; `-` is standard input.
+    /// Read keys from FILE, one per line; `-` is standard input.
     #[arg(short, long, value_name = "FILE")]
     pub file: Option<PathBuf>,
-    /// Partitions of the topic.
+    /// Number of partitions in the topic.
     #[arg(short, long, value_name = "N", default_value = "6", value_parser = partitions())]
     pub partitions: u32,
-    /// Partitions that it gets: which keys move?
+    /// Show which keys move if the topic grows to this many partitions.
     #[arg(short, long, value_name = "N", value_parser = partitions())]
     pub grow: Option<u32>,
-    /// How a key becomes bytes: the text 42 and the number 42 are different keys.
+    /// Key serializer; the string 42 and the integer 42 hash differently.
     #[arg(short, long, value_name = "NAME", value_enum, default_value_t)]
     pub serializer: SerializerName,
-    /// What stands before the count at the end of a line: one character, tab, or none.
+    /// Separator between key and record count: one character, tab, or none.
     #[arg(long, value_name = "CHARACTER", default_value = "tab", value_parser = separator)]
     pub separator: Separator,
-    /// What stands for a record without a key.
+    /// Text that represents a null key.
     #[arg(long, value_name = "TEXT")]
     pub null_marker: Option<String>,
-    /// How many keys to list; the others only count. Text lists 40, csv and json all.
+    /// Number of keys to list; statistics cover all keys. By default 40 for text, all for csv and
+    /// json.
     #[arg(short, long, value_name = "N|all", value_parser = listed)]
     pub list: Option<ListedKeys>,
-    /// What the answer is written as.
+    /// Output format.
     #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
     pub format: KeysFormat,
-    /// Write to a file, whole or not at all.
+    /// Write the output to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
@@ -65,9 +68,9 @@ pub enum SerializerName {
     /// UTF-8 text.
     #[default]
     String,
-    /// A number in 4 bytes, big-endian.
+    /// 4-byte big-endian integer.
     Int32,
-    /// A number in 8 bytes, big-endian.
+    /// 8-byte big-endian integer.
     Int64,
     /// The text as a JSON string, quotes included.
     Json,
@@ -75,13 +78,13 @@ pub enum SerializerName {
     Hex,
 }
 
-/// What the answer is written as.
+/// Output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum KeysFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// For programs: keys and sums.
+    /// JSON with keys and summary statistics.
     Json,
     /// A row for each key, a column for each partitioner; with --list 0, a row for each partition.
     Csv,
@@ -115,7 +118,7 @@ fn separator(text: &str) -> Result<Separator, &'static str> {
         ("tab" | "\\t", _) => Ok(Some(b'\t')),
         ("none", _) => Ok(None),
         (_, [byte]) if !byte.is_ascii_alphanumeric() && *byte != b'\n' => Ok(Some(*byte)),
-        _ => Err("expected one character that is no letter and no digit, tab, or none"),
+        _ => Err("expected one non-alphanumeric character, tab, or none"),
     }
 }
 

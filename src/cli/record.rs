@@ -9,57 +9,58 @@ use crate::sim::time::SimSpan;
 use super::LooksArgs;
 use super::shot::size;
 
-/// What to record, and how.
+/// Options of `kdrill record`.
 #[derive(Clone, Debug, Args)]
-#[command(after_help = "A key script has an action a line:\n  \
-    at 12s press space          when the simulated clock shows 12 s\n  \
-    type \":broker kill 2\"      a character a frame\n  \
-    press Enter                 a character, space, Enter, Esc, Tab, Up, F5, Ctrl+R …\n  \
-    say \"The pool is full.\"     a caption\n  \
-    wait 2s                     seconds of the recording\n\n\
-    Examples:\n  \
-    kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
-    kdrill record dead-leader --from 60s --to 140s --keys demo.keys -o demo.cast\n  \
-    kdrill record hot-key --asciicast v3 --size 80x24 -o hot-key.cast")]
+#[command(after_help = "A key script has one action per line:\n  \
+ at 12s press space          when the simulated clock shows 12 s\n  \
+ type \":broker kill 2\"      one character per frame\n  \
+ press Enter                 a character, space, Enter, Esc, Tab, Up, F5, Ctrl+R \
+ …\n  \
+ say \"The pool is full.\"     a caption\n  \
+ wait 2s                     seconds of the recording\n\n\
+ Examples:\n  \
+ kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
+ kdrill record dead-leader --from 60s --to 140s --keys demo.keys -o demo.cast\n  \
+ kdrill record hot-key --asciicast v3 --size 80x24 -o hot-key.cast")]
 pub struct RecordArgs {
-    /// A file, or the name of a scenario of the library; an existing path wins.
+    /// Scenario file or library name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
-    /// Columns and lines of the screen.
+    /// Terminal size in columns and rows.
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
     pub size: (u16, u16),
-    /// Frames a second.
+    /// Frames per second.
     #[arg(long, value_name = "N", default_value_t = 15,
           value_parser = clap::value_parser!(u32).range(5..=60))]
     pub fps: u32,
-    /// Simulated seconds in a second of the recording; the nearest power of two from 1/16 to 64.
+    /// Simulated seconds per recorded second, rounded to a power of two from 1/16 to 64.
     #[arg(long, value_name = "FACTOR", default_value = "1", value_parser = speed)]
     pub speed: f64,
-    /// The simulated moment of the first frame.
+    /// Simulated time of the first frame.
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = super::duration)]
     pub from: SimSpan,
-    /// The simulated moment of the last frame; the end of the run by default.
+    /// Simulated time of the last frame; the end of the run by default.
     #[arg(long, value_name = "TIME", value_parser = super::duration)]
     pub to: Option<SimSpan>,
-    /// Press and type what this file says.
+    /// Play the key script in FILE.
     #[arg(long, value_name = "FILE")]
     pub keys: Option<PathBuf>,
-    /// Type the commands of this saved run of the scenario, each at its moment.
+    /// Type the commands of a saved run at their original times.
     #[arg(long, value_name = "FILE")]
     pub follow_journal: Option<PathBuf>,
-    /// Another seed for all random streams.
+    /// Override the random seed.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Change a value of the scenario, such as producer.trips.config.linger.ms=20.
+    /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// What frames look like.
+    /// Appearance options.
     #[command(flatten)]
     pub looks: LooksArgs,
-    /// The version of the file format.
+    /// Asciicast format version.
     #[arg(long, value_name = "VERSION", value_enum, default_value_t)]
     pub asciicast: AsciicastName,
-    /// Write it to a file, whole or not at all.
+    /// Write the output to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
@@ -67,10 +68,10 @@ pub struct RecordArgs {
 /// A version of asciinema's file format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum AsciicastName {
-    /// What every player reads.
+    /// Supported by all players.
     #[default]
     V2,
-    /// Since asciinema 3.0.
+    /// Requires asciinema 3.0 or later.
     V3,
 }
 
@@ -80,7 +81,7 @@ fn speed(text: &str) -> Result<f64, &'static str> {
     if factor <= 64.0 {
         Ok(factor)
     } else {
-        Err("a recording has frames, so its speed is a number up to 64")
+        Err("expected a recording speed of at most 64")
     }
 }
 

@@ -7,69 +7,69 @@ use clap::{Args, Subcommand};
 use crate::tui::preset::Preset;
 use crate::tui::theme::{Colors, Marker, ThemeName};
 
-/// How a run on a terminal looks, listens and goes.
+/// Dashboard options.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub struct ScreenArgs {
-    /// Simulated seconds in a real one: 4, 1/2, max.
+    /// Simulated seconds per real second, such as 4, 1/2 or max.
     #[arg(long, value_name = "FACTOR", value_parser = super::speed)]
     pub speed: Option<f64>,
-    /// One line for each change instead of panes, for screen readers and logs; so with TERM=dumb.
+    /// Print one line per change, for screen readers and logs; implied by TERM=dumb.
     #[arg(long)]
     pub plain: bool,
-    /// Listen to the mouse: click a pane, turn the wheel, drag the timeline; Shift selects text.
+    /// Enable the mouse: click panes, scroll, drag the timeline; Shift selects text.
     #[arg(long)]
     pub mouse: bool,
-    /// Leave the last frame in the terminal.
+    /// Keep the last frame in the terminal on exit.
     #[arg(long)]
     pub leave_last_frame: bool,
-    /// What frames look like.
+    /// Appearance options.
     #[command(flatten)]
     pub looks: LooksArgs,
 }
 
-/// What frames look like, on a terminal or in a file.
+/// Appearance options for the dashboard, screenshots and recordings.
 #[derive(Clone, Debug, Args)]
 pub struct LooksArgs {
-    /// The choice of colours.
-    #[arg(long, value_name = "NAME", help_heading = "Looks")]
+    /// Colour theme.
+    #[arg(long, value_name = "NAME", help_heading = "Appearance")]
     pub theme: Option<ThemeName>,
-    /// How many colours are used; by default what the terminal has, and truecolor in files.
-    #[arg(long, value_name = "COUNT", help_heading = "Looks")]
+    /// Colour depth; by default detected from the terminal, and truecolor in files.
+    #[arg(long, value_name = "COUNT", help_heading = "Appearance")]
     pub colors: Option<Colors>,
     /// Draw with ASCII characters only.
-    #[arg(long, help_heading = "Looks")]
+    #[arg(long, help_heading = "Appearance")]
     pub ascii: bool,
-    /// What charts are drawn with.
-    #[arg(long, value_name = "NAME", help_heading = "Looks")]
+    /// Chart drawing style.
+    #[arg(long, value_name = "NAME", help_heading = "Appearance")]
     pub marker: Option<Marker>,
-    /// Which panes are shown.
-    #[arg(long, value_name = "NAME", help_heading = "Looks")]
+    /// Pane layout.
+    #[arg(long, value_name = "NAME", help_heading = "Appearance")]
     pub preset: Option<Preset>,
-    /// Captions, a big clock, and a pause at each mark.
-    #[arg(long, help_heading = "Looks")]
+    /// Show captions and a large clock, and pause at each timeline mark.
+    #[arg(long, help_heading = "Appearance")]
     pub presenter: bool,
-    /// Take settings from this file. Without it a terminal takes your own; stills and recordings
-    /// take none.
-    #[arg(long, value_name = "FILE", help_heading = "Looks")]
+    /// Read settings from FILE. By default the dashboard reads your configuration file; screenshots
+    /// and recordings read none.
+    #[arg(long, value_name = "FILE", help_heading = "Appearance")]
     pub config: Option<PathBuf>,
 }
 
-/// What to do with the configuration file.
+/// Subcommands of `kdrill config`.
 #[derive(Debug, Subcommand)]
 pub enum ConfigAction {
-    /// Write a commented one, unless there is one.
+    /// Create a commented configuration file if none exists.
     Init,
-    /// Print where it is looked for.
+    /// Print the path of the configuration file.
     Path,
-    /// Say what is wrong with it.
+    /// Validate the configuration file.
     Check {
-        /// Another file than your own.
+        /// File to validate instead of your configuration file.
         #[arg(value_name = "FILE")]
         file: Option<PathBuf>,
     },
-    /// Print the commented one: every setting, preset, key and style.
+    /// Print the default settings, presets, key bindings and styles.
     Defaults,
-    /// Print its JSON schema, for editors.
+    /// Print the JSON Schema for the configuration file.
     Schema,
 }

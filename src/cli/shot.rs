@@ -13,45 +13,45 @@ use super::LooksArgs;
 /// Columns and lines of a still at most.
 const CELLS_MAX: u16 = 1_000;
 
-/// Which frame, and how it looks.
+/// Options of `kdrill shot`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "The ending of the file decides what is written: .svg, .ansi or .txt.\n\n\
-    Examples:\n  \
-    kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
-    kdrill shot hot-key --pane load --size 80x24\n  \
-    kdrill shot dead-leader --at 130s --theme light -o dead-leader.svg\n  \
-    kdrill shot two-clients --format ansi | less -R"
+    after_help = "The file extension selects the format: .svg, .ansi or .txt.\n\n\
+     Examples:\n  \
+     kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
+     kdrill shot hot-key --pane load --size 80x24\n  \
+     kdrill shot dead-leader --at 130s --theme light -o dead-leader.svg\n  \
+     kdrill shot two-clients --format ansi | less -R"
 )]
 pub struct ShotArgs {
-    /// A file, or the name of a scenario of the library; an existing path wins.
+    /// Scenario file or library name; an existing path takes precedence.
     #[arg(value_name = "SCENARIO")]
     pub scenario: PathBuf,
-    /// The simulated moment, such as 61s; the end of the run by default.
+    /// Simulated time, such as 61s; the end of the run by default.
     #[arg(long, value_name = "TIME", value_parser = super::duration)]
     pub at: Option<SimSpan>,
-    /// Columns and lines of the screen.
+    /// Terminal size in columns and rows.
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
     pub size: (u16, u16),
-    /// Show one pane on the whole screen.
+    /// Expand one pane to full screen.
     #[arg(long, value_name = "NAME", value_enum)]
     pub pane: Option<Pane>,
-    /// Another seed for all random streams.
+    /// Override the random seed.
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// Change a value of the scenario, such as producer.trips.config.linger.ms=20.
+    /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
-    /// What frames look like.
+    /// Appearance options.
     #[command(flatten)]
     pub looks: LooksArgs,
-    /// What an SVG stands on; by default what the theme is for, or dark.
+    /// SVG background colour; by default the theme's, or dark.
     #[arg(long, value_name = "NAME")]
     pub background: Option<Background>,
-    /// What it is written as; by default what the file's name ends in, and text without a file.
+    /// Output format; by default taken from the file extension, or txt without a file.
     #[arg(long, value_name = "FORMAT", value_enum)]
     pub format: Option<StillFormatName>,
-    /// Write it to a file, whole or not at all.
+    /// Write the output to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
 }
@@ -70,17 +70,17 @@ impl ShotArgs {
 /// What a still is written as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum StillFormatName {
-    /// Characters only.
+    /// Plain text.
     Txt,
-    /// With a terminal's escape sequences.
+    /// Text with ANSI escape sequences.
     Ansi,
-    /// A picture.
+    /// SVG image.
     Svg,
 }
 
 /// `120x36`.
 pub(super) fn size(text: &str) -> Result<(u16, u16), String> {
-    let expected = || format!("a size is columns x lines, such as 120x36, up to {CELLS_MAX} each");
+    let expected = || format!("expected columns x rows, such as 120x36, up to {CELLS_MAX} each");
     let (columns, lines) = text.split_once(['x', 'X', '×']).ok_or_else(expected)?;
     let number = |text: &str| {
         let number = text.trim().parse::<u16>().ok();

@@ -1,7 +1,4 @@
-//! A person's own folders, as the XDG base directory specification has them, and what kdrill
-//! remembers there from one run to the next.
-//!
-//! Invariant: what cannot be read or written here never stops a run.
+//! The user's XDG configuration and state directories. I/O errors here never stop a run.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};

@@ -1,65 +1,52 @@
-//! The progress line on standard error, when somebody looks at it.
+//! Progress bars on standard error. They appear only on a terminal and are cleared on drop.
 
-use std::io::{IsTerminal, Write};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-/// Real time between two drawings.
-const PAUSE: Duration = Duration::from_millis(100);
+/// Runs that finish sooner than this show no bar.
+const DELAY: Duration = Duration::from_millis(100);
 
-/// One line that is drawn over and over, and gone in the end.
+/// A bar of `length` steps, or a spinner that counts bytes if the length is unknown.
+pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
+    let template = match length {
+        Some(_) => "{wide_bar} {percent:>3} %  {msg}  {eta} left",
+        None => "{spinner} {msg}  {bytes} read in {elapsed}",
+    };
+    let bar = ProgressBar::with_draw_target(length, ProgressDrawTarget::stderr());
+    match ProgressStyle::with_template(template) {
+        Ok(style) => bar.with_style(style.progress_chars("━╸─")),
+        Err(_template) => bar,
+    }
+}
+
+/// The progress of a headless run.
 pub(crate) struct ProgressLine {
     name: String,
     target: SimTime,
-    /// When it was drawn; `None` where nobody looks.
-    drawn: Option<Instant>,
-    is_visible: bool,
+    bar: ProgressBar,
 }
 
 impl ProgressLine {
-    /// A line for a run to `target`. Nothing is drawn unless standard error is a terminal.
+    /// A bar for a run that ends at `target`.
     pub(crate) fn new(name: &str, target: SimTime) -> Self {
-        let drawn = std::io::stderr().is_terminal().then(now);
         Self {
             name: escaped(name),
             target,
-            drawn,
-            is_visible: false,
+            bar: bar(Some(target.as_millis())),
         }
     }
 
-    /// Draws how far the run is, at most every [`PAUSE`].
+    /// Shows the simulated time reached.
     pub(crate) fn show(&mut self, reached: SimTime) {
-        if self.drawn.is_none_or(|drawn| drawn.elapsed() < PAUSE) {
+        if self.bar.is_hidden() || self.bar.elapsed() < DELAY {
             return;
         }
-        self.drawn = Some(now());
-        self.is_visible = true;
-        let whole = self.target.as_nanos().max(1);
-        let percent = u128::from(reached.as_nanos()) * 100 / u128::from(whole);
-        let _written = write!(
-            std::io::stderr().lock(),
-            "\r{}: {reached} of {}, {percent} %\x1b[K",
-            self.name,
-            self.target,
-        );
+        self.bar
+            .set_message(format!("{}: {reached} of {}", self.name, self.target));
+        self.bar.set_position(reached.as_millis());
     }
-}
-
-impl Drop for ProgressLine {
-    fn drop(&mut self) {
-        if self.is_visible {
-            let _written = write!(std::io::stderr().lock(), "\r\x1b[K");
-        }
-    }
-}
-
-#[expect(
-    clippy::disallowed_methods,
-    reason = "a person watches the line in real time"
-)]
-fn now() -> Instant {
-    Instant::now()
 }

@@ -1,4 +1,4 @@
-//! Numbers as people read them: units in one place, so that every pane agrees.
+//! Formats bytes, counts, rates and times.
 
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -98,7 +98,18 @@ pub fn span(span: SimSpan) -> String {
     }
 }
 
-/// A moment on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`, `2m`.
+/// An estimate or a timeout, rounded and never in minutes: `5 ms`, `3.2 s`, `300 s`.
+pub(crate) fn seconds(seconds: f64) -> String {
+    if seconds >= 10.0 {
+        format!("{seconds:.0} s")
+    } else if seconds >= 1.0 {
+        format!("{seconds:.1} s")
+    } else {
+        format!("{:.0} ms", seconds * 1e3)
+    }
+}
+
+/// A timestamp on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`, `2m`.
 pub fn moment(at: SimTime) -> String {
     let millis = at.as_millis();
     let (seconds, rest) = (millis / 1000, millis % 1000);

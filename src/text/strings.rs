@@ -1,4 +1,4 @@
-//! Small things about words: escaping what a terminal would obey, and the nearest known word.
+//! Terminal escaping, lists and spelling suggestions.
 
 /// The text with everything a terminal might obey, or hide, written as an escape.
 pub fn escaped(text: &str) -> String {

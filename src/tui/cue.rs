@@ -53,7 +53,7 @@ impl Cue<'_> {
     pub fn words(&self, scene: &Scene<'_>) -> String {
         match self.what {
             What::Fact(fact) => sentence(fact, scene.config()),
-            What::Fired(rule) => format!("alert {} fires: {}", rule.name, rule.say),
+            What::Fired(rule) => format!("alert {} is firing: {}", rule.name, rule.say),
             What::Resolved(rule) => format!("alert {} is resolved", rule.name),
             What::Step(rule) => rule.say.clone(),
             What::Judged(name, outcome) => format!("{name}: {}", outcome.word()),

@@ -151,8 +151,8 @@ pub fn copied(scene: &Scene<'_>) -> String {
 /// A terminal that is too small gets a sentence.
 fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
     let words = format!(
-        "kdrill needs {} columns and {} lines; this terminal has {} and {}. The run goes on; \
-         q leaves.",
+        "kdrill needs {} columns and {} rows; this terminal has {} and {}. The run \
+         continues; q quits.",
         layout::WIDTH_MIN,
         layout::HEIGHT_MIN,
         area.width,

@@ -18,13 +18,13 @@ use crate::tui::scene::ask_for_series;
 pub fn split(run: &mut Run) -> Msg {
     if run.other.is_some() {
         return refused(
-            "there are two branches already",
+            "the run is already forked",
             "drop one: `drop a` or `drop b`",
         );
     }
     if run.model.rehearsing == Rehearsing::UnderWay {
         return refused(
-            "a rehearsal is split after its debrief: pages and score are of one run",
+            "a rehearsal can only be forked after its debrief",
             "`give-up` ends it",
         );
     }
@@ -33,14 +33,14 @@ pub fn split(run: &mut Run) -> Msg {
     branched(
         run,
         Some(Branch::B),
-        format!("two branches from {now} on; commands go to B"),
+        format!("forked at {now}; commands go to B"),
     )
 }
 
 /// Puts the other branch into focus.
 pub fn flip(run: &mut Run) -> Msg {
     let (Some(other), Some(focus)) = (&mut run.other, run.model.fork) else {
-        return refused("there is one branch only", "`F` splits the run here");
+        return refused("the run is not forked", "`F` forks the run here");
     };
     mem::swap(&mut run.session, other);
     let focus = focus.other();
@@ -50,12 +50,12 @@ pub fn flip(run: &mut Run) -> Msg {
 /// Gives one branch up; the other one is the run from now on.
 pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
     let (Some(other), Some(focus)) = (run.other.take(), run.model.fork) else {
-        return refused("there is one branch only", "`F` splits the run here");
+        return refused("the run is not forked", "`F` forks the run here");
     };
     if focus == branch {
         run.session = other;
     }
-    let words = format!("{} goes on alone", branch.other().name());
+    let words = format!("continuing with branch {}", branch.other().name());
     branched(run, None, words)
 }
 
@@ -112,6 +112,6 @@ pub fn caption(session: &Session, other: &Session) -> String {
     match own {
         Some(entry) => format!("{} {}", entry.at, entry.line),
         None if name != beside => name.clone(),
-        None => "nothing of its own was typed".to_owned(),
+        None => "no commands unique to this branch".to_owned(),
     }
 }

@@ -77,8 +77,7 @@ impl FromStr for Key {
                 (modifiers, rest) = (modifiers | modifier, tail);
             }
         }
-        let code =
-            code(rest).ok_or_else(|| format!("there is no key `{}`", name.escape_debug()))?;
+        let code = code(rest).ok_or_else(|| format!("unknown key `{}`", name.escape_debug()))?;
         Ok(Self::from(&KeyEvent::new(code, modifiers)))
     }
 }

@@ -39,14 +39,14 @@ impl Context {
     /// The heading of its keys in the help.
     pub const fn name(self) -> &'static str {
         match self {
-            Self::Everywhere => "Everywhere",
+            Self::Everywhere => "Global",
             Self::Dashboard => "Dashboard",
             Self::Prompt => "Command prompt",
             Self::Filter => "Filter",
-            Self::Text => "Help and cards",
+            Self::Text => "Help and output",
             Self::Settings => "Settings",
             Self::Leave => "Leaving a run",
-            Self::Picker => "List of scenarios",
+            Self::Picker => "Scenario picker",
         }
     }
 

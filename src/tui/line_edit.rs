@@ -1,4 +1,6 @@
-//! One line of text under a cursor, with the keys that shells have taught people.
+//! A single-line editor with shell-style editing keys.
+
+use tui_input::{Input, InputRequest};
 
 /// One change to a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,11 +31,18 @@ pub enum Edit {
 pub const LINE_CHARS_MAX: usize = 2_000;
 
 /// A line with a cursor.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct LineEdit {
-    chars: Vec<char>,
-    cursor: usize,
+    input: Input,
 }
+
+impl PartialEq for LineEdit {
+    fn eq(&self, other: &Self) -> bool {
+        self.input.value() == other.input.value() && self.input.cursor() == other.input.cursor()
+    }
+}
+
+impl Eq for LineEdit {}
 
 impl LineEdit {
     /// Inserts `text` at the cursor, with its lines joined by spaces.
@@ -53,93 +62,85 @@ impl LineEdit {
 
     /// The whole line.
     pub fn text(&self) -> String {
-        self.chars.iter().collect()
+        self.input.value().to_owned()
     }
 
-    /// What stands before the cursor.
+    /// The text before the cursor.
     pub fn before_cursor(&self) -> String {
-        self.chars[..self.cursor].iter().collect()
+        self.input
+            .value()
+            .chars()
+            .take(self.input.cursor())
+            .collect()
     }
 
-    /// What stands behind the cursor.
+    /// The text after the cursor.
     pub fn after_cursor(&self) -> String {
-        self.chars[self.cursor..].iter().collect()
+        self.input
+            .value()
+            .chars()
+            .skip(self.input.cursor())
+            .collect()
     }
 
     /// Whether nothing was typed.
     pub fn is_empty(&self) -> bool {
-        self.chars.is_empty()
+        self.input.value().is_empty()
     }
 
     /// Replaces the whole line; the cursor goes behind it.
     pub fn set(&mut self, text: &str) {
-        self.chars = text.chars().take(LINE_CHARS_MAX).collect();
-        self.cursor = self.chars.len();
+        self.input = Input::new(text.chars().take(LINE_CHARS_MAX).collect());
     }
 
-    /// Replaces what stands before the cursor.
+    /// Replaces the text before the cursor.
     pub fn set_before_cursor(&mut self, text: &str) {
-        let after = self.chars.split_off(self.cursor);
-        self.chars = text.chars().take(LINE_CHARS_MAX).collect();
-        self.cursor = self.chars.len();
-        self.chars.extend(after);
+        let after = self.after_cursor();
+        self.set(text);
+        self.input = Input::new(self.text() + &after).with_cursor(self.input.cursor());
     }
 
-    /// Empties the line and returns what it held.
+    /// Empties the line and returns its text.
     pub fn take(&mut self) -> String {
-        let text = self.text();
-        self.chars.clear();
-        self.cursor = 0;
-        text
+        self.input.value_and_reset()
     }
 
-    /// Applies one change; returns whether the text is another now.
+    /// Applies one edit and returns whether the text changed.
     pub fn apply(&mut self, edit: Edit) -> bool {
-        let before = self.chars.len();
+        let before = self.input.value().len();
         match edit {
             Edit::Insert(c) => self.insert(c),
-            Edit::Backspace => self.remove_back_to(self.cursor.saturating_sub(1)),
-            Edit::Delete if self.cursor < before => {
-                self.chars.remove(self.cursor);
-            }
-            Edit::Delete => {}
-            Edit::DeleteWord => self.remove_back_to(self.word_start()),
-            Edit::DeleteToStart => self.remove_back_to(0),
-            Edit::DeleteToEnd => self.chars.truncate(self.cursor),
-            Edit::Left => self.cursor = self.cursor.saturating_sub(1),
-            Edit::Right => self.cursor = (self.cursor + 1).min(before),
-            Edit::Home => self.cursor = 0,
-            Edit::End => self.cursor = before,
+            Edit::Backspace => self.handle(InputRequest::DeletePrevChar),
+            Edit::Delete => self.handle(InputRequest::DeleteNextChar),
+            Edit::DeleteWord => self.delete_word(),
+            Edit::DeleteToStart => self.handle(InputRequest::DeleteFromStart),
+            Edit::DeleteToEnd => self.handle(InputRequest::DeleteTillEnd),
+            Edit::Left => self.handle(InputRequest::GoToPrevChar),
+            Edit::Right => self.handle(InputRequest::GoToNextChar),
+            Edit::Home => self.handle(InputRequest::GoToStart),
+            Edit::End => self.handle(InputRequest::GoToEnd),
         }
-        self.chars.len() != before
+        self.input.value().len() != before
+    }
+
+    fn handle(&mut self, request: InputRequest) {
+        self.input.handle(request);
     }
 
     fn insert(&mut self, c: char) {
-        if self.chars.len() < LINE_CHARS_MAX {
-            self.chars.insert(self.cursor, c);
-            self.cursor += 1;
+        if self.input.value().chars().count() < LINE_CHARS_MAX {
+            self.handle(InputRequest::InsertChar(c));
         }
     }
 
-    fn remove_back_to(&mut self, start: usize) {
-        self.chars.drain(start..self.cursor);
-        self.cursor = start;
-    }
-
-    fn word_start(&self) -> usize {
-        let before = &self.chars[..self.cursor];
-        let spaces = before
-            .iter()
-            .rev()
-            .take_while(|c| c.is_whitespace())
-            .count();
-        let word = before
-            .iter()
-            .rev()
-            .skip(spaces)
-            .take_while(|c| !c.is_whitespace())
-            .count();
-        self.cursor - spaces - word
+    /// Deletes back to whitespace, like Ctrl+W in a shell. `tui_input` would stop at punctuation.
+    fn delete_word(&mut self) {
+        let before = self.before_cursor();
+        self.set_before_cursor(
+            before
+                .trim_end()
+                .trim_end_matches(|c: char| !c.is_whitespace()),
+        );
     }
 }
 
@@ -174,6 +175,16 @@ mod tests {
         line.apply(Edit::Home);
         line.apply(Edit::DeleteToEnd);
         assert!(line.is_empty());
+    }
+
+    #[test]
+    fn deletions_keep_the_text_after_the_cursor() {
+        let mut line = typed("set é linger.ms=5");
+        line.apply(Edit::Left);
+        assert!(line.apply(Edit::DeleteWord));
+        assert_eq!(line.text(), "set é 5");
+        assert!(line.apply(Edit::DeleteToStart));
+        assert_eq!([line.before_cursor(), line.after_cursor()], ["", "5"]);
     }
 
     #[test]

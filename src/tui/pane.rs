@@ -1,13 +1,14 @@
 //! The panes of the dashboard and their order: the digit that focuses a pane is its place here.
 
 use clap::ValueEnum;
+use strum::VariantArray;
 
 /// One pane.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, VariantArray)]
 pub enum Pane {
-    /// What `buffer.memory` holds, or librdkafka's queue.
+    /// Usage of `buffer.memory` or librdkafka's queue.
     Fill,
-    /// `bufferpool-wait-ratio` and the truth behind it.
+    /// `bufferpool-wait-ratio` and the true wait ratio.
     Wait,
     /// Load of each partition.
     #[value(name = "load")]
@@ -15,35 +16,27 @@ pub enum Pane {
     /// Transaction markers, or consumers.
     #[value(alias = "consumers")]
     Markers,
-    /// Brokers and the links of producers.
+    /// Brokers and producer connections.
     Cluster,
-    /// Warnings in sentences.
+    /// Active and past warnings.
     Warnings,
-    /// What happened.
+    /// Event log.
     Events,
-    /// What must hold, or the playbook.
+    /// Expectations, or the rehearsal playbook.
     #[value(alias = "playbook")]
     Expectations,
-    /// What became of every record.
+    /// Record counts by outcome.
     Ledger,
 }
 
 /// How many panes there are.
-pub const PANES: usize = 9;
+pub const PANES: usize = Pane::VARIANTS.len();
 
 impl Pane {
     /// All panes, in the order of their digits.
-    pub const ALL: [Self; PANES] = [
-        Self::Fill,
-        Self::Wait,
-        Self::Partitions,
-        Self::Markers,
-        Self::Cluster,
-        Self::Warnings,
-        Self::Events,
-        Self::Expectations,
-        Self::Ledger,
-    ];
+    pub const ALL: [Self; PANES] = *Self::VARIANTS
+        .first_chunk()
+        .expect("PANES is the variant count");
 
     /// Its place in [`Self::ALL`].
     pub const fn index(self) -> usize {

@@ -37,7 +37,8 @@ const ABOVE_CHART: u16 = 5;
 /// Cells that leave no room for a second table beside the first: it would be read into its rows.
 const ONE_TABLE: u16 = 100;
 /// What stands for the dashboard's keys.
-const USAGE: &str = "Enter pauses or goes on. Type status, show PANE, why [PANE], next-producer, faster, slower, flip, help [WORD], quit, or any command.";
+const USAGE: &str = "Enter pauses or resumes. Type status, show PANE, why [PANE], next-producer, faster, slower, \
+ flip, help [WORD], quit, or any command.";
 
 /// Tells a run to `out`. With a `keyboard`, until somebody leaves; without, until it is over.
 pub fn tell(
@@ -113,7 +114,7 @@ impl Teller<'_> {
             for line in rehearsal.plan().briefing.lines() {
                 writeln!(self.out, "{}", text::visible(line))?;
             }
-            writeln!(self.out, "Time is up at {}.", rehearsal.deadline())?;
+            writeln!(self.out, "Time limit: {}.", rehearsal.deadline())?;
             self.apply(Msg::Close);
         }
         self.answer()?;
@@ -123,7 +124,7 @@ impl Teller<'_> {
             if self.run.model.rehearsing == Rehearsing::UnderWay {
                 writeln!(
                     self.out,
-                    "On call, type also ack, hint, show playbook, or give-up."
+                    "Rehearsal commands: ack, hint, show playbook, give-up."
                 )?;
                 self.obey("")?;
             }
@@ -160,7 +161,9 @@ impl Teller<'_> {
             ["faster"] => return self.pace(Msg::Faster),
             ["slower"] => return self.pace(Msg::Slower),
             ["status"] => return self.status(),
-            ["help" | "?"] => return writeln!(self.out, "{USAGE} `help commands` lists those."),
+            ["help" | "?"] => {
+                return writeln!(self.out, "{USAGE} `help commands` lists the commands.");
+            }
             ["flip"] => self.apply(Msg::Flip),
             ["next-producer"] => {
                 self.apply(Msg::ProducerNext);
@@ -171,7 +174,7 @@ impl Teller<'_> {
                 let Some(pane) = meant(&name.join(" ")) else {
                     return writeln!(
                         self.out,
-                        "error: the panes are {}",
+                        "error: unknown pane; the panes are {}",
                         words::<Pane>().join(", ")
                     );
                 };

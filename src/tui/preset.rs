@@ -6,20 +6,20 @@ use clap::ValueEnum;
 
 use crate::tui::pane::Pane;
 
-/// Which panes are shown.
+/// Pane layout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
 pub enum Preset {
     /// All panes.
     Overview,
-    /// Buffer, waiting, and what becomes of records.
+    /// Buffer usage, blocking and record outcomes.
     Producer,
     /// Load, skew and lag.
     Partitions,
-    /// Markers, owners and readers.
+    /// Transaction markers, producers and consumers.
     Transactions,
     /// Brokers, links and leaders.
     Cluster,
-    /// Playbook and alerts, beside what one looks at when paged.
+    /// Playbook, alerts and diagnostic panes.
     Rehearsal,
 }
 
@@ -77,7 +77,7 @@ impl Layouts {
         let mut panes = rows.concat();
         panes.sort_unstable();
         if panes.windows(2).any(|pair| pair[0] == pair[1]) {
-            return Err("a pane can stand only once in a preset");
+            return Err("a pane can appear only once in a preset");
         }
         self.0.insert(preset, rows);
         Ok(())

@@ -11,10 +11,10 @@ use crate::tui::run::Run;
 
 /// Words of the prompt that are the screen's own in a rehearsal, with what they do.
 pub(super) const WORDS: [(&str, &str); 4] = [
-    ("ack", "say that the page is seen"),
-    ("briefing", "the briefing again, or the debrief"),
-    ("give-up", "lose, and be told the cause"),
-    ("hint", "the next hint, which costs score"),
+    ("ack", "acknowledge the page"),
+    ("briefing", "show the briefing or debrief"),
+    ("give-up", "give up and reveal the cause"),
+    ("hint", "show the next hint (costs points)"),
 ];
 
 /// A model for a run that is a rehearsal, if it is one.
@@ -78,7 +78,7 @@ pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
 pub(super) fn acknowledge(session: &mut Session) -> Msg {
     let firing = session.acknowledge_all();
     if firing.is_empty() {
-        return failed("no alert fires");
+        return failed("no alert is firing");
     }
 
     Msg::Answered(Ok(format!("acknowledged: {}", firing.join(", "))))
@@ -88,7 +88,7 @@ pub(super) fn acknowledge(session: &mut Session) -> Msg {
 pub(super) fn hint(session: &mut Session) -> Msg {
     match session.take_hint() {
         Some(text) => Msg::Hinted(text),
-        None => failed("there is no hint now"),
+        None => failed("no hint available"),
     }
 }
 

@@ -177,7 +177,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
         Effect::Hint => rehearsing::hint(&mut run.session),
         Effect::Complete(line) => Msg::Completed(complete(&run.session, &line)),
         Effect::Why(_) if is_secret(&run.model, &run.session) => {
-            rehearsing::failed("hidden until the debrief: find out by yourself")
+            rehearsing::failed("hidden until the debrief")
         }
         Effect::Why(question) => {
             let (simulation, insight) = (run.session.simulation(), run.session.insight());
@@ -206,7 +206,7 @@ fn copy(run: &mut Run) -> Effect {
     let text = draw::copied(&run.scene());
     // No terminal says whether it obeys.
     let words = format!(
-        "{} lines went to the clipboard, if the terminal allows OSC 52",
+        "copied {} lines to the clipboard (requires OSC 52)",
         text.lines().count()
     );
     run.model.notice = Some(Notice::Done(words));
@@ -252,7 +252,7 @@ fn give(run: &mut Run, line: &str) -> Result<String, CommandProblem> {
 /// Writes the run as a scenario.
 fn save(session: &Session, file: Option<&Path>) -> Msg {
     let saved = session.save(file);
-    let words = |path: PathBuf| format!("saved: `kdrill run {}` is this run", path.display());
+    let words = |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
     Msg::Answered(saved.map(words).map_err(|error| Trouble {
         text: error.to_string(),
         hint: None,
@@ -384,7 +384,7 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
             } else {
                 "the changed scenario"
             };
-            Msg::Restarted(format!("started over with {what}"))
+            Msg::Restarted(format!("restarted with {what}"))
         }
         Err(text) => Msg::NotRestarted(text),
     }

@@ -96,7 +96,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
     let now = session.now();
     let marks = || marks.iter().map(|mark| mark.at);
     let none = |side: &str| Trouble {
-        text: format!("there is no mark {side} this moment, as far as the run has been"),
+        text: format!("no known mark {side} the current time"),
         hint: None,
     };
     match target {
@@ -116,7 +116,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
 pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
     if !session.approach(to) {
         return Err(Trouble {
-            text: "no earlier state of this run was kept".to_owned(),
+            text: "cannot rewind: this run has no earlier checkpoint".to_owned(),
             hint: None,
         });
     }
@@ -134,9 +134,9 @@ pub fn words(session: &Session, at: SimTime) -> String {
     let ahead = session.journal().iter().filter(|entry| at < entry.at);
     match ahead.count() {
         0 => format!("at {at}"),
-        1 => format!("at {at}; the command after it comes again unless another one is given"),
+        1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),
         count => {
-            format!("at {at}; the {count} commands after it come again unless another one is given")
+            format!("at {at}; {count} later commands will be replayed unless you enter a new one")
         }
     }
 }

@@ -17,15 +17,15 @@ const AUTO: &str = "auto";
 /// How somebody likes the screen.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
-    /// The choice of colours.
+    /// Colour theme.
     pub theme: ThemeName,
     /// How many colours are used; `None` is as many as the terminal has.
     pub colors: Option<Colors>,
     /// Which characters are used; `None` is those of the locale.
     pub charset: Option<Charset>,
-    /// What charts are drawn with.
+    /// Chart drawing style.
     pub marker: Marker,
-    /// Which panes are shown.
+    /// Pane layout.
     pub preset: Preset,
     /// Whether the mouse is listened to.
     pub mouse: Switch,
@@ -54,21 +54,21 @@ pub enum Switch {
 /// A setting that is one of a few words. What is said of each here is its help.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Setting {
-    /// The choice of colours.
+    /// Colour theme.
     Theme,
-    /// How many colours are used; auto asks the terminal.
+    /// Colour depth; auto detects it from the terminal.
     Colors,
-    /// Which characters are used; auto asks the locale.
+    /// Character set; auto detects it from the locale.
     Charset,
-    /// What charts are drawn with.
+    /// Chart drawing style.
     Marker,
-    /// Which panes are shown.
+    /// Pane layout.
     Preset,
-    /// Click a pane, turn the wheel, drag the timeline; Shift selects text.
+    /// Click panes, scroll, drag the timeline; Shift selects text.
     Mouse,
-    /// Captions, a big clock, and a pause at each mark.
+    /// Show captions and a large clock, and pause at each timeline mark.
     Presenter,
-    /// The last frame stays in the terminal when kdrill is left.
+    /// Keep the last frame in the terminal on exit.
     LeaveLastFrame,
 }
 

@@ -98,7 +98,10 @@ impl Options {
             )));
         }
         if let Some(exporter) = &self.exporter {
-            run.model.notice = Some(Notice::Done(format!("metrics are at {}", exporter.url())));
+            run.model.notice = Some(Notice::Done(format!(
+                "serving metrics at {}",
+                exporter.url()
+            )));
         }
         if let Some(text) = self.state.repair_history() {
             run.model.notice = Some(Notice::Failed(Trouble { text, hint: None }));
@@ -127,9 +130,11 @@ impl Options {
     pub(super) fn keep(&self, run: &mut Run, setting: Setting) {
         let failed = |text| Notice::Failed(Trouble { text, hint: None });
         run.model.notice = Some(match &self.config_file {
-            None => failed("there is no place for it: set HOME or XDG_CONFIG_HOME".to_owned()),
+            None => failed(
+                "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),
+            ),
             Some(path) => match file::keep(path, setting, &run.model.settings) {
-                Ok(()) => Notice::Done(format!("{} is kept in {}", word(&setting), path.display())),
+                Ok(()) => Notice::Done(format!("saved {} to {}", word(&setting), path.display())),
                 Err(cause) => failed(format!("could not write {}: {cause}", path.display())),
             },
         });
@@ -138,7 +143,7 @@ impl Options {
     /// The person leaves a run.
     pub(super) fn close(&self, run: &Run) {
         let (now, digest) = (run.session.now(), run.session.digest());
-        self.state.log(&format!("{now} left, digest {digest:016x}"));
+        self.state.log(&format!("{now} quit, digest {digest:016x}"));
     }
 }
 

@@ -92,31 +92,7 @@ pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
 
 /// `text` broken into lines of at most `cells`, between words where there are any.
 pub fn wrap(text: &str, cells: u16) -> Vec<String> {
-    let room = cells.max(1);
-    let mut lines = Vec::new();
-    for paragraph in text.split('\n') {
-        let mut line = String::new();
-        let mut used = 0;
-        for word in paragraph.split_whitespace() {
-            let needed = width(word);
-            if used > 0 && used + 1 + needed > room {
-                lines.push(std::mem::take(&mut line));
-                used = 0;
-            }
-            if used > 0 {
-                line.push(' ');
-                used += 1;
-            }
-            if needed <= room {
-                line.push_str(word);
-                used += needed;
-            } else {
-                used = push_broken(&mut lines, &mut line, word, room);
-            }
-        }
-        lines.push(line);
-    }
-    lines
+    crate::text::wrap::lines(text, cells.into())
 }
 
 /// One line as it is where it fits, with its columns; else as [`wrap`] breaks it.
@@ -126,22 +102,6 @@ pub fn fold(line: &str, cells: u16) -> Vec<String> {
     } else {
         wrap(line, cells)
     }
-}
-
-/// Appends a word that is too long for any line, moving full lines to `lines`; returns the cells
-/// that the last one takes. `line` is empty before.
-fn push_broken(lines: &mut Vec<String>, line: &mut String, word: &str, room: u16) -> u16 {
-    let mut used = 0;
-    for c in word.chars() {
-        let needed = char_width(c);
-        if used + needed > room && used > 0 {
-            lines.push(std::mem::take(line));
-            used = 0;
-        }
-        line.push(c);
-        used += needed;
-    }
-    used
 }
 
 /// Draws `text` at a place inside `area`, cut at its right edge; returns the column after it.

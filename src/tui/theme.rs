@@ -24,7 +24,7 @@ pub struct Theme {
     pub styles: Styles,
     /// Glyphs by meaning.
     pub glyphs: &'static Glyphs,
-    /// What charts are drawn with.
+    /// Chart drawing style.
     pub marker: Marker,
     /// Which characters may reach the terminal.
     pub charset: Charset,
@@ -41,7 +41,7 @@ pub enum ThemeName {
     Light,
     /// Bright on black, nothing dimmed.
     HighContrast,
-    /// Without red beside green.
+    /// Avoids red-green contrasts.
     #[value(alias = "colour-blind")]
     ColorBlind,
     /// Bold, dim and reversed only.
@@ -51,15 +51,15 @@ pub enum ThemeName {
 /// How many colours the terminal shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Colors {
-    /// None: modifiers only.
+    /// Text attributes only.
     None,
-    /// The sixteen of the terminal's own palette.
+    /// The terminal's 16-colour palette.
     #[value(name = "16")]
     Sixteen,
-    /// The 256 of xterm.
+    /// The xterm 256-colour palette.
     #[value(name = "256")]
     Indexed,
-    /// 24 bits.
+    /// 24-bit colour.
     #[value(name = "truecolor")]
     True,
 }
@@ -73,16 +73,16 @@ pub enum Charset {
     Ascii,
 }
 
-/// What charts are drawn with.
+/// Chart drawing style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Marker {
-    /// Eight dots in a cell.
+    /// Eight dots per cell.
     Braille,
     /// Half blocks and shades, for fonts without braille.
     Block,
-    /// One dot in a cell.
+    /// One dot per cell.
     Dot,
-    /// Punctuation.
+    /// ASCII punctuation.
     Ascii,
 }
 

@@ -9,23 +9,30 @@ use crate::tui::pane::Pane;
 const CAPTIONS: [(Pane, &str); 5] = [
     (
         Pane::Fill,
-        "This is a Kafka producer in simulated time. Pane 1 is its buffer: when that is full, the application is held up. {pause} pauses, {slower} and {faster} change the speed.",
+        "This is a Kafka producer in simulated time. Pane 1 is its buffer: when it is full, \
+         sends block or fail. {pause} pauses, {slower} and {faster} change the speed.",
     ),
     (
         Pane::Wait,
-        "Pane 2 shows how much the application waits: the area is the truth, a line is what your dashboard would report. {why} asks why, in any pane.",
+        "Pane 2 shows time spent blocked: the area is the true ratio, the line is the \
+         client's metric. {why} explains the state of any pane.",
     ),
     (
         Pane::Partitions,
-        "Digits and {focus-next} choose a pane, {expand} expands it, {sort} sorts and {filter} filters its rows. {preset-producer} to {preset-rehearsal} are presets with fewer and larger panes.",
+        "Digits and {focus-next} focus a pane, {expand} expands it, {sort} sorts and \
+         {filter} filters its rows. {preset-producer} to {preset-rehearsal} are presets with \
+         fewer, larger panes.",
     ),
     (
         Pane::Cluster,
-        "Break something: press {command} and type `broker kill 1`. Tab completes, and Kafka's own tools answer there, such as `kafka-topics.sh --describe`.",
+        "Inject a fault: press {command} and type `broker kill 1`. Tab completes. Kafka's \
+         tools work too, such as `kafka-topics.sh --describe`.",
     ),
     (
         Pane::Events,
-        "Nothing is final: {mark-before} and {mark-after} jump through time, {fork} splits the run to try two things, {save} saves it. {help} lists everything, {settings} has the themes.",
+        "{mark-before} and {mark-after} seek through time, {fork} forks the run to compare \
+         two actions, {save} saves it. {help} lists all keys and commands, {settings} opens \
+         the settings.",
     ),
 ];
 

@@ -300,7 +300,7 @@ fn answer(model: &mut Model, msg: Msg) {
             stay(model);
             let key = model.settings.keymap.key_of(&Msg::TogglePause);
             model.notice = Some(Notice::Done(format!(
-                "{key} goes on from this mark: {words}"
+                "{key} resumes from this mark: {words}"
             )));
         }
         _ => {}

@@ -119,7 +119,7 @@ fn the_report_says_where_they_part_and_what_differs() {
 fn the_same_run_is_said_to_be_the_same() {
     let output = diff(&["full-buffer", "full-buffer", "--until", "3s"]);
     assert_eq!(output.status.code(), Some(0));
-    assert!(said(&output).ends_with("\nIt is the same run.\n"));
+    assert!(said(&output).ends_with("\nThe runs are identical.\n"));
 }
 
 #[test]

@@ -107,12 +107,12 @@ fn there_are_two_branches_at_most_and_a_run_that_is_one_has_none_to_drop() {
     let mut stage = split();
     stage.type_in("fork");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
-    assert_eq!(trouble.text, "there are two branches already");
+    assert_eq!(trouble.text, "the run is already forked");
     stage.press([KeyCode::Esc]);
     stage.type_in("drop a");
     stage.type_in("drop b");
     let trouble = stage.run.model.prompt.trouble.clone().expect("trouble");
-    assert_eq!(trouble.text, "there is one branch only");
+    assert_eq!(trouble.text, "the run is not forked");
 }
 
 #[test]

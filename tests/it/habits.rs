@@ -55,7 +55,7 @@ fn a_clients_metrics_are_filtered_by_name() {
 fn the_help_is_searched_for_keys_and_commands_alike() {
     let stage = Stage::new("zombie", MEDIUM)
         .type_in("?/pause")
-        .shows("pause, or go on")
+        .shows("pause or resume")
         .shows("broker pause")
         .lacks("slower");
     stage.press(&[ESC]).shows("slower");
@@ -124,7 +124,7 @@ fn a_presenter_pauses_at_each_mark_at_any_speed() {
             .run
             .apply(Msg::Frame(Duration::from_millis(50)), &stage.load);
         assert_eq!(stage.run.session.now(), seconds(mark));
-        stage = stage.shows("Space goes on").type_in(" ");
+        stage = stage.shows("Space resumes").type_in(" ");
     }
 }
 

@@ -107,7 +107,7 @@ fn keys_that_do_not_fit_are_told_with_their_lines_and_nothing_is_written() {
     let many = "x\n".repeat(1_000);
     let complaints = stderr(&piped(many.as_bytes(), &["-s", "int64"]));
     assert!(
-        complaints.ends_with("error: 990 more keys do not fit\n"),
+        complaints.ends_with("error: 990 more keys are invalid\n"),
         "{complaints}"
     );
     let output = keys(&["7", "eight", "-s", "int64"]);
@@ -137,7 +137,7 @@ fn counts_stand_behind_a_tab_or_what_is_named() {
     let output = piped(b"ok\t1\na\tb\n", &[]);
     assert_eq!(code(&output), 2);
     assert!(
-        stderr(&output).contains("input:2: \"b\" is not a count"),
+        stderr(&output).contains("input:2: \"b\" is not a record count"),
         "{output:?}"
     );
 }

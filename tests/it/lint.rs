@@ -51,7 +51,7 @@ fn a_mistyped_key_and_a_secret_are_named_and_hidden() {
 #[test]
 fn many_partitions_with_large_batches_take_more_than_the_pool_has() {
     let output = lint("batch.size=1000000\n", &["--partitions", "100"]);
-    assert!(said(&output).contains("Open batches alone take most of the pool"));
+    assert!(said(&output).contains("Open batches alone use most of the pool"));
 }
 
 #[test]

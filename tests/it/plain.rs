@@ -39,7 +39,7 @@ fn a_blind_rehearsal_keeps_its_secret_until_the_debrief() {
     let (_, lines) = plain("slow-acks");
     let (before, after) = lines.split_once("Lost").expect("a debrief");
     assert!(
-        before.contains("alert OrdersWait fires") && !before.contains("disk"),
+        before.contains("alert OrdersWait is firing") && !before.contains("disk"),
         "{before}"
     );
     assert!(after.contains("disk"));

@@ -173,7 +173,7 @@ fn the_footer_offers_only_keys_that_do_something() {
     let going = Stage::new("full-buffer", MEDIUM).at(1.0);
     assert!(going.text().contains("Space pause"));
     let paused = going.type_in(" ");
-    assert!(paused.text().contains("Space go on"));
+    assert!(paused.text().contains("Space resume"));
     let over = paused.at(190.0);
     let text = over.text();
     let footer = text.lines().last().expect("a footer");
@@ -189,7 +189,7 @@ fn ctrl_r_starts_over() {
     let mut stage = Stage::new("full-buffer", MEDIUM).at(30.0);
     let _left = stage.run.apply(Msg::Restart, &stage.load);
     assert_eq!(stage.run.session.now(), seconds(0.0));
-    assert!(stage.text().contains("started over with the same scenario"));
+    assert!(stage.text().contains("restarted with the same scenario"));
 }
 
 #[test]
@@ -251,7 +251,7 @@ fn frames_follow_the_pace() {
     }
     assert_eq!(stage.run.session.now(), seconds(4.0));
     assert!(
-        stage.text().contains("speed ×4, reached ×4.0"),
+        stage.text().contains("speed ×4, actual ×4.0"),
         "{}",
         stage.text()
     );
@@ -312,7 +312,7 @@ fn a_scenario_with_next_to_nothing_in_it_can_be_shown() {
     );
     let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
     let text = Stage::of(scenario, MEDIUM, settings).at(3.0).text();
-    assert!(text.contains("nothing to warn about"), "{text}");
+    assert!(text.contains("no warnings"), "{text}");
 }
 
 #[test]
@@ -330,10 +330,10 @@ fn the_load_pane_says_how_many_partitions_it_leaves_out() {
             let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
             Stage::of(many(partitions), size, settings).at(3.0).text()
         };
-        assert!(!shown(1_000).contains("left out"), "{}", shown(1_000));
+        assert!(!shown(1_000).contains("not shown"), "{}", shown(1_000));
         let text = shown(2_500);
         assert!(
-            text.contains("1,500 more partitions are left out"),
+            text.contains("1,500 more partitions not shown"),
             "{text}"
         );
     }

@@ -92,7 +92,7 @@ fn a_key_that_is_bound_anew_works_and_is_the_one_that_is_shown() {
 fn two_actions_may_swap_their_keys() {
     stage("[keys]\nwhy = 'i'\nfidelity = 'w'")
         .type_in("w")
-        .shows("Fidelity of");
+        .shows("Fidelity:");
 }
 
 #[test]

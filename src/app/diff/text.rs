@@ -1,4 +1,4 @@
-//! The differences for people: 80 columns, the largest first where there are many.
+//! The text diff report: 80 columns, largest differences first.
 
 use serde_json::Value;
 
@@ -54,9 +54,9 @@ pub(super) fn render(comparison: &Comparison) -> String {
             .filter_map(|(metric, stats)| mean(metric, stats))
             .collect();
         of_metrics.sort_by(|one, other| weight(other).total_cmp(&weight(one)));
-        let heading = format!("Producer {}: means of its metrics", escaped(name));
+        let heading = format!("Producer {}: metric means", escaped(name));
         table(&mut text, &heading, of_metrics, METRICS_MAX);
-        let heading = format!("Producer {}: records with an exception", escaped(name));
+        let heading = format!("Producer {}: errors", escaped(name));
         table(&mut text, &heading, rows(&of_producer["errors"]), LINES_MAX);
     }
     for (name, fields) in entries(&figures["topics"]) {
@@ -98,17 +98,17 @@ fn head(text: &mut String, letter: &str, side: &Side) {
 
 fn parting(text: &mut String, comparison: &Comparison) {
     let Some(parting) = &comparison.parting else {
-        text.push_str("\nIt is the same run.\n");
+        text.push_str("\nThe runs are identical.\n");
         return;
     };
     if parting.at.as_nanos() == 0 && parting.a.is_empty() && parting.b.is_empty() {
-        text.push_str("\nThey differ from the start.\n");
+        text.push_str("\nThe runs differ from the start.\n");
         return;
     }
     let at = parting.at.as_seconds();
-    append(text, format_args!("\nThey part at {at:.9} s"));
+    append(text, format_args!("\nThe runs diverge at {at:.9} s"));
     if parting.a.is_empty() && parting.b.is_empty() {
-        text.push_str(": batches go another way.\n");
+        text.push_str(": batch flow differs.\n");
         return;
     }
     text.push_str(".\n");
@@ -118,7 +118,7 @@ fn parting(text: &mut String, comparison: &Comparison) {
             append(text, format_args!("{}\n", cut(&line, COLUMNS)));
         }
         if sentences.is_empty() {
-            append(text, format_args!("  {letter}: nothing notable\n"));
+            append(text, format_args!("  {letter}: no event\n"));
         }
     }
 }
@@ -247,7 +247,7 @@ fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
     if left > 0 {
         append(
             text,
-            format_args!("  and {left} more: --format json has all of them\n"),
+            format_args!("  and {left} more: --format json lists all\n"),
         );
     }
 }
@@ -271,14 +271,7 @@ fn number(value: f64) -> String {
 }
 
 fn grouped(value: f64) -> String {
-    let digits = format!("{:.0}", value.abs());
-    let mut text = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
+    let text = crate::text::number::count(value.abs() as u64);
     if value < 0.0 {
         format!("-{text}")
     } else {

@@ -1,4 +1,4 @@
-//! What headless runs feed beside their report: a trace, and `/metrics`.
+//! The trace and the `/metrics` endpoint of a headless run.
 
 use std::io::{self, BufWriter};
 use std::path::Path;
@@ -71,9 +71,10 @@ impl<'a> Outputs<'a> {
             .map_err(|error| fail(Exit::Unwritten, error))?;
         if 0 < omitted {
             print_error(&format!(
-                "note: the trace reached its limit and leaves out {}\n\nraise --trace-limit, or \
-                 choose with --trace-kind, --trace-entity, --trace-from and --trace-to",
-                count(omitted, "fact")
+                "note: the trace reached its limit and omits {}\n\n\
+                 raise --trace-limit, or filter with --trace-kind, --trace-entity, \
+                 --trace-from and --trace-to",
+                count(omitted, "event")
             ));
         }
         Ok(())
@@ -94,7 +95,7 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
         .trace_to
         .map_or(SimTime::NEVER, |to| SimTime::ZERO + to);
     if to < from {
-        let problem = format!("--trace-to {to} lies before --trace-from {from}: swap them");
+        let problem = format!("--trace-to {to} is before --trace-from {from}: swap them");
         return Err(fail(Exit::Usage, problem));
     }
     let place = |path: &Path| {
@@ -107,7 +108,7 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
         .iter()
         .chain(request.scenarios.iter().filter(|it| *it != Path::new("-")));
     if others.any(|other| place(other) == place(path)) {
-        let problem = "--trace names the report or a scenario: give it a file of its own";
+        let problem = "--trace would overwrite the report or a scenario: choose another file";
         return Err(fail(Exit::Usage, problem));
     }
     let destination = super::open_output(Some(path), [])?;

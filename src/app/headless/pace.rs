@@ -1,4 +1,4 @@
-//! Holds a headless run to real time, for those who scrape it.
+//! Paces a headless run in real time for Prometheus scrapes.
 
 #![expect(clippy::disallowed_methods, reason = "Prometheus scrapes in real time")]
 

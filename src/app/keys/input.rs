@@ -50,8 +50,9 @@ fn of_file(path: &Path) -> Result<Input, String> {
 fn of_stdin() -> Result<Input, String> {
     let stdin = io::stdin();
     if stdin.is_terminal() {
-        return Err("there are no keys\n\n\
-             name some (`kdrill keys user-1 user-2`), name a file (--file), or pipe them in"
+        return Err("no keys given\n\n\
+         pass them as arguments (`kdrill keys user-1 user-2`), with --file, or on standard \
+         input"
             .to_owned());
     }
     Ok(Input {

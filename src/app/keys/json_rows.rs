@@ -1,7 +1,4 @@
-//! One JSON object: its parts are written in the order of their names, so that keys can leave as
-//! they come and sums follow.
-//!
-//! `null` for a partition means that draws or stickiness decide.
+//! Streaming JSON output: keys first, then the summary. A `null` partition is random or sticky.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};

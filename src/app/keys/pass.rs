@@ -69,7 +69,7 @@ impl Problems {
     pub fn text(&self) -> String {
         let mut lines = self.told.clone();
         if 0 < self.untold {
-            lines.push(format!("error: {} more keys do not fit", self.untold));
+            lines.push(format!("error: {} more keys are invalid", self.untold));
         }
         lines.join("\n")
     }
@@ -190,8 +190,8 @@ impl<'a> Reading<'a> {
         let name = self.name;
         self.problems.push(|| {
             format!(
-                "error: {name}:{number}: {} is not a count of records; --separator says what \
-                 stands between key and count, and --input-format console ignores values",
+                "error: {name}:{number}: {} is not a record count; --separator sets the \
+                 character between key and count, and --input-format console ignores values",
                 quoted(count)
             )
         });
@@ -240,7 +240,7 @@ fn unfit_text(
         format!("{name}:{number}")
     };
     let hint = match unfit {
-        Unfit::NotText => "; --serializer hex takes any bytes".to_owned(),
+        Unfit::NotText => "; --serializer hex accepts any bytes".to_owned(),
         Unfit::NotWhole | Unfit::OutOfRange(_) | Unfit::NotHex => {
             format!(" (--serializer {})", serializer.name())
         }

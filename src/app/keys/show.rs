@@ -1,4 +1,4 @@
-//! Keys as people may see them.
+//! Escapes and shortens keys for display.
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
@@ -42,38 +42,6 @@ fn within(chars: impl Iterator<Item = char>, columns: usize) -> impl Iterator<It
     })
 }
 
-/// Words in lines of at most so many columns.
-pub fn wrapped(words: &str, columns: usize) -> String {
-    let mut text = String::with_capacity(words.len());
-    let mut used = 0;
-    for word in words.split(' ') {
-        let room = width(word);
-        if 0 < used && columns < used + 1 + room {
-            text.push('\n');
-            used = 0;
-        } else if 0 < used {
-            text.push(' ');
-            used += 1;
-        }
-        text.push_str(word);
-        used += room;
-    }
-    text
-}
-
-/// A number with commas between thousands.
-pub fn count(number: u64) -> String {
-    let digits = number.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (place, digit) in digits.chars().enumerate() {
-        if 0 < place && (digits.len() - place).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
-}
-
 /// A share as percents with one decimal.
 pub fn percent(part: u64, whole: u64) -> String {
     format!("{:.1}%", 100.0 * part as f64 / whole.max(1) as f64)
@@ -97,15 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn words_stay_whole_in_lines() {
-        assert_eq!(wrapped("one two three", 7), "one two\nthree");
-        assert_eq!(wrapped("unbreakable a", 4), "unbreakable\na");
-    }
-
-    #[test]
-    fn numbers_have_commas() {
-        let counts = [0, 999, 1_000, 1_234_567].map(count);
-        assert_eq!(counts, ["0", "999", "1,000", "1,234,567"]);
+    fn percentages_have_one_decimal() {
         assert_eq!(percent(1, 3), "33.3%");
     }
 }

@@ -1,4 +1,4 @@
-//! The answer for people: 80 columns, colour only where a terminal shows it.
+//! Text output: 80 columns, coloured on a terminal.
 
 mod ink;
 mod skew;
@@ -9,9 +9,11 @@ use crate::scenario::Paint;
 use crate::text::strings::append;
 
 use super::place::Placed;
-use super::show::{count, fit, percent, shown, width, wrapped};
+use super::show::{fit, percent, shown, width};
 use super::tally::{Amount, Tally};
 use super::{LISTED_IN_TEXT, List, Request};
+use crate::text::number::count;
+use crate::text::wrap::wrapped;
 
 use ink::{Ink, Tone};
 
@@ -232,7 +234,7 @@ impl TextRows {
         }
         let how = match request.list {
             List::Usual if self.rows.len() as u64 == LISTED_IN_TEXT => {
-                "; --list all lists them, --format csv is for programs"
+                "; use --list all or --format csv to list every key"
             }
             _ => "",
         };
@@ -359,7 +361,7 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
         KeySerializer::Int32 => "as int32, 4 bytes big-endian",
         KeySerializer::Int64 => "as int64, 8 bytes big-endian",
         KeySerializer::Json => "as JSON strings, in quotes",
-        KeySerializer::Hex => "as bytes in hexadecimal digits",
+        KeySerializer::Hex => "as hexadecimal bytes",
     };
     let line = ink.paint(Tone::Bold, &format!("{keys}{records} over {topic}"));
     append(text, format_args!("{line}, {bytes}\n"));
@@ -375,8 +377,8 @@ fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
     let apart = tally.apart.keys;
     if apart > 0 {
         let words = format!(
-            "Java and librdkafka's default put {} of {} keys ({}) on different partitions: where \
-             both write a topic, set partitioner=murmur2_random in librdkafka.",
+            "Java and librdkafka's default put {} of {} keys ({}) on different partitions. \
+             If both produce to one topic, set partitioner=murmur2_random in librdkafka.",
             count(apart),
             count(filled),
             percent(apart, filled),
@@ -387,8 +389,8 @@ fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
     if default.drawn.keys > 0 {
         say(
             Tone::Plain,
-            "random: no key decides. librdkafka draws or keeps to one for a moment, Java to one \
-             until a batch is full.",
+            "random: the key is not hashed. librdkafka picks a random or briefly sticky \
+             partition; Java sticks to one until a batch is full.",
         );
     }
     let moved = tally.moved(RdkafkaPartitioner::Murmur2Random);
@@ -398,8 +400,8 @@ fn advice(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
             keys => format!("{} keys", count(keys)),
         };
         let words = format!(
-            "Old records stay where they are: with {grow} partitions the history of {keys} is \
-             split, and order across the split is lost."
+            "Existing records do not move: with {grow} partitions, the records of {keys} \
+             span two partitions, and per-key ordering is lost."
         );
         say(Tone::Plain, &words);
     }

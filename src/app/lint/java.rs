@@ -1,4 +1,4 @@
-//! What a configuration of the Java client means.
+//! Explains a Java producer configuration.
 
 use super::{Load, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
@@ -25,26 +25,26 @@ pub(super) fn meanings(settings: &JavaProducerSettings, load: Load) -> Vec<Meani
 fn promise(settings: &JavaProducerSettings) -> Meaning {
     let acks = match settings.acks {
         Acks::None => {
-            "acks=0: a record counts as sent once it is on the wire; nobody hears of what brokers \
-             refuse, and offsets are -1"
+            "acks=0: a record succeeds once it is written to the socket; broker errors are \
+             not reported, and offsets are -1"
         }
         Acks::Leader => {
-            "acks=1: a record counts as written when its leader has it; if that one dies before a \
-             follower fetched it, it is lost although it was acknowledged"
+            "acks=1: a record is acknowledged once the leader appends it; it is lost if the \
+             leader fails before a follower replicates it"
         }
         Acks::All => {
-            "acks=all: a record counts as written when every in-sync replica has it; how many \
-             that are at least, the topic's min.insync.replicas says, which is 1 by default"
+            "acks=all: a record is acknowledged once every in-sync replica has it; the \
+             topic's min.insync.replicas (default 1) sets the minimum ISR size"
         }
     };
     let order = if settings.idempotence {
-        "idempotent: no duplicates and no reordering by retries, as long as the client lives"
+        "idempotent: retries cause no duplicates or reordering within one producer session"
     } else if settings.max_in_flight == 1 {
-        "not idempotent, one request in flight: retries can duplicate, and do not reorder"
+        "not idempotent, one request in flight: retries can duplicate but not reorder"
     } else {
         "not idempotent, several requests in flight: retries can duplicate and reorder"
     };
-    meaning("promise", format!("{acks}; {order}."))
+    meaning("guarantees", format!("{acks}; {order}."))
 }
 
 /// Records that fit into one batch.
@@ -66,9 +66,9 @@ fn buffer(settings: &JavaProducerSettings, load: Load) -> Meaning {
     let records = batches * u64::from(records_in_batch(settings, load));
     let lasts = records as f64 / load.rate as f64;
     let text = format!(
-        "{} are {batches} batches of {}, or {records} records: {} of this load once nothing is \
-         acknowledged any more. Memory is taken in whole batches, so half-empty ones count as \
-         full.",
+        "{} holds {batches} batches of {}, or {records} records: {} of this load if \
+         acknowledgements stop. Memory is allocated in whole batches, even if they are \
+         partly filled.",
         bytes(settings.buffer_memory),
         bytes(batch_bytes(settings, load)),
         seconds(lasts),
@@ -82,13 +82,13 @@ fn partitions(settings: &JavaProducerSettings, load: Load) -> Meaning {
     let share = open as f64 / settings.buffer_memory as f64;
     let most = settings.buffer_memory / batch;
     let warning = if share > 0.5 {
-        " Open batches alone take most of the pool: smaller batches, or more memory."
+        " Open batches alone use most of the pool: lower batch.size or raise buffer.memory."
     } else {
         ""
     };
     let text = format!(
-        "an open batch each for {} partitions takes {} ({:.1} % of the pool); with {most} \
-         partitions it would take all of it.{warning}",
+        "one open batch for each of {} partitions uses {} ({:.1} % of the pool); {most} \
+         partitions would exhaust the pool.{warning}",
         load.partitions,
         bytes(open),
         share * 100.0,
@@ -102,19 +102,19 @@ fn batches(settings: &JavaProducerSettings, load: Load) -> Meaning {
     let linger = settings.linger_ms as f64 / 1e3;
     let goes = if fill <= linger {
         format!(
-            "it is full before linger.ms ({}) is over",
+            "it is full before linger.ms ({}) expires",
             span(settings.linger_ms)
         )
     } else {
         let waited = (linger * load.rate as f64 / f64::from(load.partitions)).max(1.0);
         format!(
-            "linger.ms ({}) is over first, with about {waited:.0} of them",
+            "linger.ms ({}) expires first, at about {waited:.0} records",
             span(settings.linger_ms)
         )
     };
     let text = format!(
-        "a batch holds {records} of these records. With keys spread evenly it fills in {}: {goes}, \
-         unless the broker is slower, when batches fill by themselves.",
+        "a batch holds {records} records. With evenly distributed keys it fills in {}: \
+         {goes}. Batches keep filling while they wait for a slow broker.",
         seconds(fill),
     );
     meaning("batches", text)
@@ -122,8 +122,8 @@ fn batches(settings: &JavaProducerSettings, load: Load) -> Meaning {
 
 fn blocking(settings: &JavaProducerSettings) -> Meaning {
     let text = format!(
-        "send() waits for metadata and for memory, {} (max.block.ms) at most for both together; \
-         then the record is refused. In a request handler that is how long a request hangs.",
+        "send() blocks the calling thread while it waits for metadata and buffer memory. The \
+         combined limit is {} (max.block.ms); the record then fails with a TimeoutException.",
         span(settings.max_block_ms),
     );
     meaning("blocking", text)
@@ -132,10 +132,10 @@ fn blocking(settings: &JavaProducerSettings) -> Meaning {
 fn delivery(settings: &JavaProducerSettings) -> Meaning {
     let attempts = settings.delivery_timeout_ms / settings.request_timeout_ms.max(1);
     let text = format!(
-        "a batch is tried for {} (delivery.timeout.ms), with {} for each answer \
-         (request.timeout.ms): {} attempts at brokers that do not answer, more at brokers that \
-         refuse. Then its callbacks get a TimeoutException, and nobody knows whether the last \
-         attempt was written.",
+        "a batch expires after {} (delivery.timeout.ms) and a request after {} \
+         (request.timeout.ms): {} attempts if brokers do not respond, more if they return \
+         retriable errors. Callbacks then get a TimeoutException, although the batch may \
+         have been written.",
         span(settings.delivery_timeout_ms),
         span(settings.request_timeout_ms),
         attempts.clamp(1, u64::from(settings.retries).saturating_add(1)),
@@ -146,8 +146,8 @@ fn delivery(settings: &JavaProducerSettings) -> Meaning {
 fn in_flight(settings: &JavaProducerSettings) -> Meaning {
     let most = u64::from(settings.max_in_flight) * u64::from(settings.max_request_size);
     let text = format!(
-        "{} requests to each broker at once, each {} at most (max.request.size), so {} to each; a \
-         record above max.request.size is refused by send() itself.",
+        "up to {} requests of {} (max.request.size), or {} per broker; send() rejects a \
+         record larger than max.request.size.",
         settings.max_in_flight,
         bytes(u64::from(settings.max_request_size)),
         bytes(most),
@@ -159,8 +159,8 @@ fn compression(settings: &JavaProducerSettings) -> Option<Meaning> {
     let codec = settings.compression.codec;
     (codec != CompressionType::None).then(|| {
         let text = format!(
-            "{}: whole batches are compressed, so tiny batches gain little; the pool still holds \
-             batch.size for each.",
+            "{}: compression is per batch, so small batches gain little; each batch still \
+             allocates batch.size.",
             codec.name(),
         );
         meaning("compression", text)
@@ -170,9 +170,9 @@ fn compression(settings: &JavaProducerSettings) -> Option<Meaning> {
 fn transactions(settings: &JavaProducerSettings) -> Option<Meaning> {
     let id = settings.transactional_id.as_ref()?;
     let text = format!(
-        "transactional.id {}: a second process with it fences this one; an open transaction \
-         is aborted after {} (transaction.timeout.ms, found by a scan every 10 s), and readers of \
-         committed records wait so long.",
+        "transactional.id {}: another producer with this id fences this one. An open \
+         transaction blocks read_committed consumers and is aborted after {} \
+         (transaction.timeout.ms, checked every 10 s).",
         id.escape_debug(),
         span(settings.transaction_timeout_ms),
     );

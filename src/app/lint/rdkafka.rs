@@ -1,4 +1,4 @@
-//! What a configuration of librdkafka means.
+//! Explains a librdkafka producer configuration.
 
 use super::{Load, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
@@ -16,23 +16,24 @@ pub(super) fn meanings(settings: &RdkafkaProducerSettings, load: Load) -> Vec<Me
 
 fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
     let acks = match settings.acks {
-        RequiredAcks::Valid(Acks::None) => "acks=0: nobody hears of what brokers refuse",
+        RequiredAcks::Valid(Acks::None) => "acks=0: broker errors are not reported",
         RequiredAcks::Valid(Acks::Leader) => {
-            "acks=1: a message counts as written when its leader has it, and can be lost with it"
+            "acks=1: a message is acknowledged once the leader appends it, and can be lost \
+             if the leader fails"
         }
         RequiredAcks::Valid(Acks::All) => {
-            "acks=all: a message counts as written when every in-sync replica has it"
+            "acks=all: a message is acknowledged once every in-sync replica has it"
         }
-        RequiredAcks::Refused(_) => "acks that every broker refuses",
+        RequiredAcks::Refused(_) => "brokers reject this acks value",
     };
     let order = if settings.idempotence.is_on() {
-        "idempotent: no duplicates and no reordering by retries"
+        "idempotent: retries cause no duplicates or reordering"
     } else if settings.max_in_flight == 1 {
-        "not idempotent, one request in flight: retries can duplicate, and do not reorder"
+        "not idempotent, one request in flight: retries can duplicate but not reorder"
     } else {
         "not idempotent: retries can duplicate and reorder"
     };
-    meaning("promise", format!("{acks}; {order}."))
+    meaning("guarantees", format!("{acks}; {order}."))
 }
 
 fn queue(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
@@ -48,8 +49,8 @@ fn queue(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
         )
     };
     let text = format!(
-        "{records} messages ({limit}): {} of this load once nothing is acknowledged. Then \
-         produce() answers _QUEUE_FULL at once: poll(), and try again.",
+        "{records} messages ({limit}): {} of this load if acknowledgements stop. produce() \
+         then fails immediately with _QUEUE_FULL: call poll() and retry.",
         seconds(records as f64 / load.rate as f64),
     );
     meaning("queue", text)
@@ -58,14 +59,13 @@ fn queue(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
 fn reports(settings: &RdkafkaProducerSettings) -> Meaning {
     let text = match settings.delivery_reports {
         DeliveryReports::All => {
-            "a message keeps its place in the queue until poll() has served its report: a loop \
-             that never polls fills the queue although everything is delivered."
+            "a message counts against the queue limits until poll() serves its delivery \
+             report, so the queue fills if the application never polls."
         }
         DeliveryReports::OnlyErrors => {
-            "only failures are reported; what is delivered frees its \
-             place at once."
+            "only failures are reported; delivered messages leave the queue immediately."
         }
-        DeliveryReports::None => "nothing is reported: what fails is lost in silence.",
+        DeliveryReports::None => "delivery reports are disabled, so failures are silent.",
     };
     meaning("reports", text.to_owned())
 }
@@ -76,8 +76,8 @@ fn batches(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
     let linger = settings.linger_us as f64 / 1e6;
     let waiting = (linger * load.rate as f64 / f64::from(load.partitions)).max(1.0);
     let text = format!(
-        "at most about {records} messages; after {} of linger.ms about {waiting:.0} are there for \
-         each partition. A request carries one partition's batch.",
+        "up to about {records} messages; about {waiting:.0} accumulate per partition in {} \
+         (linger.ms). A request carries one partition's batch.",
         seconds(linger),
     );
     meaning("batches", text)
@@ -86,16 +86,16 @@ fn batches(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
 fn delivery(settings: &RdkafkaProducerSettings) -> Meaning {
     let limit = settings
         .message_timeout_ms
-        .map_or("for ever".to_owned(), |limit| {
+        .map_or("indefinitely".to_owned(), |limit| {
             format!("for {}", span(limit))
         });
     let retries = match settings.retries {
-        retries if retries >= i32::MAX as u32 => "as often as there is time for".to_owned(),
-        retries => format!("{retries} retries at most"),
+        retries if retries >= i32::MAX as u32 => "with no retry limit".to_owned(),
+        retries => format!("with at most {retries} retries"),
     };
     let text = format!(
-        "a message is tried {limit} (message.timeout.ms) after produce(), {retries}; a broker may \
-         wait {} for its replicas (request.timeout.ms).",
+        "delivery is attempted {limit} (message.timeout.ms) after produce(), {retries}; a \
+         broker waits up to {} for replication (request.timeout.ms).",
         span(settings.request_timeout_ms),
     );
     meaning("delivery", text)
@@ -103,8 +103,8 @@ fn delivery(settings: &RdkafkaProducerSettings) -> Meaning {
 
 fn in_flight(settings: &RdkafkaProducerSettings) -> Meaning {
     let text = format!(
-        "{} requests to each broker at once; a message above {} (message.max.bytes) is refused \
-         by produce() itself.",
+        "up to {} requests per broker; produce() rejects a message larger than {} \
+         (message.max.bytes).",
         settings.max_in_flight,
         bytes(u64::from(settings.message_max_bytes)),
     );

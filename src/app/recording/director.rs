@@ -155,7 +155,7 @@ impl Director {
         let count = self.script.actions.len();
         (count > 0).then(|| match self.script.actions.front() {
             Some(Action::At(at)) => format!(
-                "the recording ends at {}, and the script still waits for {at}",
+                "the recording ends at {} while the script is waiting for {at}",
                 self.run.session.now()
             ),
             _ => format!("the recording ends before the last {count} actions of the script"),

@@ -1,4 +1,4 @@
-//! What was typed in a saved run, taken out of it again to be typed before the camera.
+//! Extracts the commands of a saved run for replay in a recording.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -39,7 +39,8 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
         || config.first_producers().len() != original.config.first_producers().len()
     {
         return Err(format!(
-            "error: '{}' is no saved run of '{}': title, producers or timeline differ\n\nname the scenario that it extends, or record it by itself",
+            "error: '{}' is not a saved run of '{}': title, producers or timeline differ\n\n\
+             specify the scenario that it extends, or record it directly",
             escaped(&saved.name),
             escaped(&original.name)
         ));

@@ -1,4 +1,4 @@
-//! From one frame to the next, as a terminal is told.
+//! Encodes the difference between two frames as terminal output.
 
 use std::fmt::Write;
 

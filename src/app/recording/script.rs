@@ -79,7 +79,7 @@ impl Script {
         for (number, line) in (1..).zip(text.lines()) {
             let problem = |text: String| ScriptProblem { line: number, text };
             let words = shell_words::split(line)
-                .map_err(|_unclosed| problem("a quotation mark is not closed".to_owned()))?;
+                .map_err(|_unclosed| problem("unterminated quotation mark".to_owned()))?;
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             read(&words, &mut actions).map_err(problem)?;
         }
@@ -161,9 +161,9 @@ mod tests {
     #[test]
     fn a_line_that_says_nothing_is_named() {
         let problem = |text| Script::parse(text).unwrap_err().to_string();
-        assert_eq!(problem("\npress hyper"), "line 2: there is no key `hyper`");
+        assert_eq!(problem("\npress hyper"), "line 2: unknown key `hyper`");
         assert!(problem("jump").starts_with("line 1: expected `at TIME …`"));
-        assert!(problem("type \"open").contains("not closed"));
+        assert!(problem("type \"open").contains("unterminated"));
         assert!(problem("wait soon").starts_with("line 1: "));
     }
 }

@@ -1,7 +1,6 @@
-//! Earlier rehearsals, in the person's state folder.
+//! The last [`ATTEMPTS_MAX`] rehearsal results, in the user's state directory.
 //!
-//! Invariants: the file appears whole or stays as it was; a file that cannot be read, or holds
-//! something else, never stops a rehearsal; at most [`ATTEMPTS_MAX`] are kept.
+//! The file is written atomically. An unreadable or invalid file never stops a rehearsal.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -98,7 +97,7 @@ pub fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
         return format!("This was the first rehearsal of `{name}`.");
     };
     let mut text = format!(
-        "Last time ({times} before this): {}, {} points; now: {}, {} points.",
+        "Last attempt ({times} before this): {}, {} points; now: {}, {} points.",
         escaped(&last.verdict),
         last.score,
         this.verdict,
@@ -112,7 +111,7 @@ pub fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
             );
         }
     };
-    times("first look", last.detect_after, this.detect_after);
+    times("first inspection", last.detect_after, this.detect_after);
     times("mitigation", last.mitigate_after, this.mitigate_after);
     text
 }
@@ -144,7 +143,7 @@ mod tests {
         let earlier = read(&file);
         assert_eq!(earlier, [attempt(0), attempt(90)]);
         let words = compared(&attempt(95), &earlier);
-        assert!(words.starts_with("Last time (2 before this): won, 90 points; now: won, 95"));
+        assert!(words.starts_with("Last attempt (2 before this): won, 90 points; now: won, 95"));
         assert!(compared(&attempt(95), &[]).contains("the first rehearsal"));
     }
 

@@ -1,4 +1,4 @@
-//! A wheel of incidents: which one is rehearsed where none is named.
+//! Picks a random incident.
 
 use crate::scenario::{Level, Overrides, Scenario, Source, library, load};
 

@@ -270,11 +270,7 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
         out.set("version", quoted(&version));
     }
     let Some(ProducerFile { imported, .. }) = file else {
-        return out.guess(
-            "config.linger.ms",
-            5,
-            "client configuration goes by its real names",
-        );
+        return out.guess("config.linger.ms", 5, "use Kafka's configuration names");
     };
     if let Some(path) = &producer.path {
         out.set("config-file", quoted(&path.to_string_lossy()));
@@ -413,7 +409,7 @@ fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut BTreeSet<String
             .collect();
         if topics.is_empty() {
             out.note(&format!(
-                "group {id} reads none of the topics and is left out"
+                "group {id} consumes none of the topics and is omitted"
             ));
             continue;
         }
@@ -429,7 +425,7 @@ fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut BTreeSet<String
         );
         out.line("# guessed: default settings, and processing takes no time unless you set `rate`");
         if name != *id {
-            out.note(&format!("group {id} is called {name} here"));
+            out.note(&format!("group {id} is renamed to {name}"));
         }
         if group.lag > 0 {
             out.note(&format!(

@@ -71,7 +71,7 @@ pub(super) fn write(
     write_brokers(out, cluster, &ids, is_transactional);
     if !internal.is_empty() {
         out.note(&format!(
-            "internal topics are left out: {}",
+            "internal topics are omitted: {}",
             abridged(&internal.iter().map(|it| &it.name).collect::<Vec<_>>())
         ));
     }
@@ -114,7 +114,7 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
             "brokers",
             Some(ids.len()).filter(|it| *it == cluster.brokers.len()),
             ids.len(),
-            "--describe gives the real ones",
+            "--describe imports the real brokers",
         );
     }
     out.line(HARDWARE);
@@ -202,7 +202,7 @@ fn simulated<'a>(
         };
         match problems.into_iter().flatten().next() {
             Some(problem) => out.note(&format!(
-                "{subject}: left out, because Kafka 4 refuses it: {}",
+                "{subject}: omitted because Kafka 4 rejects it: {}",
                 problem.text
             )),
             None => drop(kept.insert(key.as_str(), value)),
@@ -321,7 +321,7 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
     );
     note(
         |it| !it.left_out.is_empty(),
-        "had observers or replicas being added, which are left out",
+        "had observers or replicas being added, which are omitted",
     );
 }
 

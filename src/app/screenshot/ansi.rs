@@ -1,4 +1,4 @@
-//! A frame as a terminal takes it: characters and SGR sequences (ECMA-48), line by line.
+//! Renders a frame as text with SGR sequences (ECMA-48).
 
 use std::fmt::Write;
 

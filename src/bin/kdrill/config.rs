@@ -52,7 +52,8 @@ pub fn configure(action: ConfigAction) -> Result<Exit, Exit> {
     let own = || {
         home::config_file().ok_or_else(|| {
             crate::wrong_usage(
-                "error: there is no place for a configuration file\n\nset HOME or XDG_CONFIG_HOME",
+                "error: cannot locate the configuration directory\n\n\
+                 set HOME or XDG_CONFIG_HOME",
             )
         })
     };
@@ -63,14 +64,15 @@ pub fn configure(action: ConfigAction) -> Result<Exit, Exit> {
         ConfigAction::Check { file } => {
             let path = file.map_or_else(own, Ok)?;
             file::load(&path, Settings::default()).map_err(crate::wrong_usage)?;
-            format!("{} is sound\n", path.display())
+            format!("{} is valid\n", path.display())
         }
         ConfigAction::Init => {
             let path = own()?;
             let name = path.display();
             if path.symlink_metadata().is_ok() {
                 return Err(crate::wrong_usage(format!(
-                    "error: {name} is there already\n\n`kdrill config defaults` prints what a new one would say"
+                    "error: {name} already exists\n\n\
+                     `kdrill config defaults` prints the default configuration"
                 )));
             }
             if let Err(cause) = file::write(&path, &describe::template()) {

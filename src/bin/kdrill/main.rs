@@ -1,4 +1,4 @@
-//! Entry point: parse, dispatch, answer with an exit code.
+//! Entry point: parses the command line and runs a subcommand.
 
 mod config;
 mod diff;
@@ -83,7 +83,7 @@ fn run(args: RunArgs) -> ExitCode {
     }
     if args.scenarios.is_empty() {
         print_error(
-            "error: no scenario was named, and there is no terminal to pick one on\n\n\
+            "error: no scenario given, and the scenario picker needs a terminal\n\n\
              `kdrill list` shows the library",
         );
         return Exit::Usage.into();

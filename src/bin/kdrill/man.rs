@@ -1,5 +1,4 @@
-//! What other programs say about kdrill: shells that complete its words, `man` that explains them.
-//! Both come from the definition of the command line.
+//! Shell completions and man pages, generated from the clap definition.
 
 use std::io;
 use std::path::Path;
@@ -23,7 +22,7 @@ pub fn pages(folder: Option<&Path>) -> Exit {
         Some(folder) => write_all(command, folder),
     };
     written.unwrap_or_else(|error| {
-        print_error(&format!("error: the manual cannot be written: {error}"));
+        print_error(&format!("error: could not write the man page: {error}"));
         Exit::Unwritten
     })
 }

@@ -75,7 +75,7 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
     match select::select(std::slice::from_ref(wanted)).pop() {
         Some(Ok(source)) => Ok(source),
         Some(Err(nothing)) => Err(nothing.to_string()),
-        None => Err("error: no incident was named".to_owned()),
+        None => Err("error: no incident given".to_owned()),
     }
 }
 
@@ -106,7 +106,7 @@ fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>) -> ExitCod
         Err(exit) => return exit.into(),
     };
     let Some(debrief) = outcome.run.and_then(|run| run.model.debrief) else {
-        print_error("the rehearsal was left before it was won or lost");
+        print_error("the rehearsal was quit before it was won or lost");
         return outcome.exit.code().into();
     };
     let exit = publish(&debrief, file, format(args));

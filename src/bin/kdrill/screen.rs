@@ -1,4 +1,4 @@
-//! From the command line to the screen: which face, with which settings, and what stays afterwards.
+//! Starts the dashboard or plain front end.
 
 use std::io::{self, IsTerminal};
 use std::process::ExitCode;
@@ -98,7 +98,7 @@ pub fn show(
             .map_err(|error| unwritten(&error))?
         }
         start => tui::show(start, options)
-            .map_err(|error| wrong_usage(format!("error: the screen cannot be used: {error}")))?,
+            .map_err(|error| wrong_usage(format!("error: cannot use the terminal: {error}")))?,
     };
     if let Some(frame) = &outcome.last_frame {
         let _printed = catalog::print(&ansi::render(frame));

@@ -1,4 +1,4 @@
-//! From the command line to a still.
+//! Runs `kdrill shot`.
 
 use kdrill::cli::{ShotArgs, StillFormatName};
 use kdrill::headless::{Exit, protect_inputs};

@@ -103,10 +103,7 @@ fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'s
         lines.retain(|line| search.is_found_in(&line.to_string()));
     }
     if lines.is_empty() {
-        lines.push(Line::styled(
-            "nothing here has these words",
-            scene.theme().styles.text.dim,
-        ));
+        lines.push(Line::styled("no matches", scene.theme().styles.text.dim));
     }
     (format!("{title} /{}", text::visible(&search.text())), lines)
 }
@@ -120,7 +117,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
             help::lines(scene.model, width),
         ),
         Sheet::Card => (
-            format!("Fidelity of: {}", content.name()),
+            format!("Fidelity: {}", content.name()),
             card::lines(theme, &content, width),
         ),
         Sheet::Why(chains) => (
@@ -128,10 +125,10 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
             why::lines(theme, chains, width),
         ),
         Sheet::Problems(words) => (
-            "The scenario could not be read again".to_owned(),
+            "Could not reload the scenario".to_owned(),
             printed(words, room),
         ),
-        Sheet::Output(words) => ("Printed".to_owned(), printed(words, room)),
+        Sheet::Output(words) => ("Output".to_owned(), printed(words, room)),
         Sheet::Briefing => ("Briefing".to_owned(), sheet::briefing(scene, width)),
         Sheet::Debrief => ("Debrief".to_owned(), sheet::debrief(scene, width)),
         Sheet::Hint(words) => ("Hint".to_owned(), sheet::paragraphs(theme, words, width)),

@@ -59,31 +59,31 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Touring  [key(KeyCode::Enter)] "Enter" Msg::Accept, "", "next";
     Dashboard Touring  [key(KeyCode::Esc)] "Esc" Msg::Close, "", "end the tour";
     Dashboard Seeking  [key(KeyCode::Esc), char(' ')] "Esc" Msg::StopSeek,
-        "while the run goes to another moment: stop there", "stop here";
+        "stop seeking", "stop here";
     Everywhere Seeking [ctrl('c')] "Ctrl+C" Msg::StopSeek,
-        "while the run goes to another moment: stop there", "";
-    Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause, or go on", "pause";
-    Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "go on";
-    Dashboard Rehearsing [char('a')] "a" Msg::Acknowledge, "say that the page is seen",
+        "stop seeking", "";
+    Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
+    Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
+    Dashboard Rehearsing [char('a')] "a" Msg::Acknowledge, "acknowledge the page",
         "acknowledge";
-    Dashboard Rehearsing [char('h')] "h" Msg::Hint, "ask for a hint, which costs score", "hint";
+    Dashboard Rehearsing [char('h')] "h" Msg::Hint, "show a hint (costs points)", "hint";
     Dashboard Rehearsal [char('b')] "b" Msg::OpenBriefing,
-        "the briefing of a rehearsal, or its debrief", "briefing";
-    Dashboard Paused   [char('.')] "." Msg::Step, "pause, and one event on", "event" as ", .";
-    Dashboard Always   [char(',')] "," Msg::StepBack, "pause, and one event back", "";
+        "show the rehearsal briefing or debrief", "briefing";
+    Dashboard Paused   [char('.')] "." Msg::Step, "pause and step one event forward", "event" as ", .";
+    Dashboard Always   [char(',')] "," Msg::StepBack, "pause and step one event back", "";
     Dashboard Running  [char('.')] "." Msg::Step, "", "";
     Dashboard Going    [char('<')] "<" Msg::Slower, "slower", "speed" as "< >";
     Dashboard Going    [char('>')] ">" Msg::Faster, "faster", "";
     Dashboard NotRealTime [char('=')] "=" Msg::RealTime, "real time", "real time";
-    Dashboard Forked   [char('f')] "f" Msg::Flip, "in a run that was split: the other branch",
+    Dashboard Forked   [char('f')] "f" Msg::Flip, "switch to the other branch of a fork",
         "other branch";
-    Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "type a command: a fault, a knob", "command";
+    Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "open the command prompt", "command";
     Dashboard Small    [char('e'), key(KeyCode::Enter)] "e" Msg::Expand,
-        "the focused pane over the whole screen, or back among the others", "expand";
+        "expand or restore the focused pane", "expand";
     Dashboard Expanded [char('e'), key(KeyCode::Enter)] "e" Msg::Expand,
-        "", "shrink";
+        "", "restore";
     Dashboard Sortable [char('o')] "o" Msg::Sort, "sort the focused table by its next column", "sort";
-    Dashboard Sortable [char('O')] "O" Msg::Reverse, "sort it the other way round", "";
+    Dashboard Sortable [char('O')] "O" Msg::Reverse, "reverse the sort order", "";
     Dashboard InPreset [char('0')] "0" Msg::Preset(Preset::Overview), "preset: all panes", "all panes";
     Dashboard Always   [key(KeyCode::F(1))] "F1" Msg::Preset(Preset::Producer),
         "preset: producer", "presets" as "F1 to F5";
@@ -97,16 +97,16 @@ pub static KEYMAP: &[Binding] = rows! {
         "preset: rehearsal", "";
     Dashboard Closable [key(KeyCode::Esc)] "Esc" Msg::Close,
         "close the filter or the expanded pane", "close";
-    Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "back to the list of scenarios",
+    Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker",
         "scenarios";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
-        "the next producer, in panes that show one", "producer" as "Left Right";
+        "show the next producer", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
-        "the previous producer", "";
+        "show the previous producer", "";
     Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "focus the next pane", "focus";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
         "focus the previous pane", "";
-    Dashboard Always   [char('1')] "1 to 9" Msg::Focus(Pane::Fill), "focus the pane of that digit", "";
+    Dashboard Always   [char('1')] "1 to 9" Msg::Focus(Pane::Fill), "focus a pane by number", "";
     Dashboard Always   [char('2')] "2" Msg::Focus(Pane::Wait), "", "";
     Dashboard Always   [char('3')] "3" Msg::Focus(Pane::Partitions), "", "";
     Dashboard Always   [char('4')] "4" Msg::Focus(Pane::Markers), "", "";
@@ -118,65 +118,65 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Scrollable [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up),
         "scroll the focused pane up", "";
     Dashboard Scrollable [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
-        "scroll it down", "scroll" as "Up Down";
+        "scroll the focused pane down", "scroll" as "Up Down";
     Dashboard Scrollable [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp),
-        "scroll it up by a screen", "";
+        "page up", "";
     Dashboard Scrollable [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
-        "scroll it down by a screen", "";
-    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "shorter time axis", "zoom" as "+ -";
-    Dashboard Always   [char('-')] "-" Msg::ZoomOut, "longer time axis", "";
+        "page down", "";
+    Dashboard Always   [char('+')] "+" Msg::ZoomIn, "zoom in on the time axis", "zoom" as "+ -";
+    Dashboard Always   [char('-')] "-" Msg::ZoomOut, "zoom out on the time axis", "";
     Dashboard Always   [char('/')] "/" Msg::OpenFilter, "filter the rows of the focused pane, or the events",
         "filter";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
-        "why: what the focused pane shows comes from", "why";
+        "why: explain the state of the focused pane", "why";
     Dashboard Always   [char('i')] "i" Msg::OpenCard,
-        "what of the focused pane is exact, approximated or absent", "fidelity";
+        "fidelity: what is exact, approximated or absent in this pane", "fidelity";
     Dashboard Going    [key(KeyCode::End)] "End" Msg::Seek(Target::Moment(Moment::End)),
-        "as fast as possible to the end", "end";
+        "seek to the end", "end";
     Dashboard Always   [key(KeyCode::Home)] "Home" Msg::Seek(Target::Moment(Moment::START)),
-        "back to the start; commands come again at their moments", "";
+        "rewind to the start; commands are replayed", "";
     Dashboard Always   [char('[')] "[" Msg::Seek(Target::MarkBefore),
-        "to the mark before: a fault, a command, a loss", "marks" as "[ ]";
-    Dashboard Always   [char(']')] "]" Msg::Seek(Target::MarkAfter), "to the next mark", "";
+        "seek to the previous mark (fault, command or loss)", "marks" as "[ ]";
+    Dashboard Always   [char(']')] "]" Msg::Seek(Target::MarkAfter), "seek to the next mark", "";
     Dashboard Whole    [char('F')] "F" Msg::Fork,
-        "split the run here into two branches, which go on side by side", "fork";
+        "fork the run into two side-by-side branches", "fork";
     Dashboard Forked   [char('F')] "F" Msg::Fork, "", "";
     Dashboard Always   [char('s')] "s" Msg::Save,
-        "save the run, with all that was typed in it, as a scenario", "save";
-    Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "read the scenario again and start over",
+        "save the run and its commands as a scenario", "save";
+    Dashboard Always   [ctrl('r')] "Ctrl+R" Msg::Restart, "reload the scenario and restart",
         "restart";
     Dashboard Always   [char('y')] "y" Msg::Copy, "copy the focused pane to the clipboard", "copy";
     Dashboard Always   [char('S')] "S" Msg::OpenSettings, "settings: theme, colours, charts", "settings";
     Dashboard Always   [char('P')] "P" Msg::Turn(Setting::Presenter),
-        "presenter mode: captions, a big clock, a pause at each mark", "";
+        "presenter mode: captions, large clock, pause at each mark", "";
     Dashboard Always   [char('m')] "m" Msg::Turn(Setting::Mouse),
-        "mouse on or off; while it is on, Shift and drag selects text", "";
-    Dashboard Always   [char('T')] "T" Msg::Tour, "a tour of the screen in five captions", "";
-    Settings Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "the setting above", "";
+        "toggle the mouse; Shift+drag selects text", "";
+    Dashboard Always   [char('T')] "T" Msg::Tour, "start the dashboard tour", "";
+    Settings Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "previous setting", "";
     Settings Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
-        "the setting below", "select" as "Up Down";
-    Settings Always [key(KeyCode::Left), char('h')] "Left" Msg::ValuePrevious, "its value before", "";
+        "next setting", "select" as "Up Down";
+    Settings Always [key(KeyCode::Left), char('h')] "Left" Msg::ValuePrevious, "previous value", "";
     Settings Always [key(KeyCode::Right), char('l'), char(' ')] "Right" Msg::ValueNext,
-        "its next value", "change" as "Left Right";
+        "next value", "change" as "Left Right";
     Settings Always [key(KeyCode::Enter)] "Enter" Msg::Accept,
-        "write this setting into the configuration file", "keep for next time";
+        "save this setting to the configuration file", "save";
     Settings Always [key(KeyCode::Esc), char('S')] "Esc" Msg::Close, "close", "close";
-    Prompt Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "run the command now", "run";
-    Prompt Always [key(KeyCode::Tab)] "Tab" Msg::Complete, "complete the word, or the next one",
+    Prompt Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "run the command", "run";
+    Prompt Always [key(KeyCode::Tab)] "Tab" Msg::Complete, "complete the word; repeat for the next match",
         "complete";
-    Prompt Always [key(KeyCode::Up), ctrl('p')] "Up" Msg::HistoryOlder, "an older line", "history" as "Up Down";
-    Prompt Always [key(KeyCode::Down), ctrl('n')] "Down" Msg::HistoryNewer, "a newer line", "";
+    Prompt Always [key(KeyCode::Up), ctrl('p')] "Up" Msg::HistoryOlder, "previous command in history", "history" as "Up Down";
+    Prompt Always [key(KeyCode::Down), ctrl('n')] "Down" Msg::HistoryNewer, "next command in history", "";
     Prompt Always [key(KeyCode::Esc)] "Esc" Msg::Close, "close the prompt", "close";
-    Filter Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "keep the filter", "keep";
-    Filter Always [key(KeyCode::Esc)] "Esc" Msg::Close, "show all rows again", "show all";
+    Filter Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "apply the filter", "apply";
+    Filter Always [key(KeyCode::Esc)] "Esc" Msg::Close, "clear the filter", "show all";
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";
     Text Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down), "scroll down",
         "scroll" as "Up Down";
-    Text Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "up by a screen", "";
+    Text Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Text Always [key(KeyCode::PageDown), char(' ')] "PgDn" Msg::Scroll(Scroll::PageDown),
-        "down by a screen", "";
+        "page down", "";
     Text Explained [char('1')] "1 to 9" Msg::Jump(1),
-        "in an answer to why: to the moment of that number", "go there" as "1 to 9";
+        "in a why explanation: seek to the numbered event", "seek" as "1 to 9";
     Text Explained [char('2')] "2" Msg::Jump(2), "", "";
     Text Explained [char('3')] "3" Msg::Jump(3), "", "";
     Text Explained [char('4')] "4" Msg::Jump(4), "", "";
@@ -185,47 +185,47 @@ pub static KEYMAP: &[Binding] = rows! {
     Text Explained [char('7')] "7" Msg::Jump(7), "", "";
     Text Explained [char('8')] "8" Msg::Jump(8), "", "";
     Text Explained [char('9')] "9" Msg::Jump(9), "", "";
-    Text Always [char('/')] "/" Msg::OpenFilter, "search: only lines with these words", "search";
+    Text Always [char('/')] "/" Msg::OpenFilter, "search: show only matching lines", "search";
     Text Always [char('y')] "y" Msg::Copy, "copy the text to the clipboard", "copy";
-    Text Printed [char(':')] ":" Msg::OpenPrompt, "from what a tool printed: the next command", "command";
+    Text Printed [char(':')] ":" Msg::OpenPrompt, "from tool output: enter another command", "command";
     Text Always [key(KeyCode::Esc), char('?'), char('i'), char('w'), key(KeyCode::Enter)] "Esc" Msg::Close,
         "close", "close";
     Leave Always [key(KeyCode::Enter), char('y')] "Enter" Msg::Accept,
-        "leave this run for the list of scenarios", "leave this run";
+        "leave this run and return to the scenario picker", "leave this run";
     Leave Always [key(KeyCode::Esc), char('n')] "Esc" Msg::Close, "stay", "stay";
     Picker Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "run the scenario", "run";
     Picker Always [key(KeyCode::Up), ctrl('p')] "Up" Msg::Scroll(Scroll::Up), "up", "";
     Picker Always [key(KeyCode::Down), ctrl('n')] "Down" Msg::Scroll(Scroll::Down), "down", "select" as "Up Down";
-    Picker Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "up by a screen", "";
+    Picker Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Picker Always [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
-        "down by a screen", "";
+        "page down", "";
     Picker Always [key(KeyCode::Esc)] "Esc" Msg::Close,
-        "clear what was typed; with nothing typed, leave", "clear, or leave";
+        "clear the search, or quit if it is empty", "clear or quit";
     Prompt Always [key(KeyCode::Left), ctrl('b')] "Left" Msg::Edit(Edit::Left),
-        "one character back", "";
+        "move the cursor left", "";
     Prompt Always [key(KeyCode::Right), ctrl('f')] "Right" Msg::Edit(Edit::Right),
-        "one character on", "";
+        "move the cursor right", "";
     Everywhere Always [key(KeyCode::Home), ctrl('a')] "Home" Msg::Edit(Edit::Home),
-        "where a line is typed: its start", "";
+        "move to the start of the line", "";
     Everywhere Always [key(KeyCode::End), ctrl('e')] "End" Msg::Edit(Edit::End),
-        "where a line is typed: its end", "";
+        "move to the end of the line", "";
     Everywhere Always [key(KeyCode::Backspace), ctrl('h')] "Backspace" Msg::Edit(Edit::Backspace),
-        "where a line is typed: remove a character", "";
+        "delete the previous character", "";
     Everywhere Always [key(KeyCode::Delete), ctrl('d')] "Delete" Msg::Edit(Edit::Delete),
-        "where a line is typed: remove the next character", "";
+        "delete the next character", "";
     Everywhere Always [ctrl('w'), alt(KeyCode::Backspace)] "Ctrl+W" Msg::Edit(Edit::DeleteWord),
-        "where a line is typed: remove a word", "";
+        "delete the previous word", "";
     Everywhere Always [ctrl('u')] "Ctrl+U" Msg::Edit(Edit::DeleteToStart),
-        "where a line is typed: remove what is before the cursor", "";
+        "delete to the start of the line", "";
     Everywhere Always [ctrl('k')] "Ctrl+K" Msg::Edit(Edit::DeleteToEnd),
-        "where a line is typed: remove what is after the cursor", "";
-    Dashboard Always [char('?')] "?" Msg::Help, "this help", "help";
-    Dashboard Always [char('q'), char('Q')] "q" Msg::Quit, "leave", "quit";
-    Text Always [char('q'), char('Q')] "q" Msg::Quit, "leave", "quit";
+        "delete to the end of the line", "";
+    Dashboard Always [char('?')] "?" Msg::Help, "show this help", "help";
+    Dashboard Always [char('q'), char('Q')] "q" Msg::Quit, "quit", "quit";
+    Text Always [char('q'), char('Q')] "q" Msg::Quit, "quit", "quit";
     Settings Always [char('q'), char('Q')] "q" Msg::Quit, "", "quit";
-    Everywhere Always [ctrl('c')] "Ctrl+C" Msg::Quit, "leave", "";
-    Everywhere Always [ctrl('l')] "Ctrl+L" Msg::Redraw, "draw the screen anew", "";
-    Everywhere Always [ctrl('z')] "Ctrl+Z" Msg::Suspend, "suspend, as in a shell", "";
+    Everywhere Always [ctrl('c')] "Ctrl+C" Msg::Quit, "quit", "";
+    Everywhere Always [ctrl('l')] "Ctrl+L" Msg::Redraw, "redraw the screen", "";
+    Everywhere Always [ctrl('z')] "Ctrl+Z" Msg::Suspend, "suspend to the shell", "";
 };
 
 /// What `[keys]` of the configuration file can give other keys.

@@ -42,7 +42,7 @@ const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
     ("leaders", |row| f64::from(row.leaders)),
     ("requests", |row| f64::from(row.requests)),
     ("disk lag", |row| row.backlog.as_seconds()),
-    ("disk takes", |row| row.appended.unwrap_or(0.0)),
+    ("write rate", |row| row.appended.unwrap_or(0.0)),
 ];
 
 /// One broker.
@@ -186,13 +186,13 @@ impl<'a> Cluster<'a> {
         let (glyph, word, tone) = match cell.link {
             LinkState::Up => (glyphs.link_up, "", styles.tone.good),
             LinkState::Cut => (glyphs.link_cut, "cut", styles.tone.bad),
-            LinkState::Refusing => (glyphs.link_refusing, "refuses", styles.tone.bad),
+            LinkState::Refusing => (glyphs.link_refusing, "refused", styles.tone.bad),
             LinkState::Degraded => (glyphs.link_degraded, "slow", styles.tone.warn),
         };
         let state = match cell.connection {
             None => "idle".to_owned(),
-            Some(ConnectionState::Connecting) => "opens".to_owned(),
-            Some(ConnectionState::CheckingApiVersions) => "greets".to_owned(),
+            Some(ConnectionState::Connecting) => "connect".to_owned(),
+            Some(ConnectionState::CheckingApiVersions) => "api-ver".to_owned(),
             Some(ConnectionState::Ready) if cell.is_throttled => {
                 format!("quota {}", cell.in_flight)
             }
@@ -358,7 +358,7 @@ impl Panel for Cluster<'_> {
         } else {
             styles.text.dim
         };
-        let mut spans = vec![Span::styled(format!("{running} of {all} run"), style)];
+        let mut spans = vec![Span::styled(format!("{running} of {all} up"), style)];
         if cut > 0 {
             let words = if cut == 1 {
                 ", 1 link down".to_owned()
@@ -370,9 +370,9 @@ impl Panel for Cluster<'_> {
         match &self.control {
             Control::Apart => {}
             Control::By(id) => {
-                spans.push(Span::styled(format!(", {id} controls"), styles.text.dim));
+                spans.push(Span::styled(format!(", controller {id}"), styles.text.dim));
             }
-            Control::Vacant => spans.push(Span::styled(", nobody controls", styles.tone.bad)),
+            Control::Vacant => spans.push(Span::styled(", no controller", styles.tone.bad)),
         }
         if let Some(bytes) = self.cross_rack_bytes {
             let words = format!(", {} cross-rack", number::bytes(bytes));
@@ -409,7 +409,7 @@ fn broker_columns(width: u16, name_cells: u16) -> Vec<Column> {
         Column::numbers("leaders", 7),
         Column::numbers("requests", 8),
         Column::numbers("disk lag", 9),
-        Column::numbers("disk takes", 10),
+        Column::numbers("write rate", 10),
     ];
     // A disk that is behind tells more than the others.
     if width < total_cells(&columns[..5]) {

@@ -97,7 +97,7 @@ fn group_line(scene: &Scene<'_>, group: &GroupView) -> Line<'static> {
         GroupState::Stable => ("stable", styles.tone.good),
         GroupState::Empty => ("empty", styles.tone.warn),
         GroupState::PreparingRebalance | GroupState::CompletingRebalance => {
-            ("rebalances", styles.tone.warn)
+            ("rebalancing", styles.tone.warn)
         }
     };
     let name = text::visible(names::group(scene.config(), group.index)).into_owned();
@@ -165,14 +165,14 @@ fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
         (ProcessState::Exited, ..) => ("dead", styles.tone.bad),
         (ProcessState::Closed, ..) => ("closed", styles.text.dim),
         (_, MemberStage::Stable, _) if view.assigned.is_empty() => {
-            ("idle: no partition left", styles.tone.warn)
+            ("idle: no assignment", styles.tone.warn)
         }
-        (_, MemberStage::Stable, LoopState::Processing { .. }) => ("processes", styles.text.plain),
-        (_, MemberStage::Stable, LoopState::Polling) => ("polls", styles.text.dim),
+        (_, MemberStage::Stable, LoopState::Processing { .. }) => ("processing", styles.text.plain),
+        (_, MemberStage::Stable, LoopState::Polling) => ("polling", styles.text.dim),
         (_, MemberStage::Unjoined, LoopState::Processing { .. }) => {
             ("out of the group", styles.tone.bad)
         }
-        _ => ("joins", styles.tone.warn),
+        _ => ("joining", styles.tone.warn),
     }
 }
 

@@ -124,7 +124,7 @@ impl Panel for Events<'_> {
         if self.filter.is_empty() {
             return Line::from(Span::styled(self.seen.to_string(), styles.text.dim));
         }
-        Span::styled(format!("{} match", self.matching), styles.text.dim).into()
+        Span::styled(format!("{} matching", self.matching), styles.text.dim).into()
     }
 
     fn extent(&self, area: Rect) -> Extent {
@@ -140,9 +140,9 @@ impl Widget for &Events<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.lines.is_empty() {
             let words = if self.filter.is_empty() {
-                "nothing yet"
+                "no events yet"
             } else {
-                "no event contains this"
+                "no matching events"
             };
             text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
         }

@@ -207,7 +207,7 @@ impl Widget for &Footer<'_> {
         let line = match (&self.model.layer, &self.model.notice) {
             (Layer::Leave, _) => {
                 let mut line = Line::from(Span::styled(
-                    " leave this run for the list of scenarios?  ",
+                    " return to the scenario picker?  ",
                     styles.tone.warn,
                 ));
                 line.extend(self.keys(Context::Leave, area.width));

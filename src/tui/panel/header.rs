@@ -53,7 +53,7 @@ impl<'a> Header<'a> {
             theme: scene.theme(),
             name: &scenario.name,
             title: if scene.is_secret() {
-                "a rehearsal"
+                "rehearsal"
             } else {
                 &scenario.title
             },
@@ -90,11 +90,11 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
             Motion::Seeking(to) => return seeking(scene, to),
         };
         if scene.session.is_past() {
-            state.push_span(Span::styled(", in the past", styles.tone.warn));
+            state.push_span(Span::styled(", rewound", styles.tone.warn));
         }
         return state;
     }
-    let mut spans = vec![Span::styled("over", styles.text.strong)];
+    let mut spans = vec![Span::styled("ended", styles.text.strong)];
     if let Some((worst, words)) = verdict(scene.session.insight().judgements()) {
         let style = match worst {
             Outcome::Held => styles.tone.good,
@@ -116,7 +116,7 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
         format!(", {:.1} s left", left.as_secs_f64())
     });
     Line::from(vec![
-        Span::styled(format!("going to {to}"), styles.tone.warn),
+        Span::styled(format!("seeking to {to}"), styles.tone.warn),
         Span::styled(left, styles.text.dim),
     ])
 }
@@ -142,7 +142,7 @@ fn speed(model: &Model) -> Line<'static> {
         } else {
             styles.text.dim
         };
-        spans.push(Span::styled(", reached ", styles.text.dim));
+        spans.push(Span::styled(", actual ", styles.text.dim));
         spans.push(Span::styled(format!("{times}{}", figure(reached)), style));
     }
     Line::from(spans)

@@ -65,17 +65,17 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
     };
     let glyphs = model.theme.glyphs;
     let marks = [
-        (glyphs.fault, "a fault, or another command"),
-        (glyphs.alert, "a record was refused, or failed"),
-        ("!", "an alert fired"),
-        (glyphs.step, "a step of the playbook"),
+        (glyphs.fault, "fault or other command"),
+        (glyphs.alert, "refused or failed record"),
+        ("!", "alert fired"),
+        (glyphs.step, "playbook step"),
     ];
     vec![
         keys(Context::Dashboard),
         ("Commands", COMMANDS.clone()),
-        ("Commands of the screen", owned(screen::REFERENCE)),
-        ("Commands in a rehearsal", owned(&rehearsing::WORDS)),
-        ("Marks on a time axis", owned(&marks)),
+        ("Dashboard commands", owned(screen::REFERENCE)),
+        ("Rehearsal commands", owned(&rehearsing::WORDS)),
+        ("Timeline marks", owned(&marks)),
         keys(Context::Prompt),
         keys(Context::Filter),
         keys(Context::Text),

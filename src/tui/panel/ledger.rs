@@ -38,7 +38,7 @@ pub struct Ledger<'a> {
 
 const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
     ("sent", |(_, of)| of.sent as f64),
-    ("under way", |(_, of)| of.under_way as f64),
+    ("pending", |(_, of)| of.under_way as f64),
     ("failed", |(_, of)| of.tally.failed() as f64),
     ("refused", |(_, of)| of.tally.refused as f64),
     ("lost acked", |(_, of)| of.tally.acknowledged_lost as f64),
@@ -46,7 +46,7 @@ const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
 ];
 
 /// Nobody who was told of the failure knows better.
-const AMBIGUOUS: &str = "failed but in a log";
+const AMBIGUOUS: &str = "failed but written";
 
 /// One item: its name, its figure, how it should look when it is not zero.
 struct Item {
@@ -108,10 +108,10 @@ impl<'a> Ledger<'a> {
         };
         [
             item("acknowledged", "=", tally.acknowledged(), styles.text.plain),
-            item("under way", "+", self.total.under_way, styles.text.plain),
+            item("pending", "+", self.total.under_way, styles.text.plain),
             item("failed", "+", tally.failed(), styles.tone.warn),
             item(
-                "gone with their process",
+                "abandoned on exit",
                 "+",
                 tally.abandoned(),
                 styles.tone.warn,
@@ -131,9 +131,9 @@ impl<'a> Ledger<'a> {
         };
         [
             item("refused", tally.refused, styles.tone.warn),
-            item("waiting outside", self.outside, styles.text.plain),
+            item("app backlog", self.outside, styles.text.plain),
             item(
-                "lost though acknowledged",
+                "acknowledged but lost",
                 tally.acknowledged_lost,
                 styles.tone.bad,
             ),
@@ -237,7 +237,7 @@ impl<'a> Ledger<'a> {
             buffer,
             room,
             (0, 0),
-            "records stand twice, sent again",
+            "duplicates by cause",
             styles.text.plain,
         );
         let causes = DuplicateCause::ALL.into_iter();
@@ -254,7 +254,7 @@ impl<'a> Ledger<'a> {
             Column::words("producer", 16),
             Column::numbers("sent", 12),
             Column::numbers("acknowledged", 12),
-            Column::numbers("under way", 10),
+            Column::numbers("pending", 10),
             Column::numbers("failed", 10),
             Column::numbers("but in log", 10),
             Column::numbers("refused", 10),
@@ -303,12 +303,11 @@ impl Panel for Ledger<'_> {
         let styles = self.theme.styles;
         let tally = &self.total.tally;
         match self.total.imbalance() {
-            Some(_) => Line::from(Span::styled("does not add up", styles.tone.bad)),
-            None if tally.acknowledged_lost > 0 => Line::from(Span::styled(
-                "acknowledged records are lost",
-                styles.tone.bad,
-            )),
-            None => Line::from(Span::styled("adds up", styles.text.dim)),
+            Some(_) => Line::from(Span::styled("unbalanced", styles.tone.bad)),
+            None if tally.acknowledged_lost > 0 => {
+                Line::from(Span::styled("acknowledged records lost", styles.tone.bad))
+            }
+            None => Line::from(Span::styled("balanced", styles.text.dim)),
         }
     }
 

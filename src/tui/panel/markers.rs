@@ -25,7 +25,7 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 
 /// What is said where nobody is transactional.
-const NONE: &str = "no producer here is transactional";
+const NONE: &str = "no transactional producers";
 /// Partitions that are looked at for one frame at most.
 const PARTITIONS_MAX: usize = 200;
 /// Transactional ids that are looked at for one frame at most.
@@ -147,7 +147,7 @@ fn in_detail(
         }
     }
     if ids.is_empty() {
-        let words = "no transactional id has an owner yet";
+        let words = "no transactional.id initialized yet";
         of_ids.push(Line::styled(words, scene.theme().styles.text.dim));
     }
     let of_lanes = lane::lanes(scene, partitions, width, detail);

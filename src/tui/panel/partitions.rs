@@ -319,11 +319,8 @@ impl Partitions<'_> {
     /// What the rows and the bars do not cover.
     fn unread_words(&self) -> Line<'static> {
         let words = match self.unread {
-            1 => "1 more partition is left out".to_owned(),
-            unread => format!(
-                "{} more partitions are left out",
-                number::count(unread as u64)
-            ),
+            1 => "1 more partition not shown".to_owned(),
+            unread => format!("{} more partitions not shown", number::count(unread as u64)),
         };
         Line::styled(words, self.theme.styles.text.dim)
     }

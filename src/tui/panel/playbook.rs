@@ -138,7 +138,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
 
 fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
-    let heading = "all of this has to hold at once:";
+    let heading = "victory conditions (all required):";
     lines.push(Line::from(Span::styled(heading, styles.text.dim)));
     for (place, goal) in rehearsal.plan().victory.iter().enumerate() {
         let Some(state) = rehearsal.goal(place) else {

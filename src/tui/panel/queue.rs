@@ -167,7 +167,7 @@ impl<'a> Queue<'a> {
         }
         if queue.reports > 0 {
             let word = if width >= ROOMY {
-                " reports wait for poll()"
+                " reports awaiting poll()"
             } else {
                 " to poll"
             };

@@ -105,7 +105,7 @@ impl<'a> Room<'a> {
         };
         Line::from(vec![
             Span::styled(number::count(self.queue.full), style),
-            Span::styled(" calls of produce() ended in _QUEUE_FULL", styles.text.dim),
+            Span::styled(" produce() calls failed with _QUEUE_FULL", styles.text.dim),
         ])
     }
 
@@ -116,10 +116,7 @@ impl<'a> Room<'a> {
         Line::from(vec![
             Span::styled(key, styles.chart.truth),
             Span::styled(format!(" {figure:>5}"), styles.text.strong),
-            Span::styled(
-                "  of thread time went into waiting for room",
-                styles.text.dim,
-            ),
+            Span::styled("  of thread time blocked on a full queue", styles.text.dim),
         ])
     }
 
@@ -135,7 +132,7 @@ impl<'a> Room<'a> {
             let waited = number::span(self.now.since(since));
             return Line::from(vec![
                 Span::styled(threads, styles.tone.warn),
-                Span::styled(" for room, ", styles.text.dim),
+                Span::styled(" for space, ", styles.text.dim),
                 Span::styled(waited, styles.tone.warn),
             ]);
         }
@@ -144,9 +141,9 @@ impl<'a> Room<'a> {
                 Span::styled(number::rate(loops), styles.text.plain),
                 Span::styled(" of ", styles.text.dim),
                 Span::styled(number::rate(asked), styles.text.plain),
-                Span::styled(" get in", styles.text.dim),
+                Span::styled(" accepted", styles.text.dim),
             ]),
-            None => Line::from(Span::styled("no thread waits for room", styles.text.dim)),
+            None => Line::from(Span::styled("no blocked threads", styles.text.dim)),
         }
     }
 

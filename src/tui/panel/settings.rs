@@ -35,7 +35,7 @@ pub fn lines(model: &Model, selected: Setting, width: u16) -> Vec<Line<'static>>
         }
         lines.push(line);
     }
-    let more = "Keys, presets and styles are changed in a file: kdrill config init";
+    let more = "Edit keys, presets and styles in config.toml: kdrill config init";
     lines.extend([
         Line::default(),
         Line::from(selected.help()),

@@ -28,7 +28,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         ));
     }
     if let Some(rehearsal) = scene.session.rehearsal() {
-        say(&format!("Time is up at {}.", rehearsal.deadline()));
+        say(&format!("Time limit: {}.", rehearsal.deadline()));
     }
     let [prompt, help, hint, preset] = [
         Msg::OpenPrompt,
@@ -38,13 +38,14 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     ]
     .map(|action| scene.model.settings.keymap.key_of(&action));
     say(&format!(
-        "Looking costs nothing; acting takes simulated time. Type commands at '{prompt}' as you would \
-         in a shell: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys and \
-         commands, {preset} shows the whole playbook, '{hint}' asks for a hint, '{prompt}give-up' ends it."
+        "Inspection is free; changes take simulated time. Press '{prompt}' to enter \
+         commands: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys \
+         and commands, {preset} shows the playbook, '{hint}' shows a hint, '{prompt}give-up' \
+         ends the rehearsal."
     ));
     if scene.model.rehearsing == Rehearsing::Briefing {
         lines.push(Line::default());
-        let begin = Span::styled("Esc or Enter begins.", theme.styles.text.accent);
+        let begin = Span::styled("Press Esc or Enter to start.", theme.styles.text.accent);
         lines.push(Line::from(begin));
     }
     lines
@@ -58,8 +59,12 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
     let markdown = debrief.markdown();
-    let is_told = |line: &&str| !line.starts_with("```") && !line.starts_with("| what |");
-    for line in markdown.lines().filter(is_told) {
+    let mut source = markdown.lines().peekable();
+    while let Some(line) = source.next() {
+        let is_table_header = source.peek().is_some_and(|next| next.starts_with("|---"));
+        if is_table_header || line.starts_with("```") {
+            continue;
+        }
         let (words, style) = match line.trim_start_matches('#') {
             heading if heading.len() < line.len() => (heading.trim(), styles.text.strong),
             plain if plain.starts_with("|---") => continue,

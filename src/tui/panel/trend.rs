@@ -137,7 +137,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             for broker in (0..config.brokers.len() as u16).map(BrokerIndex) {
                 let name = format!("broker {}", names::broker(config, broker));
                 let metric = Metric::Broker(broker, BrokerFigure::AppendRate);
-                add(&name, "disk takes", metric, Unit::BytesPerSecond);
+                add(&name, "write rate", metric, Unit::BytesPerSecond);
             }
         }
         (Pane::Markers, _) => {

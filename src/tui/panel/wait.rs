@@ -306,7 +306,7 @@ impl Wait<'_> {
                     if width < 48 {
                         "waits"
                     } else {
-                        "waits come and go"
+                        "intermittent waits"
                     },
                     styles.tone.warn,
                 ),
@@ -314,9 +314,9 @@ impl Wait<'_> {
                 Span::styled(number::rate(loops), styles.text.plain),
                 Span::styled(" of ", styles.text.dim),
                 Span::styled(number::rate(asked), styles.text.plain),
-                Span::styled(" get in", styles.text.dim),
+                Span::styled(" accepted", styles.text.dim),
             ]),
-            _ => Line::from(Span::styled("no thread waits for memory", styles.text.dim)),
+            _ => Line::from(Span::styled("no blocked threads", styles.text.dim)),
         }
     }
 }
@@ -363,7 +363,7 @@ impl Widget for &Wait<'_> {
         } else {
             "of thread time"
         };
-        let truth = self.reading((area_key, styles.chart.truth), ["truth", about], self.truth);
+        let truth = self.reading((area_key, styles.chart.truth), ["true", about], self.truth);
         text::put_line(buffer, area, 0, &metric);
         text::put_line(buffer, area, 1, &truth);
         text::put_line(buffer, area, 2, &self.waiting(area.width));

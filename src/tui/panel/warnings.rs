@@ -48,7 +48,7 @@ impl<'a> Warnings<'a> {
             lines.extend(past_lines(theme, warning, area.width));
         }
         if all.is_empty() {
-            let words = "nothing to warn about";
+            let words = "no warnings";
             lines.push(Line::from(Span::styled(words, theme.styles.text.dim)));
         }
         let first = scene.model.scroll[Pane::Warnings.index()];
@@ -67,7 +67,7 @@ impl<'a> Warnings<'a> {
     /// What kdrill makes of the figures would tell the cause.
     fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
-        let words = "hidden until the debrief: find out by yourself";
+        let words = "hidden until the debrief";
         let lines = text::wrap(words, area.width).into_iter();
         let dim = theme.styles.text.dim;
         Self {
@@ -120,9 +120,9 @@ impl Panel for Warnings<'_> {
             _ if self.is_hidden => Line::from(Span::styled("hidden", styles.text.dim)),
             (0, 0) => Line::from(Span::styled("none", styles.text.dim)),
             (0, past) => Line::from(Span::styled(format!("{past} past"), styles.text.dim)),
-            (now, 0) => Line::from(Span::styled(format!("{now} now"), styles.tone.warn)),
+            (now, 0) => Line::from(Span::styled(format!("{now} active"), styles.tone.warn)),
             (now, past) => Line::from(vec![
-                Span::styled(format!("{now} now"), styles.tone.warn),
+                Span::styled(format!("{now} active"), styles.tone.warn),
                 Span::styled(format!(", {past} past"), styles.text.dim),
             ]),
         }

@@ -17,7 +17,7 @@ const ARROW_CELLS: usize = 2;
 /// All chains as lines of at most `width` cells.
 pub fn lines(theme: &Theme, chains: &[Chain], width: u16) -> Vec<Line<'static>> {
     if chains.is_empty() {
-        let words = "Nothing in this pane waits, fails or is in danger now.";
+        let words = "Nothing in this pane is blocked, failing or at risk.";
         return vec![Line::from(Span::styled(words, theme.styles.text.plain))];
     }
     let moments = moments(chains);

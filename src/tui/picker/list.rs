@@ -60,7 +60,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
     let typed = text::visible(&picker.filter.text()).into_owned();
     text::put(buffer, room, (after, 1), &typed, styles.text.accent);
     if picker.filter.is_empty() {
-        let hint = "a word of a name or a question, or a level such as beginner";
+        let hint = "search by name, description or level, such as beginner";
         text::put(buffer, room, (after + 1, 1), hint, styles.text.dim);
     }
     let body = Rect {
@@ -167,7 +167,7 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
             buffer,
             inside,
             (0, 0),
-            "nothing contains this",
+            "no matching scenarios",
             theme.styles.text.dim,
         );
     }
@@ -236,10 +236,7 @@ fn draw_trouble(buffer: &mut Buffer, body: Rect, picker: &Picker) {
         focused: Some(outline),
     })
         .render(outline, buffer);
-    let name = Line::from(Span::styled(
-        "This scenario cannot run",
-        theme.styles.frame.title,
-    ));
+    let name = Line::from(Span::styled("Invalid scenario", theme.styles.frame.title));
     (&Title {
         theme,
         name,

@@ -55,7 +55,7 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     if let Some(plan) = scenario.plan.as_ref().filter(|_| scenario.is_blind()) {
         paragraph(&plan.briefing.replace('\n', " "), styles.text.plain);
         paragraph(
-            "A blind rehearsal: the debrief tells the cause.",
+            "Blind rehearsal: the debrief reveals the cause.",
             styles.text.dim,
         );
         return lines;

@@ -84,7 +84,7 @@ impl Changes {
                 let kind = if one.standing == Standing::Active {
                     "warning"
                 } else {
-                    "no longer"
+                    "cleared"
                 };
                 (scene.now(), format!("{kind}: {}", one.text))
             })

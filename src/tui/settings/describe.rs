@@ -12,13 +12,14 @@ use crate::tui::preset::Preset;
 pub(super) const KEY: &str =
     "a key is a character, or a name such as Space, Enter, PgUp, F6, Ctrl+P, Alt+x";
 /// How a style is written.
-pub(super) const STYLE: &str = "a style is made of bold, dim, italic, underlined, reversed, a colour (red, 208, #ff8700) and `on` a colour";
+pub(super) const STYLE: &str = "a style combines bold, dim, italic, underlined, reversed, a colour (red, 208, #ff8700) and \
+ `on` a background colour";
 
 /// A file that says the defaults, and what else there is.
 pub fn template() -> String {
     let defaults = Settings::default();
     let mut lines =
-        vec!["# How kdrill's screen looks and listens. Flags win over this file.".to_owned()];
+        vec!["# kdrill dashboard settings. Command-line flags override this file.".to_owned()];
     for &setting in Setting::value_variants() {
         let (help, values) = (setting.help(), setting.values().join(", "));
         let (name, value) = (word(&setting), defaults.get(setting));
@@ -38,7 +39,7 @@ pub fn template() -> String {
         let rows: toml::Value = rows.iter().map(row).collect::<Vec<_>>().into();
         lines.push(format!("# {} = {rows}", word(preset)));
     }
-    lines.push(format!("\n# Keys of the dashboard; {KEY}.\n[keys]"));
+    lines.push(format!("\n# Key bindings; {KEY}.\n[keys]"));
     for (name, action) in ACTIONS {
         let Some(binding) = binding_of(action) else {
             continue;
@@ -47,9 +48,7 @@ pub fn template() -> String {
         let line = format!("{name} = {}", toml::Value::from(keys));
         lines.push(format!("# {line:<32} # {}", binding.help));
     }
-    lines.push(format!(
-        "\n# Styles in place of the theme's;\n# {STYLE}.\n[styles]"
-    ));
+    lines.push(format!("\n# Theme style overrides;\n# {STYLE}.\n[styles]"));
     lines.extend(style_names().iter().map(|name| format!("# {name} = \"\"")));
     lines.join("\n") + "\n"
 }

@@ -42,9 +42,11 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
     match Document::parse(text) {
         Ok(document) => reader.root(document.as_table()),
         Err(error) => {
-            reader
-                .problems
-                .push(Problem::new(error.message(), error.span(), "this is TOML"));
+            reader.problems.push(Problem::new(
+                error.message(),
+                error.span(),
+                "expected valid TOML",
+            ));
         }
     }
     if reader.problems.is_empty() {
@@ -65,7 +67,7 @@ pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()
     };
     let mut document: DocumentMut = text
         .parse()
-        .map_err(|_broken| io::Error::other("it is no TOML any more"))?;
+        .map_err(|_broken| io::Error::other("the file is not valid TOML"))?;
     let item = &mut document[&word(&setting)];
     let mut value = Value::from(settings.get(setting));
     if let Some(before) = item.as_value() {
@@ -107,7 +109,7 @@ impl Problem {
             None if known.len() <= LISTED_MAX => format!("expected {}", listed(&known, "or")),
             None => "`kdrill config defaults` lists them".to_owned(),
         };
-        Self::new(&format!("there is no {what} `{written}`"), place, &hint)
+        Self::new(&format!("unknown {what} `{written}`"), place, &hint)
     }
 
     fn render(&self, name: &str, text: &str) -> String {
@@ -136,7 +138,7 @@ impl Entry<'_> {
             Some(list) => list.iter().map(Value::as_str).collect(),
             None => self.item.as_str().map(|text| vec![text]),
         };
-        texts.ok_or_else(|| self.wrong("expected text in quotes", example))
+        texts.ok_or_else(|| self.wrong("expected a quoted string", example))
     }
 
     fn wrong(&self, title: &str, hint: &str) -> Problem {
@@ -223,14 +225,14 @@ impl Reader {
         let mut keys = keys_of(entry).ok()?.into_iter();
         let (key, rival) = keys.find_map(|key| Some((key, keymap.rival(action, key)?)))?;
         let hint = match ACTIONS.iter().find(|(_, msg)| *msg == rival.msg) {
-            Some((other, _)) => format!("`{other}` has it: give one of the two another key"),
-            None => "this key keeps its meaning: choose another".to_owned(),
+            Some((other, _)) => format!("bound to `{other}`: rebind one of the two actions"),
+            None => "this key is reserved: choose another".to_owned(),
         };
-        Some(entry.wrong(&format!("the key `{key}` is taken"), &hint))
+        Some(entry.wrong(&format!("key `{key}` is already bound"), &hint))
     }
 
     fn preset(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
-        const EXAMPLE: &str = r#"a text for each row, such as ["fill wait", "events"]"#;
+        const EXAMPLE: &str = r#"expected one string per row, such as ["fill wait", "events"]"#;
         let preset: Preset = meant(name).ok_or_else(|| {
             Problem::unknown("preset", name, entry.place.clone(), &words::<Preset>())
         })?;
@@ -256,7 +258,7 @@ impl Reader {
             .ok_or_else(|| Problem::unknown("style", name, entry.place.clone(), &known))?;
         let text = entry.texts(describe::STYLE)?.join(" ");
         let style = parse_style(&text)
-            .map_err(|word| entry.wrong(&format!("`{word}` is no colour"), describe::STYLE))?;
+            .map_err(|word| entry.wrong(&format!("unknown colour `{word}`"), describe::STYLE))?;
         self.settings.styles.push((name, style));
         Ok(())
     }

@@ -105,10 +105,7 @@ fn turn_selected(model: &mut Model, places: isize) {
 
 fn zoom_to(model: &mut Model, zoom: Zoom) {
     model.zoom = zoom;
-    model.notice = Some(Notice::Done(format!(
-        "the time axis shows the {}",
-        zoom.name()
-    )));
+    model.notice = Some(Notice::Done(format!("time axis: {}", zoom.name())));
 }
 
 fn scroll(model: &mut Model, by: Scroll) {

@@ -1,9 +1,10 @@
 //! How evenly the records are spread, and what moves when the topic grows.
 
 use crate::app::keys::Request;
-use crate::app::keys::show::{count, fit, percent, shown, width};
+use crate::app::keys::show::{fit, percent, shown, width};
 use crate::app::keys::tally::{Amount, Spread, Tally};
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
+use crate::text::number::count;
 use crate::text::strings::append;
 
 use super::ink::{Ink, Tone};
@@ -167,7 +168,7 @@ impl Table<'_> {
     fn sums(&self, text: &mut String, tally: &Tally) {
         self.line(text, "max/mean", |column| ratio(column.now.max_over_mean()));
         self.line(text, "Cv", |column| (figure(column.now.cv()), Tone::Plain));
-        self.line(text, "fullest", |column| match column.now.fullest() {
+        self.line(text, "busiest", |column| match column.now.fullest() {
             Some((partition, records)) if records > 0 => {
                 let share = percent(records, column.now.total());
                 (format!("{partition}: {share}"), Tone::Plain)

@@ -1,4 +1,4 @@
-//! What the camera sees.
+//! Tests of recorded frames.
 
 use ratatui::style::{Color, Modifier};
 
@@ -117,7 +117,7 @@ fn a_script_that_waits_for_what_never_comes_is_told_so() {
     assert!(last.is_last);
     let left = director.left_over().unwrap();
     assert!(
-        left.ends_with("the script still waits for 12.000s"),
+        left.ends_with("the script is waiting for 12.000s"),
         "{left}"
     );
 }
@@ -215,7 +215,7 @@ fn the_journal_of_another_scenario_is_refused() {
         ..request("")
     };
     let problem = crate::app::recording::load(&request).unwrap_err();
-    assert!(problem.starts_with("error: 'zombie' is no saved run of 'dead-leader'"));
+    assert!(problem.starts_with("error: 'zombie' is not a saved run of 'dead-leader'"));
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use ratatui::text::{Line, Span};
 
 use super::{Fill, Outlook};
-use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::text;
 use crate::tui::widget::chart::Shape;
@@ -62,8 +61,8 @@ impl Fill<'_> {
             styles.text.dim
         };
         let words = match (width >= ROOMY, self.threads) {
-            (true, 1) => format!("{waiting} of 1 thread waits"),
-            (true, threads) => format!("{waiting} of {threads} threads wait"),
+            (true, 1) => format!("{waiting}/1 thread blocked"),
+            (true, threads) => format!("{waiting}/{threads} threads blocked"),
             (false, threads) => format!("{waiting}/{threads} wait"),
         };
         Span::styled(words, style)
@@ -117,7 +116,7 @@ impl Fill<'_> {
         match self.outlook {
             Outlook::Steady => {}
             Outlook::FullIn { by_batches, .. } => {
-                let words = format!(" full in {}", seconds(by_batches));
+                let words = format!(" full in {}", number::seconds(by_batches.as_seconds()));
                 line.push_span(Span::styled(words, styles.tone.warn));
             }
             Outlook::FullSince(at) => {
@@ -137,15 +136,8 @@ impl Fill<'_> {
             self.plain(number::bytes(self.buffer.written_bytes)),
         ]);
         if let Outlook::FullIn { by_bytes, .. } = self.outlook {
-            line.push_span(self.dim(format!(" in {}", seconds(by_bytes))));
+            line.push_span(self.dim(format!(" in {}", number::seconds(by_bytes.as_seconds()))));
         }
         line
     }
-}
-
-/// Seconds with a digit behind the point where that matters.
-fn seconds(span: SimSpan) -> String {
-    let seconds = span.as_seconds();
-    let digits = usize::from(seconds < 10.0);
-    format!("{seconds:.digits$} s")
 }

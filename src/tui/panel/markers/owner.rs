@@ -115,7 +115,10 @@ pub fn owners(
                 let words = format!("{name} {}", owner(owns));
                 spans.push(Span::styled(words, styles.text.plain));
             }
-            None => spans.push(Span::styled(format!("{name} none yet"), styles.text.dim)),
+            None => spans.push(Span::styled(
+                format!("{name} not initialized"),
+                styles.text.dim,
+            )),
         }
         if Line::from(spans.clone()).width() > usize::from(width) {
             break;

@@ -116,7 +116,7 @@ fn why_queue(scene: &Scene<'_>, rows: &[Row]) -> Option<String> {
     let leader = longest.broker.filter(|_| is_long)?;
     let is_slow = skew::slow_brokers(scene.session.simulation()).contains(&leader);
     let words = Cause::SlowBroker(leader).words(scene.config());
-    is_slow.then(|| format!("{} waits: {words}", longest.name))
+    is_slow.then(|| format!("{} blocked: {words}", longest.name))
 }
 
 fn hottest(scene: &Scene<'_>, topic: TopicIndex) -> Vec<HotKey> {

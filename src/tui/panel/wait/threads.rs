@@ -38,7 +38,7 @@ fn line(
         Span::styled(words, style),
     ];
     for (count, what) in [
-        (thread.outside, "wait outside"),
+        (thread.outside, "in the application backlog"),
         (thread.spilled, "in its local queue"),
     ] {
         if count > 0 {
@@ -54,17 +54,20 @@ fn line(
 fn state(scene: &Scene<'_>, producer: ProducerIndex, state: ThreadState) -> (String, Style) {
     let styles = scene.theme().styles;
     match state {
-        ThreadState::Working => ("works between calls".to_owned(), styles.text.plain),
-        ThreadState::Done => ("has nothing more to do".to_owned(), styles.text.dim),
+        ThreadState::Working => ("working between calls".to_owned(), styles.text.plain),
+        ThreadState::Done => ("finished".to_owned(), styles.text.dim),
         ThreadState::Pausing { until } => {
-            let words = format!("pauses after a refusal, until {}", number::moment(until));
+            let words = format!(
+                "backing off after a refused send, until {}",
+                number::moment(until)
+            );
             (words, styles.tone.warn)
         }
         ThreadState::Blocked { on, since } => {
             let waited = number::span(scene.now().since(since));
             let what = blocked_on(scene, producer, on);
             (
-                format!("waits for {what}, {waited} so far"),
+                format!("waiting for {what}, {waited} so far"),
                 styles.tone.warn,
             )
         }
@@ -83,7 +86,7 @@ fn blocked_on(scene: &Scene<'_>, producer: ProducerIndex, on: BlockedOn) -> Stri
         BlockedOn::Acks => "acknowledgement of its records".to_owned(),
         BlockedOn::Flush => "flush()".to_owned(),
         BlockedOn::Close => "close()".to_owned(),
-        BlockedOn::Room => "room in the queue".to_owned(),
+        BlockedOn::Room => "queue space".to_owned(),
         BlockedOn::Reports => "delivery reports, in poll()".to_owned(),
         BlockedOn::Transaction(operation) => {
             let call = names::transactional_call(scene.config(), producer, operation);
