@@ -1,9 +1,12 @@
 //! Event kinds, their messages and the event log.
 
 pub mod action;
-mod group_messages;
 pub mod kind;
 pub mod log;
 pub mod message;
+#[cfg(test)]
+mod reference;
 pub(crate) mod row;
-mod transaction_messages;
+
+#[cfg(test)]
+pub(crate) use reference::reference;

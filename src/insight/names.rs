@@ -8,6 +8,7 @@ use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
     TopicPartition,
 };
+use crate::text::strings;
 
 /// The name of a producer.
 pub fn producer(config: &Config, producer: ProducerIndex) -> &str {
@@ -92,13 +93,9 @@ pub fn shown(text: &str) -> String {
 
 /// Numbers of partitions in a row: `1, 2 and 5`.
 pub fn numbers(numbers: &[u32]) -> String {
-    let (last, most) = match numbers {
-        [] => return String::new(),
-        [only] => return only.to_string(),
-        [most @ .., last] => (last, most),
-    };
-    let most: Vec<String> = most.iter().map(u32::to_string).collect();
-    format!("{} and {last}", most.join(", "))
+    let numbers: Vec<String> = numbers.iter().map(u32::to_string).collect();
+    let numbers: Vec<&str> = numbers.iter().map(String::as_str).collect();
+    strings::listed(&numbers, "and")
 }
 
 /// A node as the client's log shows it: bootstrap addresses are `-1`, `-2`, ….

@@ -1,11 +1,7 @@
-//! Named diagnoses: what is going wrong, in whole sentences.
+//! Warnings: named checks that run once per simulated second.
 //!
-//! A diagnosis is a value that looks at one subject (a producer, a broker, a topic, the whole
-//! run) and answers one of three things: nothing is wrong, this is wrong (a sentence), or too
-//! little is known yet and whatever was said before stands. They look once per simulated second.
-//!
-//! Invariants: a healthy run raises none; a warning is remembered with its first and last moment
-//! after what it says has passed.
+//! A [`Diagnosis`] checks one subject and raises its warning, clears it, or leaves it unchanged
+//! for lack of data. A healthy run raises none. A cleared warning keeps its first and last time.
 
 mod cluster;
 mod compression;
@@ -13,6 +9,7 @@ mod consumer;
 mod evidence;
 mod group_evidence;
 mod keys;
+mod kind;
 mod producer;
 mod quota;
 mod rdkafka;
@@ -33,6 +30,9 @@ use super::names;
 
 pub(super) use evidence::Evidence;
 use evidence::ProducerEvidence;
+use kind::WarningKind;
+#[cfg(test)]
+pub(crate) use kind::reference;
 
 /// Warnings remembered at most.
 pub const WARNINGS_MAX: usize = 1_024;
@@ -119,34 +119,15 @@ pub trait Diagnosis: Sync {
 }
 
 /// All diagnoses, in the order in which they are shown.
-pub static DIAGNOSES: [&dyn Diagnosis; 26] = [
-    &cluster::AcknowledgedLoss,
-    &replication::PartitionsOffline,
-    &replication::UnderMinIsr,
-    &cluster::DeadLeaderPinsPool,
-    &waiting::BufferBound,
-    &waiting::BufferFilling,
-    &rdkafka::ReportsUnpolled,
-    &rdkafka::QueueFull,
-    &waiting::MetadataBlocked,
-    &waiting::MetricLies,
-    &producer::BatchesExpiring,
-    &producer::ReorderingRisk,
-    &producer::TinyBatches,
-    &producer::LostAtExit,
-    &quota::Throttled,
-    &keys::SplitKeys,
-    &keys::OutOfOrderReads,
-    &skew::SkewedPartitions,
-    &skew::MixedHashing,
-    &cluster::DiskBound,
-    &compression::CompressedInVain,
-    &compression::CompressedTwice,
-    &transactions::ReadersWait,
-    &consumer::LagGrows,
-    &consumer::MoreMembersThanPartitions,
-    &consumer::RebalanceStalls,
-];
+pub static DIAGNOSES: [&dyn Diagnosis; 26] = {
+    let mut all = [WarningKind::ALL[0].diagnosis(); 26];
+    let mut index = 1;
+    while index < all.len() {
+        all[index] = WarningKind::ALL[index].diagnosis();
+        index += 1;
+    }
+    all
+};
 
 /// Everything that diagnoses look at.
 pub struct Checkup<'a> {
@@ -226,7 +207,7 @@ impl Warnings {
     /// Lets every diagnosis look.
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
-        for diagnosis in DIAGNOSES {
+        for diagnosis in WarningKind::ALL.iter().map(|kind| kind.diagnosis()) {
             for subject in subjects(diagnosis.scope(), checkup.config()) {
                 let verdict = diagnosis.check(subject, checkup);
                 self.take(diagnosis, subject, verdict, checkup.now());
@@ -282,16 +263,6 @@ fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> 
             Box::new((0..config.groups.len() as u16).map(|n| Subject::Group(GroupIndex(n))))
         }
         Scope::Run => Box::new(std::iter::once(Subject::Run)),
-    }
-}
-
-/// Bytes for people: `31.9 MiB`.
-pub(super) fn bytes(bytes: u64) -> String {
-    const MIB: f64 = 1024.0 * 1024.0;
-    if bytes < 1024 * 1024 {
-        format!("{:.1} KiB", bytes as f64 / 1024.0)
-    } else {
-        format!("{:.1} MiB", bytes as f64 / MIB)
     }
 }
 

@@ -87,10 +87,7 @@ impl<W: Write> Trace<W> {
         names: &Names,
     ) -> io::Result<()> {
         let config = &scenario.config;
-        let fields = || match event {
-            Event::Fact(fact) => fields::of(fact, config),
-            Event::Occurrence(_) => line::Line::new(config),
-        };
+        let fields = || fields::of(event, config);
         let Filter {
             kinds,
             entities,

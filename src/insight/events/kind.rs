@@ -1,23 +1,23 @@
-//! Kinds of facts: the names that filters, expectations and the events pane use.
+//! Event kinds and severities: the names that filters, expectations and the events pane use.
 
 use crate::kafka::transaction::TransactionState;
 use crate::sim::fact::{BrokerState, Disconnect, Fact, LinkState, MemberLoss};
 
-/// How much a fact matters to the person who looks.
+/// The severity of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// Daily business.
+    /// Routine activity.
     Info,
-    /// Somebody acted, or something recovered.
+    /// An operator action or a recovery.
     Notice,
-    /// Something is not as it should be, and may still end well.
+    /// A degraded state that may recover.
     Warning,
-    /// Somebody lost something.
+    /// A failure or data loss.
     Error,
 }
 
 impl Severity {
-    /// One word for people who do not see colours.
+    /// The label shown in panes and traces.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Info => "info",

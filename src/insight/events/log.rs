@@ -1,4 +1,4 @@
-//! The latest facts, and the moments worth a mark on the time axis.
+//! The most recent events, and the markers on the time axis.
 //!
 //! Invariants:
 //! - At most [`ENTRIES_MAX`] entries and [`MARKERS_MAX`] markers are kept, whatever the run does;
@@ -103,7 +103,7 @@ impl EventLog {
     }
 
     /// The retained occurrences after the run's first `skipped`, oldest first.
-    pub(crate) fn occurrences(&self, skipped: usize) -> impl Iterator<Item = Row<'_>> {
+    pub(crate) fn occurrences(&self, skipped: usize) -> impl DoubleEndedIterator<Item = Row<'_>> {
         let dropped = self.occurrences_seen - self.occurrences.len();
         let retained = self
             .occurrences
@@ -118,14 +118,25 @@ impl EventLog {
 
     /// Facts and occurrences in time order.
     pub(crate) fn rows(&self) -> Vec<Row<'_>> {
+        let mut rows: Vec<_> = self.rows_newest_first().collect();
+        rows.reverse();
+        rows
+    }
+
+    /// Facts and occurrences, merged lazily. At equal times an occurrence counts as newer.
+    pub(crate) fn rows_newest_first(&self) -> impl Iterator<Item = Row<'_>> {
         let facts = self.entries().map(|entry| Row {
             at: entry.first.at,
             count: entry.count,
             event: Event::Fact(&entry.first.fact),
         });
-        let mut rows: Vec<_> = facts.chain(self.occurrences(0)).collect();
-        rows.sort_by_key(|row| row.at);
-        rows
+        let mut facts = facts.rev().peekable();
+        let mut occurrences = self.occurrences(0).rev().peekable();
+        std::iter::from_fn(move || {
+            occurrences
+                .next_if(|row| facts.peek().is_none_or(|fact| fact.at <= row.at))
+                .or_else(|| facts.next())
+        })
     }
 
     /// The lines kept, oldest first.
@@ -332,6 +343,20 @@ mod tests {
                 text: "Failed to allocate".to_owned(),
             }),
         }
+    }
+
+    #[test]
+    fn facts_and_occurrences_are_merged_newest_first() {
+        let mut log = EventLog::default();
+        for millis in [2, 4] {
+            log.push(&stamped(millis, Fact::Ended));
+        }
+        for millis in [1, 4] {
+            let occurrence = Occurrence::ConfigNotSimulated("key".to_owned());
+            log.push_occurrence((SimTime::from_millis(millis), occurrence));
+        }
+        let rows: Vec<_> = log.rows_newest_first().map(|row| (row.at.as_millis(), matches!(row.event, Event::Fact(_)))).collect();
+        assert_eq!(rows, [(4, false), (4, true), (2, true), (1, false)]);
     }
 
     #[test]

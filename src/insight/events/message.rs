@@ -1,541 +1,220 @@
-//! Facts as whole sentences, with the names that the scenario gave.
+//! Event messages. Each leads with the exception or state change, which survives a narrow pane.
 
-use super::transaction_messages;
+use super::action;
 use crate::insight::names;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
-use crate::sim::fact::{BlockedOn, BrokerState, Disconnect, Fact, Limit, LinkState, Retention};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
+use crate::sim::fact::{BlockedOn, BrokerState, Disconnect, Exception, Fact, Limit, LinkState, MemberLoss, Retention};
+use crate::sim::ids::ProducerIndex;
+use crate::text::number;
 
-use super::action;
-
-/// What happened, in a sentence without a full stop.
-#[expect(clippy::too_many_lines, reason = "one list of all facts")]
+/// The message of an event, without a full stop.
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
 pub fn sentence(fact: &Fact, config: &Config) -> String {
+    let producer_name = |index: &_| format!("producer `{}`", names::producer(config, *index));
+    let consumer_name = |index: &_| format!("consumer `{}`", names::consumer(config, *index));
+    let group_name = |index: &_| format!("group `{}`", names::group(config, *index));
+    let broker_id = |index: &_| names::broker(config, *index);
+    let topic_name = |index: &_| names::topic(config, *index);
+    let partition_name = |index: &_| names::partition(config, *index);
+    let record_count = |records: &u32| count(u64::from(*records), "record");
     match fact {
         Fact::CommandApplied(command) => action::words(command, config),
         Fact::CommandRefused { command, reason } => refused(command, reason, config),
-        Fact::LoadThrottled {
-            producer,
-            factor_ppm,
-            ..
-        } => throttled(*producer, *factor_ppm, config),
-        Fact::BrokerChanged { broker, state } => {
-            format!(
-                "broker {} {}",
-                names::broker(config, *broker),
-                state_words(*state)
-            )
+        Fact::PoolExhausted { producer } => format!("buffer.memory exhausted: {} blocks in send()", producer_name(producer)),
+        Fact::ThreadBlocked { producer, thread, on, waited } => format!("blocked on {}: {} thread {thread}, for {waited}", blocked_on(*producer, *on, config), producer_name(producer)),
+        Fact::ThreadUnblocked { producer, thread, on, waited } => format!("unblocked: {} thread {thread} waited {waited} for {}", producer_name(producer), blocked_on(*producer, *on, config)),
+        Fact::RecordRefused { producer, exception, .. } => failure(exception, &producer_name(producer), "refused a record"),
+        Fact::BatchFailed { producer, partition, records, exception } => {
+            let (records, partition) = (record_count(records), partition_name(partition));
+            let what = format!("failed to deliver {records} to {partition}");
+            failure(exception, &producer_name(producer), &what)
         }
-        Fact::LeaderChanged {
-            partition,
-            leader,
-            epoch,
-            unclean,
-        } => leader_changed(*partition, *leader, (*epoch, *unclean), config),
-        Fact::ControllerChanged { broker, epoch } => controller_changed(*broker, *epoch, config),
-        Fact::IsrChanged { partition, isr } => {
-            let isr: Vec<String> = isr
-                .iter()
-                .map(|&broker| names::broker(config, broker))
-                .collect();
-            let partition = names::partition(config, *partition);
-            if isr.is_empty() {
-                return format!("{partition}: no replica is in sync");
+        Fact::UnassignedFailed { producer, topic, records, exception } => {
+            let (records, topic) = (record_count(records), topic_name(topic));
+            let what = format!("failed to deliver {records} to {topic} (no partition known)");
+            failure(exception, &producer_name(producer), &what)
+        }
+        Fact::BatchRetried { producer, partition, records, attempts, error } => format!("{}: {} will retry {} for {} after attempt {attempts}", error.name(), producer_name(producer), record_count(records), partition_name(partition)),
+        Fact::BatchSplit { producer, partition, records, into } => format!("batch too large: {} split {} for {} into {into} batches", producer_name(producer), record_count(records), partition_name(partition)),
+        Fact::LoadThrottled { producer, factor_ppm, .. } => match factor_ppm {
+            1_000_000 => format!("full send rate restored by {}", producer_name(producer)),
+            ppm => format!("send rate throttled to {} by {}", number::percent(f64::from(*ppm) / 1e6), producer_name(producer)),
+        },
+        Fact::CallReturned { producer, call, exception } => {
+            let (name, call) = (producer_name(producer), call + 1);
+            match exception {
+                None => format!("call {call} returned in {name}"),
+                Some(exception) => failure(exception, &name, &format!("failed in call {call}")),
             }
-            format!("{partition}: in-sync replicas are now [{}]", isr.join(", "))
         }
-        Fact::RecordsTruncated {
-            partition,
-            from_offset,
-            records,
-        } => format!(
-            "{}: {} from offset {from_offset} on are gone",
-            names::partition(config, *partition),
-            count(*records, "record"),
-        ),
-        Fact::TailCut {
-            partition,
-            broker,
-            from_offset,
-            records,
-        } => format!(
-            "{}: broker {} cuts {} from offset {from_offset} on, which its leader does not have",
-            names::partition(config, *partition),
-            names::broker(config, *broker),
-            count(*records, "record"),
-        ),
-        Fact::LinkChanged { a, b, state } => format!(
-            "the link between {} and {} {}",
-            names::peer(config, *a),
-            names::peer(config, *b),
-            link_words(*state),
-        ),
-        Fact::LimitReached { limit } => format!(
-            "a limit of the simulation was reached: {}",
-            limit_words(*limit)
-        ),
-        Fact::Ended => "the run is over".to_owned(),
-        Fact::PoolExhausted { .. }
-        | Fact::ThreadBlocked { .. }
-        | Fact::ThreadUnblocked { .. }
-        | Fact::RecordRefused { .. } => of_thread(fact, config),
-        Fact::ClientStarted { .. }
-        | Fact::ClientFailed { .. }
-        | Fact::ClientClosed { .. }
-        | Fact::ApplicationExited { .. }
-        | Fact::CallReturned { .. }
-        | Fact::ProducerIdAssigned { .. } => of_application(fact, config),
-        Fact::BatchFailed { .. }
-        | Fact::UnassignedFailed { .. }
-        | Fact::BatchRetried { .. }
-        | Fact::BatchSplit { .. } => of_batch(fact, config),
-        Fact::Connected { .. }
-        | Fact::Disconnected { .. }
-        | Fact::MetadataUpdated { .. }
-        | Fact::Rebootstrapped { .. } => of_connection(fact, config),
-        Fact::ConsumerStarted { .. }
-        | Fact::ConsumerExited { .. }
-        | Fact::ConsumerFailed { .. }
-        | Fact::MemberLeft { .. }
-        | Fact::GroupRebalancing { .. }
-        | Fact::GroupStable { .. }
-        | Fact::GroupEmpty { .. }
-        | Fact::PartitionsDiscovered { .. }
-        | Fact::OffsetReset { .. }
-        | Fact::OutOfOrderRead { .. }
-        | Fact::CommitFailed { .. } => super::group_messages::of_group(fact, config),
-        Fact::PartitionsAdded { .. }
-        | Fact::PartitionsLearned { .. }
-        | Fact::LogCleaned { .. }
-        | Fact::SegmentsDeleted { .. }
-        | Fact::ProducerForgotten { .. }
-        | Fact::KeySplit { .. } => of_topic(fact, config),
-        Fact::TransactionChanged { .. }
-        | Fact::MarkerWritten { .. }
-        | Fact::TransactionsShown { .. }
-        | Fact::TransactionCallFailed { .. }
-        | Fact::TransactionFailed { .. } => {
-            super::transaction_messages::of_transaction(fact, config)
+        Fact::ApplicationExited { producer, records_lost } => match records_lost {
+            0 => format!("exited with an empty buffer: {}", producer_name(producer)),
+            lost => format!("{} abandoned at exit by {}", count(*lost, "record"), producer_name(producer)),
+        },
+        Fact::ClientStarted { producer, client_id } => format!("client started: {}, client.id={client_id}", producer_name(producer)),
+        Fact::ClientClosed { producer } => format!("client closed: {}", producer_name(producer)),
+        Fact::ClientFailed { producer, exception } => failure(exception, &producer_name(producer), "hit a fatal error"),
+        Fact::Connected { producer, node } => format!("connected to node {}: {}", names::node(config, *node), producer_name(producer)),
+        Fact::Disconnected { producer, node, why } => format!("{}: {} disconnected from node {}", disconnect_reason(*why), producer_name(producer), names::node(config, *node)),
+        Fact::MetadataUpdated { producer, topics } => format!("metadata updated: {}, {}", producer_name(producer), count(u64::from(*topics), "topic")),
+        Fact::Rebootstrapped { producer } => format!("rebootstrap: {} dropped its metadata and returned to bootstrap.servers", producer_name(producer)),
+        Fact::ProducerIdAssigned { producer, producer_id, epoch } => format!("producer id {producer_id}, epoch {epoch} assigned to {}", producer_name(producer)),
+        Fact::ConsumerStarted { consumer } => format!("started {}", consumer_name(consumer)),
+        Fact::ConsumerExited { consumer } => format!("exited: {}", consumer_name(consumer)),
+        Fact::ConsumerFailed { consumer, exception } => failure(exception, &consumer_name(consumer), "failed in poll()"),
+        Fact::MemberLeft { consumer, why } => member_left(&consumer_name(consumer), *why),
+        Fact::GroupRebalancing { group, members } => format!("rebalance started: {} waits for {} to join", group_name(group), count(u64::from(*members), "member")),
+        Fact::GroupStable { group, generation, members, idle, assignor } => format!("rebalance completed: {}, generation {generation}, {} ({idle} idle), {} assignor", group_name(group), count(u64::from(*members), "member"), assignor.name()),
+        Fact::GroupEmpty { group } => format!("no members left in {}", group_name(group)),
+        Fact::PartitionsDiscovered { consumer, topic, partitions } => format!("partitions discovered: {} sees {} of {}", consumer_name(consumer), count(u64::from(*partitions), "partition"), topic_name(topic)),
+        Fact::OffsetReset { consumer, partition, offset } => format!("offset reset to {offset} on {}: {} applied auto.offset.reset", partition_name(partition), consumer_name(consumer)),
+        Fact::CommitFailed { consumer, error } => format!("{}: {} failed to commit offsets; records will be consumed again", error.name(), consumer_name(consumer)),
+        Fact::OutOfOrderRead { consumer, key, partition, offset, overtaken_on, by } => format!(
+            "out-of-order read of key {} by {}: offset {offset} of {} is {by} older than a \
+             record already consumed from {}", names::key(key), consumer_name(consumer), partition_name(partition), partition_name(overtaken_on)),
+        Fact::BrokerChanged { broker, state } => format!("broker {} {}", broker_id(broker), state_words(*state)),
+        Fact::ControllerChanged { broker, epoch } => match broker.as_ref().map(broker_id) {
+            Some(id) => format!("controller changed to broker {id} (epoch {epoch}); broker sessions restart"),
+            None => "no active controller: leaders and ISRs cannot change".to_owned(),
+        },
+        Fact::LeaderChanged { partition, leader, epoch, unclean } => {
+            let partition = format!("{} (epoch {epoch})", partition_name(partition));
+            match leader.as_ref().map(broker_id) {
+                None => format!("partition offline: {partition} has no leader"),
+                Some(id) if *unclean => format!("unclean election of broker {id} on {partition}"),
+                Some(id) => format!("leader changed to broker {id} on {partition}"),
+            }
         }
+        Fact::IsrChanged { partition, isr } => {
+            let partition = partition_name(partition);
+            if isr.is_empty() {
+                return format!("ISR is empty on {partition}");
+            }
+            let isr: Vec<_> = isr.iter().map(broker_id).collect();
+            format!("ISR changed to {} on {partition}", isr.join(","))
+        }
+        Fact::RecordsTruncated { partition, from_offset, records } => format!("log truncated to offset {from_offset} on {}; {} removed", partition_name(partition), count(*records, "record")),
+        Fact::TailCut { partition, broker, from_offset, records } => format!("replica truncated to offset {from_offset} on {}; broker {} removed {}", partition_name(partition), broker_id(broker), count(*records, "divergent record")),
+        Fact::LinkChanged { a, b, state } => action::link(link_state(*state), *a, *b, config),
+        Fact::PartitionsAdded { topic, from: 0, to } => format!("topic created: {} with {}", topic_name(topic), count(u64::from(*to), "partition")),
+        Fact::PartitionsAdded { topic, from, to } => format!("partitions increased from {from} to {to} on {}", topic_name(topic)),
+        Fact::PartitionsLearned { producer, topic, from, to } => format!("keys remapped: {} now sees {to} partitions of {} (was {from})", producer_name(producer), topic_name(topic)),
+        Fact::LogCleaned { partition, end_offset, removed, kept } => format!("log compacted up to offset {end_offset} on {}; {} removed, {} kept", partition_name(partition), count(*removed, "record"), number::count(*kept)),
+        Fact::SegmentsDeleted { partition, log_start_offset, records, limit } => format!("{} deleted {} from {}; log start offset is {log_start_offset}",
+            match limit { Retention::Bytes => "retention.bytes", Retention::Time => "retention.ms", },
+            count(*records, "record"), partition_name(partition)),
+        Fact::ProducerForgotten { partition, producer } => format!("producer state expired on {}: {} was idle for producer.id.expiration.ms", partition_name(partition), producer_name(producer)),
+        Fact::KeySplit { topic, key, partitions } => format!("split key: {} has records on partitions {} of {}", names::key(key), names::numbers(partitions), topic_name(topic)),
+        Fact::TransactionChanged { transactional_id, state, producer_id, epoch, partitions } => {
+            let change = format!("transaction {}: `{transactional_id}` (producer id {producer_id}, epoch {epoch})", state.name());
+            if partitions.is_empty() {
+                return change;
+            }
+            let partitions: Vec<_> = partitions.iter().map(partition_name).collect();
+            format!("{change} on {}", partitions.join(", "))
+        }
+        Fact::MarkerWritten { partition, offset, producer_id, epoch, result } => format!("{} marker at offset {offset} on {} (producer id {producer_id}, epoch {epoch})", result.name(), partition_name(partition)),
+        Fact::TransactionCallFailed { producer, operation, exception } => {
+            let call = names::transactional_call(config, *producer, *operation);
+            let what = format!("failed in {call}()");
+            failure(exception, &producer_name(producer), &what)
+        }
+        Fact::TransactionFailed { producer, exception } => failure(exception, &producer_name(producer), "has a failed transaction"),
+        Fact::TransactionsShown { inquiry, answer } => format!("kafka-transactions.sh {}: {}", action::transactions_subcommand(inquiry), answer.line()),
+        Fact::LimitReached { limit } => format!("simulation limit reached: {}", limit_name(*limit)),
+        Fact::Ended => "run ended".to_owned(),
+    }
+}
+
+/// A count with its noun: `1 record`, `30,720 records`.
+pub fn count(number: u64, thing: &str) -> String {
+    let plural = if number == 1 { "" } else { "s" };
+    format!("{} {thing}{plural}", number::count(number))
+}
+
+/// The error class, librdkafka's classification if any, the context, then the client's message.
+fn failure(exception: &Exception, client: &str, what: &str) -> String {
+    let (class, text) = (exception.class.name(), &exception.text);
+    match exception.remedy.words() {
+        "" => format!("{class}: {client} {what}: {text}"),
+        remedy => format!("{class} ({remedy}): {client} {what}: {text}"),
     }
 }
 
 fn refused(command: &Command, reason: &str, config: &Config) -> String {
-    if command.growth().is_some() {
-        return format!("kafka-topics.sh: {TOPICS_COMMAND_ERROR}{reason}");
-    }
-    if matches!(command, Command::ElectLeaders { .. }) {
-        return format!("kafka-leader-election.sh: {reason}");
-    }
-    if matches!(command, Command::Reassign(_)) {
-        return format!("kafka-reassign-partitions.sh: {reason}");
-    }
-    if matches!(
-        command,
-        Command::AbortTransaction(_)
-            | Command::ForceTerminate(_)
-            | Command::Inquire(Inquiry::Transactions(_))
-    ) {
-        return format!("kafka-transactions.sh: {reason}");
-    }
-    if matches!(
-        command,
-        Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_)
-    ) {
-        return format!("kafka-consumer-groups.sh: {reason}");
-    }
-    format!(
-        "{}: nothing to do, {reason}",
-        action::words(command, config)
-    )
-}
-
-/// What happened to a topic, its logs or its keys.
-fn of_topic(fact: &Fact, config: &Config) -> String {
-    match fact {
-        Fact::LogCleaned {
-            partition,
-            end_offset,
-            removed,
-            kept,
-        } => format!(
-            "{}: the cleaner looked at everything before offset {end_offset}, removed {} and kept \
-             {kept}",
-            names::partition(config, *partition),
-            count(*removed, "record"),
-        ),
-        Fact::SegmentsDeleted {
-            partition,
-            log_start_offset,
-            records,
-            limit,
-        } => format!(
-            "{}: {} are deleted by {}, the log begins at offset {log_start_offset}",
-            names::partition(config, *partition),
-            count(*records, "record"),
-            match limit {
-                Retention::Bytes => "retention.bytes",
-                Retention::Time => "retention.ms",
-            },
-        ),
-        Fact::ProducerForgotten {
-            partition,
-            producer,
-        } => format!(
-            "{}: the leader forgets the sequences of {}, which has not written for \
-             producer.id.expiration.ms",
-            names::partition(config, *partition),
-            names::producer(config, *producer),
-        ),
-        Fact::KeySplit {
-            topic,
-            key,
-            partitions,
-        } => format!(
-            "key {} of {} has records on partitions {}",
-            names::key(key),
-            names::topic(config, *topic),
-            names::numbers(partitions),
-        ),
-        Fact::PartitionsAdded { topic, from: 0, to } => {
-            let name = names::topic(config, *topic);
-            format!("{name} is made with {}", count(u64::from(*to), "partition"))
-        }
-        Fact::PartitionsAdded { topic, from, to } => {
-            let name = names::topic(config, *topic);
-            format!("{name} grows from {from} to {to} partitions")
-        }
-        Fact::PartitionsLearned {
-            producer,
-            topic,
-            from,
-            to,
-        } => format!(
-            "{} learns that {} has {to} partitions, not {from}: its keys move",
-            names::producer(config, *producer),
-            names::topic(config, *topic),
-        ),
-        _ => String::new(),
+    match command {
+        Command::AddPartitions { .. } | Command::PlacePartitions { .. } => format!("kafka-topics.sh: {TOPICS_COMMAND_ERROR}{reason}"),
+        Command::CreateTopic(_) | Command::DeleteTopic(..) => format!("kafka-topics.sh: {reason}"),
+        Command::ElectLeaders { .. } => format!("kafka-leader-election.sh: {reason}"),
+        Command::Reassign(_) => format!("kafka-reassign-partitions.sh: {reason}"),
+        Command::AbortTransaction(_) | Command::ForceTerminate(_) | Command::Inquire(Inquiry::Transactions(_)) => format!("kafka-transactions.sh: {reason}"),
+        Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => format!("kafka-consumer-groups.sh: {reason}"),
+        Command::Broker(..) | Command::KillCoordinator(_) | Command::Link(..) | Command::SwallowResponses { .. } | Command::Inject { .. } | Command::Inquire(_) | Command::Producer(..) | Command::CloneProducer { .. } | Command::SetClient { .. } | Command::SetRate { .. } | Command::Consumer(..) | Command::Group(..) | Command::SetConsumerRate { .. } | Command::SetQuota { .. } | Command::SetTopic { .. } | Command::SetBroker { .. } | Command::Follow { .. } => format!("command refused: {reason} (attempted: {})", action::words(command, config)),
     }
 }
 
-/// A number of things: `1 record`, `30720 records`.
-pub fn count(number: u64, thing: &str) -> String {
-    if number == 1 {
-        format!("1 {thing}")
-    } else {
-        format!("{number} {thing}s")
+fn member_left(consumer: &str, why: MemberLoss) -> String {
+    match why {
+        MemberLoss::Left => format!("left the group: {consumer}"),
+        MemberLoss::SessionTimeout => format!("session.timeout.ms expired: {consumer} was removed from its group"),
+        MemberLoss::PollInterval => format!("max.poll.interval.ms exceeded: {consumer} left its group"),
+        MemberLoss::RebalanceTimeout => format!("rebalance timeout: {consumer} did not rejoin within max.poll.interval.ms"),
     }
 }
 
-/// What happened to an application thread.
-fn of_thread(fact: &Fact, config: &Config) -> String {
-    let name = |producer: &ProducerIndex| names::producer(config, *producer);
-    match fact {
-        Fact::PoolExhausted { producer } => {
-            format!(
-                "{}: buffer.memory is full, and send() waits",
-                name(producer)
-            )
-        }
-        Fact::ThreadBlocked {
-            producer,
-            thread,
-            on,
-            waited,
-        } => {
-            format!(
-                "{} thread {thread} has waited for {} for {waited}",
-                name(producer),
-                blocked_words((*producer, *on), config)
-            )
-        }
-        Fact::ThreadUnblocked {
-            producer,
-            thread,
-            on,
-            waited,
-        } => format!(
-            "{} thread {thread} goes on after {waited} of waiting for {}",
-            name(producer),
-            blocked_words((*producer, *on), config),
-        ),
-        Fact::RecordRefused {
-            producer,
-            exception,
-            ..
-        } => format!(
-            "{}: a record was refused with {}: {}",
-            name(producer),
-            exception.class.name(),
-            exception.text,
-        ),
-        _ => String::new(),
-    }
-}
-
-/// What happened to an application and its client.
-fn of_application(fact: &Fact, config: &Config) -> String {
-    let name = |producer: &ProducerIndex| names::producer(config, *producer);
-    match fact {
-        Fact::ClientStarted {
-            producer,
-            client_id,
-        } => {
-            format!("{} has a client, {client_id}", name(producer))
-        }
-        Fact::ClientClosed { producer } => format!("{} closed its client", name(producer)),
-        Fact::ClientFailed {
-            producer,
-            exception,
-        } => format!(
-            "{}: fatal error {}: {}",
-            name(producer),
-            exception.class.name(),
-            exception.text,
-        ),
-        Fact::ApplicationExited {
-            producer,
-            records_lost: 0,
-        } => {
-            format!("{} ended; its client held nothing", name(producer))
-        }
-        Fact::ApplicationExited {
-            producer,
-            records_lost,
-        } => {
-            format!(
-                "{} ended, and {} with it",
-                name(producer),
-                count(*records_lost, "record")
-            )
-        }
-        Fact::CallReturned {
-            producer,
-            call,
-            exception,
-        } => match exception {
-            None => format!("{}: call {} returned", name(producer), call + 1),
-            Some(exception) => format!(
-                "{}: call {} {} {}",
-                name(producer),
-                call + 1,
-                transaction_messages::verb(exception),
-                transaction_messages::error(exception),
-            ),
-        },
-        Fact::ProducerIdAssigned {
-            producer,
-            producer_id,
-            epoch,
-        } => {
-            format!(
-                "{} has producer id {producer_id}, epoch {epoch}",
-                name(producer)
-            )
-        }
-        _ => String::new(),
-    }
-}
-
-/// What happened to a batch.
-fn of_batch(fact: &Fact, config: &Config) -> String {
-    let name = |producer: &ProducerIndex| names::producer(config, *producer);
-    let part = |partition: &PartitionIndex| names::partition(config, *partition);
-    match fact {
-        Fact::UnassignedFailed {
-            producer,
-            topic,
-            records,
-            exception,
-        } => format!(
-            "{}: {} for topic {}, of which no partition is known, failed with {}: {}",
-            name(producer),
-            count(u64::from(*records), "record"),
-            names::topic(config, *topic),
-            exception.class.name(),
-            exception.text,
-        ),
-        Fact::BatchFailed {
-            producer,
-            partition,
-            records,
-            exception,
-        } => format!(
-            "{}: {} for {} failed with {}: {}",
-            name(producer),
-            count(u64::from(*records), "record"),
-            part(partition),
-            exception.class.name(),
-            exception.text,
-        ),
-        Fact::BatchRetried {
-            producer,
-            partition,
-            records,
-            attempts,
-            error,
-        } => format!(
-            "{}: {} for {} will be sent again after attempt {attempts}: {}",
-            name(producer),
-            count(u64::from(*records), "record"),
-            part(partition),
-            error.name(),
-        ),
-        Fact::BatchSplit {
-            producer,
-            partition,
-            records,
-            into,
-        } => format!(
-            "{}: a batch of {} for {} was too large and became {into} batches",
-            name(producer),
-            count(u64::from(*records), "record"),
-            part(partition),
-        ),
-        _ => String::new(),
-    }
-}
-
-/// What happened on a client's connections.
-fn of_connection(fact: &Fact, config: &Config) -> String {
-    let name = |producer: &ProducerIndex| names::producer(config, *producer);
-    match fact {
-        Fact::Connected { producer, node } => {
-            format!(
-                "{} is connected to node {}",
-                name(producer),
-                names::node(config, *node)
-            )
-        }
-        Fact::Disconnected {
-            producer,
-            node,
-            why,
-        } => format!(
-            "{} lost node {}: {}",
-            name(producer),
-            names::node(config, *node),
-            disconnect_words(*why),
-        ),
-        Fact::MetadataUpdated { producer, topics } => {
-            format!(
-                "{} has new metadata, of {}",
-                name(producer),
-                count(u64::from(*topics), "topic")
-            )
-        }
-        Fact::Rebootstrapped { producer } => {
-            format!(
-                "{} forgot its topics and starts again from bootstrap.servers",
-                name(producer)
-            )
-        }
-        _ => String::new(),
-    }
-}
-
-fn throttled(producer: ProducerIndex, factor_ppm: u32, config: &Config) -> String {
-    let name = names::producer(config, producer);
-    if factor_ppm == 1_000_000 {
-        format!("{name} sends at its full rate again")
-    } else {
-        format!(
-            "{name} throttles itself to {} % of its rate",
-            f64::from(factor_ppm) / 10_000.0
-        )
-    }
-}
-
-fn controller_changed(broker: Option<BrokerIndex>, epoch: u32, config: &Config) -> String {
-    match broker {
-        Some(broker) => format!(
-            "broker {} is the active controller now (epoch {epoch}); sessions begin anew",
-            names::broker(config, broker)
-        ),
-        None => "no controller is active: leaders and in-sync replicas stay as they are".to_owned(),
-    }
-}
-
-fn leader_changed(
-    partition: PartitionIndex,
-    leader: Option<BrokerIndex>,
-    (epoch, unclean): (u32, bool),
-    config: &Config,
-) -> String {
-    let partition = names::partition(config, partition);
-    match leader {
-        None => format!("{partition} has no leader (epoch {epoch})"),
-        Some(leader) => {
-            let how = if unclean { ", by unclean election" } else { "" };
-            format!(
-                "{partition} is led by broker {}{how} (epoch {epoch})",
-                names::broker(config, leader)
-            )
-        }
-    }
-}
-
-fn blocked_words((producer, on): (ProducerIndex, BlockedOn), config: &Config) -> String {
+fn blocked_on(producer: ProducerIndex, on: BlockedOn, config: &Config) -> String {
     match on {
-        BlockedOn::Memory { bytes } => format!("{bytes} bytes of buffer.memory"),
-        BlockedOn::Metadata { topic } => {
-            format!("metadata of topic {}", names::topic(config, topic))
-        }
+        BlockedOn::Memory { bytes } => format!("buffer.memory ({bytes} bytes)"),
+        BlockedOn::Metadata { topic } => format!("metadata of topic {}", names::topic(config, topic)),
         BlockedOn::Acks => "acknowledgements".to_owned(),
         BlockedOn::Flush => "flush()".to_owned(),
         BlockedOn::Close => "close()".to_owned(),
-        BlockedOn::Room => "room in the queue".to_owned(),
+        BlockedOn::Room => "queue capacity".to_owned(),
         BlockedOn::Reports => "delivery reports".to_owned(),
-        BlockedOn::Transaction(operation) => {
-            format!(
-                "{}()",
-                names::transactional_call(config, producer, operation)
-            )
-        }
+        BlockedOn::Transaction(call) => format!("{}()", names::transactional_call(config, producer, call)),
     }
 }
 
-/// A broker's state, as the end of a sentence about it.
+/// A broker's state, to follow `broker N`.
 pub fn state_words(state: BrokerState) -> &'static str {
     match state {
-        BrokerState::Running => "serves",
-        BrokerState::Paused => "hangs",
-        BrokerState::ShuttingDown => "shuts down in order",
-        BrokerState::Dead => "died; the controller has not noticed yet",
+        BrokerState::Running => "is running",
+        BrokerState::Paused => "is unresponsive",
+        BrokerState::ShuttingDown => "is in controlled shutdown",
+        BrokerState::Dead => "is down, but not fenced yet",
         BrokerState::Fenced => "is fenced by the controller",
-        BrokerState::Starting => "starts",
+        BrokerState::Starting => "is starting",
     }
 }
 
-fn link_words(state: LinkState) -> &'static str {
+fn link_state(state: LinkState) -> &'static str {
     match state {
-        LinkState::Up => "is as configured again",
-        LinkState::Cut => "is cut: what is sent is never answered",
-        LinkState::Refusing => "resets and refuses connections",
-        LinkState::Degraded => "is slower than configured",
+        LinkState::Up => "link up",
+        LinkState::Cut => "link down (packets dropped)",
+        LinkState::Refusing => "link down (connections refused)",
+        LinkState::Degraded => "link degraded",
     }
 }
 
-fn disconnect_words(why: Disconnect) -> &'static str {
+fn disconnect_reason(why: Disconnect) -> &'static str {
     match why {
-        Disconnect::Reset => "the connection was reset",
-        Disconnect::Refused => "the connection was refused",
-        Disconnect::SetupTimeout => "socket.connection.setup.timeout.ms passed",
-        Disconnect::RequestTimeout => "request.timeout.ms passed",
-        Disconnect::Idle => "connections.max.idle.ms passed",
-        Disconnect::Local => "the client closed the connection",
+        Disconnect::Reset => "connection reset",
+        Disconnect::Refused => "connection refused",
+        Disconnect::SetupTimeout => "socket.connection.setup.timeout.ms expired",
+        Disconnect::RequestTimeout => "request.timeout.ms expired",
+        Disconnect::Idle => "connections.max.idle.ms expired",
+        Disconnect::Local => "connection closed by client",
     }
 }
 
-fn limit_words(limit: Limit) -> &'static str {
+fn limit_name(limit: Limit) -> &'static str {
     match limit {
-        Limit::OutsideQueue => "records that wait outside of send()",
-        Limit::SpillQueue => "records in an application's local queue",
-        Limit::Records => "records remembered one by one",
-        Limit::History => "batches remembered of one partition",
-        Limit::EventsAtOneMoment => "events at one moment",
+        Limit::OutsideQueue => "records waiting to enter send()",
+        Limit::SpillQueue => "records in an application's spill queue",
+        Limit::Records => "individually tracked records",
+        Limit::History => "batches tracked per partition",
+        Limit::EventsAtOneMoment => "events at one timestamp",
     }
 }

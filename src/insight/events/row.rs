@@ -14,6 +14,12 @@ pub(crate) enum Event<'a> {
     Occurrence(&'a Occurrence),
 }
 
+#[derive(Clone, Copy, Debug, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum OccurrenceKind {
+    ConfigNotSimulated,
+}
+
 /// An event and its immediate repetitions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Row<'a> {
@@ -26,7 +32,7 @@ impl Event<'_> {
     pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::Fact(fact) => kind::kind_name(fact),
-            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => "config-not-simulated",
+            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => OccurrenceKind::ConfigNotSimulated.into(),
         }
     }
 

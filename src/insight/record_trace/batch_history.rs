@@ -1,7 +1,7 @@
-//! What happened to batches of topics whose records are remembered one by one, so that a record
+//! The batch history of topics whose records are tracked individually, so that a record
 //! can be followed from `send()` to its last copy.
 //!
-//! Memory: a partition keeps its latest [`STEPS_MAX`] steps and as many deliveries to readers, in
+//! Memory: a partition keeps its latest [`STEPS_MAX`] steps and as many deliveries to consumers, in
 //! chunks that snapshots share.
 
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The story of one record, from `send()` to its last copy, in words.
+//! The trace of one record, from `send()` to its last copy.
 
 use std::fmt::Write as _;
 

@@ -1,12 +1,13 @@
 //! Diagnoses about brokers, topics and the run as a whole.
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict, bytes};
+use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::PartitionView;
+use crate::text::number::bytes;
 
 /// Share of all pools that partitions without a leader must hold.
 const PINNED_SHARE: f64 = 0.25;

@@ -5,7 +5,8 @@ use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
+use crate::text::number::moment;
 use crate::sim::view::{EntryKind, PartitionView, ProcessState, TransactionView};
 
 /// How long a transaction may be open before its readers are worth a word.
@@ -130,8 +131,4 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
         Some(ProcessState::Running) | None => format!(" by {name}"),
         Some(_) => format!(" by {name}, which is gone"),
     }
-}
-
-fn moment(at: SimTime) -> String {
-    format!("{:.1} s", at.as_seconds())
 }

@@ -1,12 +1,13 @@
 //! Diagnoses about threads that wait, or soon will.
 
 use super::evidence::SECONDS;
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict, bytes};
+use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
 use crate::insight::names;
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
+use crate::text::number::bytes;
 
 /// Share of its threads' time in `BufferPool.allocate` from which a producer is buffer-bound.
 const BOUND_SHARE: f64 = 0.10;

@@ -6,7 +6,7 @@ use crate::insight::events::message::state_words;
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::insight::warning::bytes;
+use crate::text::number::bytes;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};

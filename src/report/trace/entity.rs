@@ -21,10 +21,10 @@ pub fn check(entity: &str, config: &Config) -> Result<(), String> {
         format!("did you mean `{near}`?")
     } else {
         let first: Vec<&str> = names().take(LISTED_MAX).collect();
-        format!("name one such as {}", first.join(", "))
+        format!("known entities include {}", first.join(", "))
     };
     Err(format!(
-        "the scenario has no `{}`\n\n{hint}",
+        "unknown entity `{}`\n\n{hint}",
         escaped(entity)
     ))
 }

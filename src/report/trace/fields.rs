@@ -1,25 +1,23 @@
-//! The fields of each kind of fact. One that is not named here has its producer, if any.
+//! The trace fields of each event kind.
 
 use super::line::Line;
 use crate::insight::events::log::producer_of;
+use crate::insight::events::row::Event;
 use crate::sim::config::Config;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 
-/// What `fact` holds, by the names that people know.
-pub(super) fn of<'a>(fact: &Fact, config: &'a Config) -> Line<'a> {
-    let line = Line::new(config).maybe(producer_of(fact), Line::producer);
-    let subjects = [
-        of_application,
-        of_sender,
-        of_consumers,
-        of_cluster,
-        of_logs,
-        of_transactions,
-    ];
-    subjects.iter().fold(line, |line, add| add(line, fact))
+/// The fields of `event`, with indices resolved to names.
+pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
+    let line = Line::new(config);
+    match event {
+        Event::Fact(fact) => of_fact(line.maybe(producer_of(fact), Line::producer), fact),
+        Event::Occurrence(Occurrence::ConfigNotSimulated(key)) => line.with("config", key.as_str()),
+    }
 }
 
-fn of_application<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+fn of_fact<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
     match fact {
         Fact::ThreadBlocked {
             thread, on, waited, ..
@@ -56,12 +54,6 @@ fn of_application<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
         Fact::ClientFailed { exception, .. } | Fact::TransactionFailed { exception, .. } => {
             line.exception(exception)
         }
-        _ => line,
-    }
-}
-
-fn of_sender<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::BatchFailed {
             partition,
             records,
@@ -103,12 +95,6 @@ fn of_sender<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
         Fact::Connected { node, .. } => line.node(*node),
         Fact::Disconnected { node, why, .. } => line.node(*node).word("why", why),
         Fact::MetadataUpdated { topics, .. } => line.with("topics", *topics),
-        _ => line,
-    }
-}
-
-fn of_consumers<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::ConsumerStarted { consumer } | Fact::ConsumerExited { consumer } => {
             line.consumer(*consumer)
         }
@@ -164,12 +150,6 @@ fn of_consumers<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
             .with("offset", *offset)
             .with("overtaken_on", overtaken_on.name().number)
             .with("by_seconds", by.as_seconds()),
-        _ => line,
-    }
-}
-
-fn of_cluster<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::CommandRefused { reason, .. } => line.with("reason", &**reason),
         Fact::BrokerChanged { broker, state } => {
             line.broker("broker", Some(*broker)).word("state", state)
@@ -194,12 +174,6 @@ fn of_cluster<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
             topic, from, to, ..
         } => line.topic(*topic).with("from", *from).with("to", *to),
         Fact::LimitReached { limit } => line.word("limit", limit),
-        _ => line,
-    }
-}
-
-fn of_logs<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::RecordsTruncated {
             partition,
             from_offset,
@@ -246,12 +220,6 @@ fn of_logs<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
             .topic(*topic)
             .key(key)
             .with("partitions", partitions.as_slice()),
-        _ => line,
-    }
-}
-
-fn of_transactions<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
-    match fact {
         Fact::ProducerIdAssigned {
             producer_id, epoch, ..
         } => line.with("producer_id", *producer_id).with("epoch", *epoch),
@@ -286,6 +254,5 @@ fn of_transactions<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
         } => line
             .with("operation", operation.method())
             .exception(exception),
-        _ => line,
-    }
-}
+Fact::CommandApplied(_) | Fact::PoolExhausted { .. } | Fact::ClientClosed { .. } | Fact::Rebootstrapped { .. } | Fact::TransactionsShown { .. } | Fact::Ended => line,
+}}
