@@ -55,9 +55,9 @@ impl<'a> Placing<'a> {
     /// Where records with this key go, in words: `puts it on partition 4`.
     pub fn words(self, key: &[u8], partitions: u32) -> String {
         match (self, self.place(Some(key), partitions)) {
-            (Self::Named(number), _) => format!("names partition {number}"),
-            (_, Some(place)) => format!("puts it on partition {place}"),
-            (_, None) => "puts it on any".to_owned(),
+            (Self::Named(number), _) => format!("sets partition {number} explicitly"),
+            (_, Some(place)) => format!("maps it to partition {place}"),
+            (_, None) => "maps it to any partition".to_owned(),
         }
     }
 

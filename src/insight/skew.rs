@@ -94,43 +94,43 @@ impl Cause {
     /// It in a few words: `key tenant-1 has 15.8 % of the records`.
     pub fn words(&self, config: &Config) -> String {
         match self {
-            Self::Named => "the application names this partition".to_owned(),
+            Self::Named => "the application sets the partition explicitly".to_owned(),
             Self::FewKeys(1) => "there is only one key".to_owned(),
             Self::FewKeys(keys) => format!("there are only {keys} keys"),
             Self::HotKey { key, share } => {
-                format!("key {key} has {:.1} % of the records", share * 100.0)
+                format!("key {key} has {:.1}% of the records", share * 100.0)
             }
             Self::SlowBroker(broker) => {
                 format!("broker {} is slow", names::broker(config, *broker))
             }
             Self::SlowLink(broker) => {
                 format!(
-                    "the way to broker {} is slow",
+                    "the link to broker {} is slow",
                     names::broker(config, *broker)
                 )
             }
-            Self::SlowOthers => "leaders of other partitions are slow or gone".to_owned(),
-            Self::Hashing => "many keys hash there".to_owned(),
-            Self::NullKey => "records without a key hash there".to_owned(),
+            Self::SlowOthers => "other partition leaders are slow or unavailable".to_owned(),
+            Self::Hashing => "many keys hash to it".to_owned(),
+            Self::NullKey => "null keys hash to it".to_owned(),
             Self::Rack(rack) => {
                 let rack = names::shown(rack);
                 format!("producers prefer leaders in rack {rack}")
             }
-            Self::Chance => "no key decides, and it was chosen more often".to_owned(),
+            Self::Chance => "the partitioner chose it more often, regardless of key".to_owned(),
         }
     }
 
     /// It in as few words as a pane has room for: `hot key tenant-1 15.8 %`.
     pub fn brief(&self, config: &Config) -> String {
         match self {
-            Self::Named => "named by the application".to_owned(),
+            Self::Named => "explicit partition".to_owned(),
             Self::FewKeys(1) => "only one key".to_owned(),
             Self::FewKeys(keys) => format!("only {keys} keys"),
-            Self::HotKey { key, share } => format!("hot key {key} {:.1} %", share * 100.0),
-            Self::NullKey => "null keys hash there".to_owned(),
+            Self::HotKey { key, share } => format!("hot key {key} {:.1}%", share * 100.0),
+            Self::NullKey => "null keys hash to it".to_owned(),
             Self::Rack(rack) => format!("preferred rack {}", names::shown(rack)),
             Self::SlowOthers => "other leaders are slow".to_owned(),
-            Self::Chance => "chosen more often".to_owned(),
+            Self::Chance => "partitioner's choice".to_owned(),
             Self::SlowBroker(_) | Self::SlowLink(_) | Self::Hashing => self.words(config),
         }
     }

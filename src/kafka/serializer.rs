@@ -39,14 +39,14 @@ impl std::fmt::Display for Unfit {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::NotText => f.write_str("is not UTF-8"),
-            Self::NotWhole => f.write_str("is not a whole number"),
+            Self::NotWhole => f.write_str("is not an integer"),
             Self::OutOfRange(KeySerializer::Int32) => {
                 write!(f, "does not fit into int32: {} to {}", i32::MIN, i32::MAX)
             }
             Self::OutOfRange(_) => {
                 write!(f, "does not fit into int64: {} to {}", i64::MIN, i64::MAX)
             }
-            Self::NotHex => f.write_str("is not made of pairs of hexadecimal digits"),
+            Self::NotHex => f.write_str("is not an even number of hexadecimal digits"),
         }
     }
 }

@@ -253,17 +253,17 @@ fn told(chain: &Chain) -> Vec<String> {
 fn verdict_text(verdict: Verdict) -> String {
     match verdict {
         Verdict::Won { since, at } => {
-            format!("Won: everything held from {since} on, and was confirmed at {at}.")
+            format!("Won: all goals met from {since}, confirmed at {at}.")
         }
         Verdict::Lost {
             at,
             how: Loss::TooLate,
-        } => format!("Lost: the time was up at {at}."),
+        } => format!("Lost: the deadline passed at {at}."),
         Verdict::Lost {
             at,
             how: Loss::GaveUp,
-        } => format!("Lost: given up at {at}."),
-        Verdict::UnderWay => "Not decided yet.".to_owned(),
+        } => format!("Lost: gave up at {at}."),
+        Verdict::UnderWay => "In progress.".to_owned(),
     }
 }
 

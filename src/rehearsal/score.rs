@@ -95,7 +95,10 @@ pub fn of_win(costs: &Costs) -> (u32, Vec<Item>) {
     if let Some(budget) = costs.budget {
         let used = budget.used();
         let points = (used.min(1.0) * f64::from(BUDGET)).ceil() as u32;
-        cost(format!("{:.0} % of the error budget", used * 100.0), points);
+        cost(
+            format!("{:.0}% of the error budget used", used * 100.0),
+            points,
+        );
     }
     if let Some((page, mitigated, deadline)) = costs.times {
         let share = |span: SimSpan| {

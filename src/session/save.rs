@@ -106,10 +106,7 @@ fn with_extension(path: &Path) -> PathBuf {
 fn written(path: &Path, text: &str) -> io::Result<NamedTempFile> {
     let folder = continued::folder_of(path);
     if !folder.is_dir() {
-        return Err(io::Error::new(
-            ErrorKind::NotFound,
-            "no such directory",
-        ));
+        return Err(io::Error::new(ErrorKind::NotFound, "no such directory"));
     }
     let mut builder = tempfile::Builder::new();
     builder.prefix(".kdrill-").suffix(".toml");

@@ -74,11 +74,11 @@ fn an_idempotent_producers_leader_recognises_what_comes_again() {
     let retold = stories.iter().find(|story| story.contains("attempt 2"));
     let story = retold.expect("one record was sent twice");
     assert!(
-        story.contains("back at the client, to be sent again: REQUEST_TIMED_OUT"),
+        story.contains("queued for retry: REQUEST_TIMED_OUT"),
         "{story}"
     );
-    assert!(story.contains("broker 1 has it already"), "{story}");
-    assert!(story.contains("stands at offset"), "{story}");
+    assert!(story.contains("broker 1 already has it"), "{story}");
+    assert!(story.contains("stored at offset"), "{story}");
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn the_report_tells_what_happened_to_traced_records() {
             .iter()
             .all(|story| story.fate.starts_with("acknowledged"))
     );
-    assert_eq!(stories[0].steps[0].text, "taken by send()");
+    assert_eq!(stories[0].steps[0].text, "accepted by send()");
     let text = render(&[Outcome::Ran(Box::new(report))], Format::Text);
     assert!(text.contains("  sent again after a timeout"), "{text}");
 }
@@ -150,7 +150,7 @@ fn who_follows_a_key_that_nobody_sent_is_told_so() {
         .expect_err("nobody sent it");
     assert_eq!(
         missing.message,
-        "no record with key rider-9 was sent so far"
+        "no record with key rider-9 has been sent yet"
     );
     assert!(session.journal().is_empty());
     let story = session

@@ -306,7 +306,7 @@ fn unknown_names_in_conditions_are_found_with_carets() {
         problems.render(Paint::Plain)
     };
     let text = problems("alert = \"Old\"", "alert = \"Odl\"");
-    assert!(text.contains("there is no alert `Odl`") && text.contains("did you mean `Old`?"));
+    assert!(text.contains("alert `Odl`") && text.contains("did you mean `Old`?"));
     let text = problems("kafka-topics.sh --describe", "kafka-topic.sh --describe");
     assert!(text.contains("kafka-topics.sh"), "{text}");
     let text = problems("for = \"3s\"", "for = \"3s\"\nevent = \"leader-changed\"");
@@ -354,7 +354,7 @@ fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by
         "{seen}"
     );
     assert!(
-        !seen.contains("Small") && !seen.contains("is killed"),
+        !seen.contains("Small") && !seen.contains("killed"),
         "{seen}"
     );
     run.apply(Msg::Hint, &load);
@@ -362,7 +362,7 @@ fn on_the_screen_the_briefing_waits_the_cause_is_hidden_and_the_debrief_comes_by
     run.apply(Msg::Close, &load);
     frames(&mut run, &load, 40 * 20);
     assert_eq!(run.model.layer, Layer::Sheet(Sheet::Debrief));
-    assert!(screen(&run).contains("Lost: the time was up"));
+    assert!(screen(&run).contains("Lost: the deadline passed"));
     assert!(!run.is_moving());
     run.apply(Msg::Close, &load);
     assert!(!screen(&run).contains("hidden until the debrief"));

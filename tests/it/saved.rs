@@ -290,9 +290,7 @@ fn a_run_that_goes_nowhere_is_not_saved_and_leaves_nothing_behind() {
     let folder = tempfile::tempdir().expect("a folder");
     let session = Session::new(loaded(given(), &Overrides::default()));
     let nowhere = folder.path().join("no/such/folder.toml");
-    let error = session
-        .save(Some(&nowhere))
-        .expect_err("no such directory");
+    let error = session.save(Some(&nowhere)).expect_err("no such directory");
     assert!(error.to_string().starts_with("could not write "), "{error}");
     assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 0);
 }

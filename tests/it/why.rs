@@ -101,6 +101,6 @@ fn a_moment_of_an_answer_is_one_key_away() {
 fn the_panes_that_show_lag_say_why_a_group_falls_behind() {
     for question in [Question::Partitions, Question::Transactions] {
         let said = asked("one-lagging-reader", 60, question);
-        assert!(said.contains("group billing is"), "{said}");
+        assert!(said.contains("group billing has a lag of"), "{said}");
     }
 }

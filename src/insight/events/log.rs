@@ -355,7 +355,10 @@ mod tests {
             let occurrence = Occurrence::ConfigNotSimulated("key".to_owned());
             log.push_occurrence((SimTime::from_millis(millis), occurrence));
         }
-        let rows: Vec<_> = log.rows_newest_first().map(|row| (row.at.as_millis(), matches!(row.event, Event::Fact(_)))).collect();
+        let rows: Vec<_> = log
+            .rows_newest_first()
+            .map(|row| (row.at.as_millis(), matches!(row.event, Event::Fact(_))))
+            .collect();
         assert_eq!(rows, [(4, false), (4, true), (2, true), (1, false)]);
     }
 

@@ -5,7 +5,9 @@ use crate::insight::names;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
-use crate::sim::fact::{BlockedOn, BrokerState, Disconnect, Exception, Fact, Limit, LinkState, MemberLoss, Retention};
+use crate::sim::fact::{
+    BlockedOn, BrokerState, Disconnect, Exception, Fact, Limit, LinkState, MemberLoss, Retention,
+};
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 
@@ -22,64 +24,236 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
     match fact {
         Fact::CommandApplied(command) => action::words(command, config),
         Fact::CommandRefused { command, reason } => refused(command, reason, config),
-        Fact::PoolExhausted { producer } => format!("buffer.memory exhausted: {} blocks in send()", producer_name(producer)),
-        Fact::ThreadBlocked { producer, thread, on, waited } => format!("blocked on {}: {} thread {thread}, for {waited}", blocked_on(*producer, *on, config), producer_name(producer)),
-        Fact::ThreadUnblocked { producer, thread, on, waited } => format!("unblocked: {} thread {thread} waited {waited} for {}", producer_name(producer), blocked_on(*producer, *on, config)),
-        Fact::RecordRefused { producer, exception, .. } => failure(exception, &producer_name(producer), "refused a record"),
-        Fact::BatchFailed { producer, partition, records, exception } => {
+        Fact::PoolExhausted { producer } => format!(
+            "buffer.memory exhausted: {} blocks in send()",
+            producer_name(producer)
+        ),
+        Fact::ThreadBlocked {
+            producer,
+            thread,
+            on,
+            waited,
+        } => format!(
+            "blocked on {}: {} thread {thread}, for {waited}",
+            blocked_on(*producer, *on, config),
+            producer_name(producer)
+        ),
+        Fact::ThreadUnblocked {
+            producer,
+            thread,
+            on,
+            waited,
+        } => format!(
+            "unblocked: {} thread {thread} waited {waited} for {}",
+            producer_name(producer),
+            blocked_on(*producer, *on, config)
+        ),
+        Fact::RecordRefused {
+            producer,
+            exception,
+            ..
+        } => failure(exception, &producer_name(producer), "refused a record"),
+        Fact::BatchFailed {
+            producer,
+            partition,
+            records,
+            exception,
+        } => {
             let (records, partition) = (record_count(records), partition_name(partition));
             let what = format!("failed to deliver {records} to {partition}");
             failure(exception, &producer_name(producer), &what)
         }
-        Fact::UnassignedFailed { producer, topic, records, exception } => {
+        Fact::UnassignedFailed {
+            producer,
+            topic,
+            records,
+            exception,
+        } => {
             let (records, topic) = (record_count(records), topic_name(topic));
             let what = format!("failed to deliver {records} to {topic} (no partition known)");
             failure(exception, &producer_name(producer), &what)
         }
-        Fact::BatchRetried { producer, partition, records, attempts, error } => format!("{}: {} will retry {} for {} after attempt {attempts}", error.name(), producer_name(producer), record_count(records), partition_name(partition)),
-        Fact::BatchSplit { producer, partition, records, into } => format!("batch too large: {} split {} for {} into {into} batches", producer_name(producer), record_count(records), partition_name(partition)),
-        Fact::LoadThrottled { producer, factor_ppm, .. } => match factor_ppm {
+        Fact::BatchRetried {
+            producer,
+            partition,
+            records,
+            attempts,
+            error,
+        } => format!(
+            "{}: {} will retry {} for {} after attempt {attempts}",
+            error.name(),
+            producer_name(producer),
+            record_count(records),
+            partition_name(partition)
+        ),
+        Fact::BatchSplit {
+            producer,
+            partition,
+            records,
+            into,
+        } => format!(
+            "batch too large: {} split {} for {} into {into} batches",
+            producer_name(producer),
+            record_count(records),
+            partition_name(partition)
+        ),
+        Fact::LoadThrottled {
+            producer,
+            factor_ppm,
+            ..
+        } => match factor_ppm {
             1_000_000 => format!("full send rate restored by {}", producer_name(producer)),
-            ppm => format!("send rate throttled to {} by {}", number::percent(f64::from(*ppm) / 1e6), producer_name(producer)),
+            ppm => format!(
+                "send rate throttled to {} by {}",
+                number::percent(f64::from(*ppm) / 1e6),
+                producer_name(producer)
+            ),
         },
-        Fact::CallReturned { producer, call, exception } => {
+        Fact::CallReturned {
+            producer,
+            call,
+            exception,
+        } => {
             let (name, call) = (producer_name(producer), call + 1);
             match exception {
                 None => format!("call {call} returned in {name}"),
                 Some(exception) => failure(exception, &name, &format!("failed in call {call}")),
             }
         }
-        Fact::ApplicationExited { producer, records_lost } => match records_lost {
+        Fact::ApplicationExited {
+            producer,
+            records_lost,
+        } => match records_lost {
             0 => format!("exited with an empty buffer: {}", producer_name(producer)),
-            lost => format!("{} abandoned at exit by {}", count(*lost, "record"), producer_name(producer)),
+            lost => format!(
+                "{} abandoned at exit by {}",
+                count(*lost, "record"),
+                producer_name(producer)
+            ),
         },
-        Fact::ClientStarted { producer, client_id } => format!("client started: {}, client.id={client_id}", producer_name(producer)),
+        Fact::ClientStarted {
+            producer,
+            client_id,
+        } => format!(
+            "client started: {}, client.id={client_id}",
+            producer_name(producer)
+        ),
         Fact::ClientClosed { producer } => format!("client closed: {}", producer_name(producer)),
-        Fact::ClientFailed { producer, exception } => failure(exception, &producer_name(producer), "hit a fatal error"),
-        Fact::Connected { producer, node } => format!("connected to node {}: {}", names::node(config, *node), producer_name(producer)),
-        Fact::Disconnected { producer, node, why } => format!("{}: {} disconnected from node {}", disconnect_reason(*why), producer_name(producer), names::node(config, *node)),
-        Fact::MetadataUpdated { producer, topics } => format!("metadata updated: {}, {}", producer_name(producer), count(u64::from(*topics), "topic")),
-        Fact::Rebootstrapped { producer } => format!("rebootstrap: {} dropped its metadata and returned to bootstrap.servers", producer_name(producer)),
-        Fact::ProducerIdAssigned { producer, producer_id, epoch } => format!("producer id {producer_id}, epoch {epoch} assigned to {}", producer_name(producer)),
+        Fact::ClientFailed {
+            producer,
+            exception,
+        } => failure(exception, &producer_name(producer), "hit a fatal error"),
+        Fact::Connected { producer, node } => format!(
+            "connected to node {}: {}",
+            names::node(config, *node),
+            producer_name(producer)
+        ),
+        Fact::Disconnected {
+            producer,
+            node,
+            why,
+        } => format!(
+            "{}: {} disconnected from node {}",
+            disconnect_reason(*why),
+            producer_name(producer),
+            names::node(config, *node)
+        ),
+        Fact::MetadataUpdated { producer, topics } => format!(
+            "metadata updated: {}, {}",
+            producer_name(producer),
+            count(u64::from(*topics), "topic")
+        ),
+        Fact::Rebootstrapped { producer } => format!(
+            "rebootstrap: {} dropped its metadata and returned to bootstrap.servers",
+            producer_name(producer)
+        ),
+        Fact::ProducerIdAssigned {
+            producer,
+            producer_id,
+            epoch,
+        } => format!(
+            "producer id {producer_id}, epoch {epoch} assigned to {}",
+            producer_name(producer)
+        ),
         Fact::ConsumerStarted { consumer } => format!("started {}", consumer_name(consumer)),
         Fact::ConsumerExited { consumer } => format!("exited: {}", consumer_name(consumer)),
-        Fact::ConsumerFailed { consumer, exception } => failure(exception, &consumer_name(consumer), "failed in poll()"),
+        Fact::ConsumerFailed {
+            consumer,
+            exception,
+        } => failure(exception, &consumer_name(consumer), "failed in poll()"),
         Fact::MemberLeft { consumer, why } => member_left(&consumer_name(consumer), *why),
-        Fact::GroupRebalancing { group, members } => format!("rebalance started: {} waits for {} to join", group_name(group), count(u64::from(*members), "member")),
-        Fact::GroupStable { group, generation, members, idle, assignor } => format!("rebalance completed: {}, generation {generation}, {} ({idle} idle), {} assignor", group_name(group), count(u64::from(*members), "member"), assignor.name()),
+        Fact::GroupRebalancing { group, members } => format!(
+            "rebalance started: {} waits for {} to join",
+            group_name(group),
+            count(u64::from(*members), "member")
+        ),
+        Fact::GroupStable {
+            group,
+            generation,
+            members,
+            idle,
+            assignor,
+        } => format!(
+            "rebalance completed: {}, generation {generation}, {} ({idle} idle), {} assignor",
+            group_name(group),
+            count(u64::from(*members), "member"),
+            assignor.name()
+        ),
         Fact::GroupEmpty { group } => format!("no members left in {}", group_name(group)),
-        Fact::PartitionsDiscovered { consumer, topic, partitions } => format!("partitions discovered: {} sees {} of {}", consumer_name(consumer), count(u64::from(*partitions), "partition"), topic_name(topic)),
-        Fact::OffsetReset { consumer, partition, offset } => format!("offset reset to {offset} on {}: {} applied auto.offset.reset", partition_name(partition), consumer_name(consumer)),
-        Fact::CommitFailed { consumer, error } => format!("{}: {} failed to commit offsets; records will be consumed again", error.name(), consumer_name(consumer)),
-        Fact::OutOfOrderRead { consumer, key, partition, offset, overtaken_on, by } => format!(
+        Fact::PartitionsDiscovered {
+            consumer,
+            topic,
+            partitions,
+        } => format!(
+            "partitions discovered: {} sees {} of {}",
+            consumer_name(consumer),
+            count(u64::from(*partitions), "partition"),
+            topic_name(topic)
+        ),
+        Fact::OffsetReset {
+            consumer,
+            partition,
+            offset,
+        } => format!(
+            "offset reset to {offset} on {}: {} applied auto.offset.reset",
+            partition_name(partition),
+            consumer_name(consumer)
+        ),
+        Fact::CommitFailed { consumer, error } => format!(
+            "{}: {} failed to commit offsets; records will be consumed again",
+            error.name(),
+            consumer_name(consumer)
+        ),
+        Fact::OutOfOrderRead {
+            consumer,
+            key,
+            partition,
+            offset,
+            overtaken_on,
+            by,
+        } => format!(
             "out-of-order read of key {} by {}: offset {offset} of {} is {by} older than a \
-             record already consumed from {}", names::key(key), consumer_name(consumer), partition_name(partition), partition_name(overtaken_on)),
-        Fact::BrokerChanged { broker, state } => format!("broker {} {}", broker_id(broker), state_words(*state)),
+             record already consumed from {}",
+            names::key(key),
+            consumer_name(consumer),
+            partition_name(partition),
+            partition_name(overtaken_on)
+        ),
+        Fact::BrokerChanged { broker, state } => {
+            format!("broker {} {}", broker_id(broker), state_words(*state))
+        }
         Fact::ControllerChanged { broker, epoch } => match broker.as_ref().map(broker_id) {
-            Some(id) => format!("controller changed to broker {id} (epoch {epoch}); broker sessions restart"),
+            Some(id) => format!(
+                "controller changed to broker {id} (epoch {epoch}); broker sessions restart"
+            ),
             None => "no active controller: leaders and ISRs cannot change".to_owned(),
         },
-        Fact::LeaderChanged { partition, leader, epoch, unclean } => {
+        Fact::LeaderChanged {
+            partition,
+            leader,
+            epoch,
+            unclean,
+        } => {
             let partition = format!("{} (epoch {epoch})", partition_name(partition));
             match leader.as_ref().map(broker_id) {
                 None => format!("partition offline: {partition} has no leader"),
@@ -95,34 +269,139 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             let isr: Vec<_> = isr.iter().map(broker_id).collect();
             format!("ISR changed to {} on {partition}", isr.join(","))
         }
-        Fact::RecordsTruncated { partition, from_offset, records } => format!("log truncated to offset {from_offset} on {}; {} removed", partition_name(partition), count(*records, "record")),
-        Fact::TailCut { partition, broker, from_offset, records } => format!("replica truncated to offset {from_offset} on {}; broker {} removed {}", partition_name(partition), broker_id(broker), count(*records, "divergent record")),
+        Fact::RecordsTruncated {
+            partition,
+            from_offset,
+            records,
+        } => format!(
+            "log truncated to offset {from_offset} on {}; {} removed",
+            partition_name(partition),
+            count(*records, "record")
+        ),
+        Fact::TailCut {
+            partition,
+            broker,
+            from_offset,
+            records,
+        } => format!(
+            "replica truncated to offset {from_offset} on {}; broker {} removed {}",
+            partition_name(partition),
+            broker_id(broker),
+            count(*records, "divergent record")
+        ),
         Fact::LinkChanged { a, b, state } => action::link(link_state(*state), *a, *b, config),
-        Fact::PartitionsAdded { topic, from: 0, to } => format!("topic created: {} with {}", topic_name(topic), count(u64::from(*to), "partition")),
-        Fact::PartitionsAdded { topic, from, to } => format!("partitions increased from {from} to {to} on {}", topic_name(topic)),
-        Fact::PartitionsLearned { producer, topic, from, to } => format!("keys remapped: {} now sees {to} partitions of {} (was {from})", producer_name(producer), topic_name(topic)),
-        Fact::LogCleaned { partition, end_offset, removed, kept } => format!("log compacted up to offset {end_offset} on {}; {} removed, {} kept", partition_name(partition), count(*removed, "record"), number::count(*kept)),
-        Fact::SegmentsDeleted { partition, log_start_offset, records, limit } => format!("{} deleted {} from {}; log start offset is {log_start_offset}",
-            match limit { Retention::Bytes => "retention.bytes", Retention::Time => "retention.ms", },
-            count(*records, "record"), partition_name(partition)),
-        Fact::ProducerForgotten { partition, producer } => format!("producer state expired on {}: {} was idle for producer.id.expiration.ms", partition_name(partition), producer_name(producer)),
-        Fact::KeySplit { topic, key, partitions } => format!("split key: {} has records on partitions {} of {}", names::key(key), names::numbers(partitions), topic_name(topic)),
-        Fact::TransactionChanged { transactional_id, state, producer_id, epoch, partitions } => {
-            let change = format!("transaction {}: `{transactional_id}` (producer id {producer_id}, epoch {epoch})", state.name());
+        Fact::PartitionsAdded { topic, from: 0, to } => format!(
+            "topic created: {} with {}",
+            topic_name(topic),
+            count(u64::from(*to), "partition")
+        ),
+        Fact::PartitionsAdded { topic, from, to } => format!(
+            "partitions increased from {from} to {to} on {}",
+            topic_name(topic)
+        ),
+        Fact::PartitionsLearned {
+            producer,
+            topic,
+            from,
+            to,
+        } => format!(
+            "keys remapped: {} now sees {to} partitions of {} (was {from})",
+            producer_name(producer),
+            topic_name(topic)
+        ),
+        Fact::LogCleaned {
+            partition,
+            end_offset,
+            removed,
+            kept,
+        } => format!(
+            "log compacted up to offset {end_offset} on {}; {} removed, {} kept",
+            partition_name(partition),
+            count(*removed, "record"),
+            number::count(*kept)
+        ),
+        Fact::SegmentsDeleted {
+            partition,
+            log_start_offset,
+            records,
+            limit,
+        } => format!(
+            "{} deleted {} from {}; log start offset is {log_start_offset}",
+            match limit {
+                Retention::Bytes => "retention.bytes",
+                Retention::Time => "retention.ms",
+            },
+            count(*records, "record"),
+            partition_name(partition)
+        ),
+        Fact::ProducerForgotten {
+            partition,
+            producer,
+        } => format!(
+            "producer state expired on {}: {} was idle for producer.id.expiration.ms",
+            partition_name(partition),
+            producer_name(producer)
+        ),
+        Fact::KeySplit {
+            topic,
+            key,
+            partitions,
+        } => format!(
+            "split key: {} has records on partitions {} of {}",
+            names::key(key),
+            names::numbers(partitions),
+            topic_name(topic)
+        ),
+        Fact::TransactionChanged {
+            transactional_id,
+            state,
+            producer_id,
+            epoch,
+            partitions,
+        } => {
+            let change = format!(
+                "transaction {}: `{transactional_id}` (producer id {producer_id}, epoch {epoch})",
+                state.name()
+            );
             if partitions.is_empty() {
                 return change;
             }
             let partitions: Vec<_> = partitions.iter().map(partition_name).collect();
             format!("{change} on {}", partitions.join(", "))
         }
-        Fact::MarkerWritten { partition, offset, producer_id, epoch, result } => format!("{} marker at offset {offset} on {} (producer id {producer_id}, epoch {epoch})", result.name(), partition_name(partition)),
-        Fact::TransactionCallFailed { producer, operation, exception } => {
+        Fact::MarkerWritten {
+            partition,
+            offset,
+            producer_id,
+            epoch,
+            result,
+        } => format!(
+            "{} marker at offset {offset} on {} (producer id {producer_id}, epoch {epoch})",
+            result.name(),
+            partition_name(partition)
+        ),
+        Fact::TransactionCallFailed {
+            producer,
+            operation,
+            exception,
+        } => {
             let call = names::transactional_call(config, *producer, *operation);
             let what = format!("failed in {call}()");
             failure(exception, &producer_name(producer), &what)
         }
-        Fact::TransactionFailed { producer, exception } => failure(exception, &producer_name(producer), "has a failed transaction"),
-        Fact::TransactionsShown { inquiry, answer } => format!("kafka-transactions.sh {}: {}", action::transactions_subcommand(inquiry), answer.line()),
+        Fact::TransactionFailed {
+            producer,
+            exception,
+        } => failure(
+            exception,
+            &producer_name(producer),
+            "has a failed transaction",
+        ),
+        Fact::TransactionsShown { inquiry, answer } => format!(
+            "kafka-transactions.sh {}: {}",
+            action::transactions_subcommand(inquiry),
+            answer.line()
+        ),
         Fact::LimitReached { limit } => format!("simulation limit reached: {}", limit_name(*limit)),
         Fact::Ended => "run ended".to_owned(),
     }
@@ -145,35 +424,70 @@ fn failure(exception: &Exception, client: &str, what: &str) -> String {
 
 fn refused(command: &Command, reason: &str, config: &Config) -> String {
     match command {
-        Command::AddPartitions { .. } | Command::PlacePartitions { .. } => format!("kafka-topics.sh: {TOPICS_COMMAND_ERROR}{reason}"),
+        Command::AddPartitions { .. } | Command::PlacePartitions { .. } => {
+            format!("kafka-topics.sh: {TOPICS_COMMAND_ERROR}{reason}")
+        }
         Command::CreateTopic(_) | Command::DeleteTopic(..) => format!("kafka-topics.sh: {reason}"),
         Command::ElectLeaders { .. } => format!("kafka-leader-election.sh: {reason}"),
         Command::Reassign(_) => format!("kafka-reassign-partitions.sh: {reason}"),
-        Command::AbortTransaction(_) | Command::ForceTerminate(_) | Command::Inquire(Inquiry::Transactions(_)) => format!("kafka-transactions.sh: {reason}"),
-        Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => format!("kafka-consumer-groups.sh: {reason}"),
-        Command::Broker(..) | Command::KillCoordinator(_) | Command::Link(..) | Command::SwallowResponses { .. } | Command::Inject { .. } | Command::Inquire(_) | Command::Producer(..) | Command::CloneProducer { .. } | Command::SetClient { .. } | Command::SetRate { .. } | Command::Consumer(..) | Command::Group(..) | Command::SetConsumerRate { .. } | Command::SetQuota { .. } | Command::SetTopic { .. } | Command::SetBroker { .. } | Command::Follow { .. } => format!("command refused: {reason} (attempted: {})", action::words(command, config)),
+        Command::AbortTransaction(_)
+        | Command::ForceTerminate(_)
+        | Command::Inquire(Inquiry::Transactions(_)) => format!("kafka-transactions.sh: {reason}"),
+        Command::ResetOffsets(_) | Command::DeleteOffsets { .. } | Command::DeleteGroup(_) => {
+            format!("kafka-consumer-groups.sh: {reason}")
+        }
+        Command::Broker(..)
+        | Command::KillCoordinator(_)
+        | Command::Link(..)
+        | Command::SwallowResponses { .. }
+        | Command::Inject { .. }
+        | Command::Inquire(_)
+        | Command::Producer(..)
+        | Command::CloneProducer { .. }
+        | Command::SetClient { .. }
+        | Command::SetRate { .. }
+        | Command::Consumer(..)
+        | Command::Group(..)
+        | Command::SetConsumerRate { .. }
+        | Command::SetQuota { .. }
+        | Command::SetTopic { .. }
+        | Command::SetBroker { .. }
+        | Command::Follow { .. } => format!(
+            "command refused: {reason} (attempted: {})",
+            action::words(command, config)
+        ),
     }
 }
 
 fn member_left(consumer: &str, why: MemberLoss) -> String {
     match why {
         MemberLoss::Left => format!("left the group: {consumer}"),
-        MemberLoss::SessionTimeout => format!("session.timeout.ms expired: {consumer} was removed from its group"),
-        MemberLoss::PollInterval => format!("max.poll.interval.ms exceeded: {consumer} left its group"),
-        MemberLoss::RebalanceTimeout => format!("rebalance timeout: {consumer} did not rejoin within max.poll.interval.ms"),
+        MemberLoss::SessionTimeout => {
+            format!("session.timeout.ms expired: {consumer} was removed from its group")
+        }
+        MemberLoss::PollInterval => {
+            format!("max.poll.interval.ms exceeded: {consumer} left its group")
+        }
+        MemberLoss::RebalanceTimeout => {
+            format!("rebalance timeout: {consumer} did not rejoin within max.poll.interval.ms")
+        }
     }
 }
 
 fn blocked_on(producer: ProducerIndex, on: BlockedOn, config: &Config) -> String {
     match on {
         BlockedOn::Memory { bytes } => format!("buffer.memory ({bytes} bytes)"),
-        BlockedOn::Metadata { topic } => format!("metadata of topic {}", names::topic(config, topic)),
+        BlockedOn::Metadata { topic } => {
+            format!("metadata of topic {}", names::topic(config, topic))
+        }
         BlockedOn::Acks => "acknowledgements".to_owned(),
         BlockedOn::Flush => "flush()".to_owned(),
         BlockedOn::Close => "close()".to_owned(),
         BlockedOn::Room => "queue capacity".to_owned(),
         BlockedOn::Reports => "delivery reports".to_owned(),
-        BlockedOn::Transaction(call) => format!("{}()", names::transactional_call(config, producer, call)),
+        BlockedOn::Transaction(call) => {
+            format!("{}()", names::transactional_call(config, producer, call))
+        }
     }
 }
 
@@ -189,7 +503,7 @@ pub fn state_words(state: BrokerState) -> &'static str {
     }
 }
 
-fn link_state(state: LinkState) -> &'static str {
+pub(crate) fn link_state(state: LinkState) -> &'static str {
     match state {
         LinkState::Up => "link up",
         LinkState::Cut => "link down (packets dropped)",

@@ -32,7 +32,9 @@ impl Event<'_> {
     pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::Fact(fact) => kind::kind_name(fact),
-            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => OccurrenceKind::ConfigNotSimulated.into(),
+            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => {
+                OccurrenceKind::ConfigNotSimulated.into()
+            }
         }
     }
 

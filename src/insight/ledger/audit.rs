@@ -58,7 +58,7 @@ impl Ledger {
             };
             if log != said {
                 return Some(format!(
-                    "{} holds {} records of {}, the ledger says {}",
+                    "{} holds {} records of {}, but the ledger counts {}",
                     simulation.partition_name(partition),
                     log.sum_within(0, u64::MAX),
                     simulation.config().producers[place].name,

@@ -68,12 +68,12 @@ impl DuplicateCause {
     pub const fn words(self) -> &'static str {
         match self {
             Self::Timeout => "after a timeout",
-            Self::Disconnect => "after a lost connection",
-            Self::BrokerError => "after an error of the broker",
-            Self::EpochBump => "under a bumped epoch",
-            Self::StateExpired => "to a leader that had forgotten the producer",
+            Self::Disconnect => "after a disconnect",
+            Self::BrokerError => "after a broker error",
+            Self::EpochBump => "after an epoch bump",
+            Self::StateExpired => "after producer state expired",
             Self::Application => "by the application",
-            Self::Unknown => "for a reason not known",
+            Self::Unknown => "for an unknown reason",
         }
     }
 

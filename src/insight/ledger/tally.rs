@@ -131,7 +131,7 @@ impl Account {
         let done = self.tally.acknowledged() + self.tally.failed() + self.tally.abandoned();
         (done + self.under_way != self.sent).then(|| {
             format!(
-                "{} records were sent, but {} acknowledged + {} failed + {} abandoned make {done}",
+                "{} records were sent, but {} acknowledged + {} failed + {} abandoned = {done}",
                 self.sent,
                 self.tally.acknowledged(),
                 self.tally.failed(),
@@ -285,7 +285,7 @@ mod tests {
         let words = Account::new(tally, 10).imbalance().unwrap();
         assert_eq!(
             words,
-            "10 records were sent, but 7 acknowledged + 4 failed + 0 abandoned make 11"
+            "10 records were sent, but 7 acknowledged + 4 failed + 0 abandoned = 11"
         );
     }
 }

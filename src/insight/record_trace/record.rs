@@ -143,7 +143,7 @@ pub(crate) fn follow(
     if record.is_none() {
         let skipped = all.len().saturating_sub(LISTED_MAX);
         if skipped > 0 {
-            let _written = writeln!(text, "  … {skipped} earlier ones");
+            let _written = writeln!(text, "  … {skipped} earlier records");
         }
         for story in all.iter().skip(skipped) {
             let _written = writeln!(text, "  {}", in_a_line(story, config));
@@ -184,12 +184,12 @@ fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
     let mut steps = record.steps.clone();
     steps.sort_by_key(|step| (step.at, step.happened.rank()));
     let offsets = &record.offsets;
-    let mut told = vec![(record.sent, "taken by send()".to_owned())];
+    let mut told = vec![(record.sent, "accepted by send()".to_owned())];
     let of_steps = steps.iter();
     told.extend(of_steps.map(|step| (step.at, words(step, record.ordinal, config))));
     for (offset, given) in record.given.iter().take(READERS_MAX) {
         let reader = names::consumer(config, given.consumer);
-        told.push((given.at, format!("given to {reader}, from offset {offset}")));
+        told.push((given.at, format!("consumed by {reader} at offset {offset}")));
     }
     told.sort_by_key(|(at, _)| *at);
     for &offset in offsets {
@@ -245,7 +245,7 @@ fn standing(simulation: &Simulation, partition: PartitionIndex, offset: u64) -> 
             .map(|(broker, _)| names::broker(config, *broker));
         ids.collect::<Vec<_>>().join(", ")
     };
-    let mut words = format!("stands at offset {offset} on broker {}", brokers(&with));
+    let mut words = format!("stored at offset {offset} on broker {}", brokers(&with));
     if !without.is_empty() {
         let _written = write!(words, ", not on {}", brokers(&without));
     }
@@ -296,28 +296,25 @@ fn words(step: &Step, ordinal: u64, config: &Config) -> String {
             broker,
             base_offset,
         } => format!(
-            "broker {} has it already, at offset {}, and appends nothing",
+            "deduplicated: broker {} already has it at offset {}",
             names::broker(config, broker),
             base_offset + place
         ),
         Happened::Retried(error) => {
-            format!("back at the client, to be sent again: {}", error.name())
+            format!("queued for retry: {}", error.name())
         }
         Happened::Acknowledged(ref acked) => format!(
-            "acknowledged; reached the broker at {}, answered at {}",
+            "acknowledged; reached the broker at {}, response sent at {}",
             moment(acked.arrived),
             moment(acked.answered)
         ),
-        Happened::Failed(error) => format!("failed: its callback brings {}", error.name()),
-        Happened::Abandoned => "gone with its process".to_owned(),
+        Happened::Failed(error) => format!("failed: the callback received {}", error.name()),
+        Happened::Abandoned => "abandoned when the process exited".to_owned(),
         Happened::Truncated { from_offset } => {
-            format!(
-                "cut off the log, where it stood at offset {}",
-                from_offset + place
-            )
+            format!("truncated from the log at offset {}", from_offset + place)
         }
         Happened::SentAgain { partition, ordinal } => format!(
-            "sent by the application in place of record {ordinal} of {}",
+            "application resend of record {ordinal} of {}",
             names::partition(config, partition)
         ),
     }
@@ -330,11 +327,11 @@ fn nothing(simulation: &Simulation, key: &str) -> String {
         .filter(|topic| simulation.remembers_records(*topic))
         .count();
     if remembers == 0 {
-        return "no topic remembers its records; give one `history = \"records\"`, or a producer \
-                `trace = [\"KEY\"]`"
+        return "no records are tracked; set `history = \"records\"` on a topic or `trace = \
+             [\"KEY\"]` on a producer"
             .to_owned();
     }
-    format!("no record with key {} was sent so far", names::shown(key))
+    format!("no record with key {} has been sent yet", names::shown(key))
 }
 
 fn moment(at: SimTime) -> String {

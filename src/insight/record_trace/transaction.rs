@@ -69,15 +69,17 @@ fn why(id: &TransactionView, step: &TransactionStep) -> String {
     };
     let (producer_id, epoch) = step.producer;
     let because = match step.ended_by {
-        Some(EndedBy::Owner) => ": its owner asks for it".to_owned(),
-        Some(EndedBy::NewOwner) => ": another owner initialises the id".to_owned(),
+        Some(EndedBy::Owner) => " by its producer".to_owned(),
+        Some(EndedBy::NewOwner) => {
+            ": another producer initialized the same transactional.id".to_owned()
+        }
         Some(EndedBy::Timeout) => {
-            format!(": transaction.timeout.ms ({}) is over", id.timeout_ms)
+            format!(": transaction.timeout.ms ({}) expired", id.timeout_ms)
         }
         None => String::new(),
     };
     format!(
-        "the transaction of {} is {end}{because} ({}, {producer_id}/{epoch})",
+        "transaction {} {end}{because} ({}, producer id {producer_id}, epoch {epoch})",
         names::shown(&id.transactional_id),
         step.state.name(),
     )
@@ -85,31 +87,31 @@ fn why(id: &TransactionView, step: &TransactionStep) -> String {
 
 fn seen(result: TransactionResult, at: u64, (producer_id, epoch): ProducerIdAndEpoch) -> String {
     let readers = match result {
-        TransactionResult::Commit => "for all readers",
-        TransactionResult::Abort => "not for readers of committed records",
+        TransactionResult::Commit => "visible to all consumers",
+        TransactionResult::Abort => "hidden from read_committed consumers",
     };
     format!(
-        "{readers}: {} {producer_id}/{epoch} at offset {at}",
+        "{readers}: {} marker {producer_id}/{epoch} at offset {at}",
         result.name()
     )
 }
 
 fn still_open(id: Option<&TransactionView>, decision: Option<&TransactionStep>) -> String {
     let Some(id) = id else {
-        return "in a transaction that no coordinator knows: it hangs".to_owned();
+        return "in a hanging transaction that no coordinator tracks".to_owned();
     };
     if decision.is_some() {
-        return "its marker is not written yet".to_owned();
+        return "transaction marker not written yet".to_owned();
     }
     let due = id
         .started
         .map(|started| started + SimSpan::from_millis(id.timeout_ms));
     match due.filter(|_| !id.state.is_settled()) {
         Some(due) => format!(
-            "in an open transaction of {}, which its coordinator aborts after {:.3} s",
+            "in open transaction {}, which times out at {:.3} s",
             names::shown(&id.transactional_id),
             due.as_seconds(),
         ),
-        None => "in a transaction that no coordinator knows: it hangs".to_owned(),
+        None => "in a hanging transaction that no coordinator tracks".to_owned(),
     }
 }

@@ -41,7 +41,7 @@ impl Diagnosis for AcknowledgedLoss {
             ("were", "are")
         };
         Verdict::Raised(format!(
-            "{} {is} acknowledged and {are} in no log",
+            "{} {is} acknowledged but {are} missing from the log",
             count(lost, "record")
         ))
     }
@@ -56,7 +56,7 @@ impl Diagnosis for DeadLeaderPinsPool {
     }
 
     fn summary(&self) -> &'static str {
-        "dead leaders pin memory"
+        "unavailable leaders pin buffer memory"
     }
 
     fn scope(&self) -> Scope {
@@ -101,8 +101,8 @@ impl Diagnosis for DeadLeaderPinsPool {
             ),
         };
         Verdict::Raised(format!(
-            "{who} {} of {} of buffer.memory until delivery.timeout.ms: sends to healthy \
-             partitions wait for it too",
+            "{who} {} of buffer.memory ({}) until delivery.timeout.ms; this can block sends to \
+             healthy partitions",
             bytes(pinned),
             bytes(pools),
         ))
@@ -134,7 +134,7 @@ impl Diagnosis for DiskBound {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "broker {} is disk-bound: its disk is {:.1} s behind, and appends wait in line",
+            "broker {} is disk-bound: its write backlog is {:.1} s",
             names::broker(checkup.config(), broker),
             view.disk_backlog.as_seconds(),
         ))

@@ -18,7 +18,7 @@ impl Diagnosis for CompressedInVain {
     }
 
     fn summary(&self) -> &'static str {
-        "producers compress and gain nothing"
+        "producers have ineffective compression"
     }
 
     fn scope(&self) -> Scope {
@@ -41,8 +41,8 @@ impl Diagnosis for CompressedInVain {
             None => Verdict::Unsure,
             Some(rate) if rate < IN_VAIN_SHARE => Verdict::Quiet,
             Some(rate) => Verdict::Raised(format!(
-                "producer {name} compresses with {} and {:.0} % of the bytes are left: its values \
-                 are compressed already, or its batches hold too few records",
+                "producer {name} gains little from {}: batches keep {:.0}% of their size; values \
+                 are incompressible or batches are too small",
                 codec.name(),
                 rate * 100.0,
             )),
@@ -59,7 +59,7 @@ impl Diagnosis for CompressedTwice {
     }
 
     fn summary(&self) -> &'static str {
-        "topics are compressed by their leaders"
+        "topics are recompressed by brokers"
     }
 
     fn scope(&self) -> Scope {
@@ -92,8 +92,8 @@ impl Diagnosis for CompressedTwice {
             codec => codec.name(),
         };
         Verdict::Raised(format!(
-            "every batch of producer {} for topic {} costs its leader time: it comes with \
-             compression.type={}, and the topic's is {kind}",
+            "brokers recompress every batch from producer {} for topic {}: the producer has \
+             compression.type={}, the topic {kind}",
             producer.name,
             names::topic(config, topic),
             sent.name(),

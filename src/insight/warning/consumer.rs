@@ -36,7 +36,7 @@ impl Diagnosis for LagGrows {
     }
 
     fn summary(&self) -> &'static str {
-        "consumer groups fall behind"
+        "consumer groups have growing lag"
     }
 
     fn scope(&self) -> Scope {
@@ -58,7 +58,7 @@ impl Diagnosis for LagGrows {
         }
         let seconds = GROWS_SECONDS as u64;
         Verdict::Raised(format!(
-            "group {name} falls behind: {} records/s are written and {} read, {} are unread",
+            "group {name} has growing lag: {} records/s produced, {} consumed, lag {}",
             arrived / seconds,
             arrived.saturating_sub(grown) / seconds,
             last.unread,
@@ -116,7 +116,7 @@ impl Diagnosis for RebalanceStalls {
     }
 
     fn summary(&self) -> &'static str {
-        "consumer groups wait for a member"
+        "consumer groups have a stalled rebalance"
     }
 
     fn scope(&self) -> Scope {
@@ -131,8 +131,8 @@ impl Diagnosis for RebalanceStalls {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "group {name} has been rebalancing for {} s ({}): members that have joined read \
-             nothing until the others join or time out",
+            "group {name} has been rebalancing for {} s ({}): consumption is paused until all \
+             members rejoin or time out",
             evidence.unstable_seconds,
             view.state.name(),
         ))

@@ -35,8 +35,7 @@ impl Diagnosis for SplitKeys {
             count => format!(", and {} more keys are split", count - 1),
         };
         Verdict::Raised(format!(
-            "key {} of topic {} has records on partitions {}{others}: nobody reads them in the \
-             order in which they were written",
+            "key {} of topic {} has records on partitions {}{others}: per-key ordering is lost",
             names::key(key),
             names::topic(checkup.config(), topic),
             names::numbers(&numbers),
@@ -72,8 +71,8 @@ impl Diagnosis for OutOfOrderReads {
         };
         let config = checkup.config();
         Verdict::Raised(format!(
-            "group {} has read {} of {} out of order, first key {}: its records on {} came after \
-             later ones on partition {}",
+            "group {} consumed {} of {} out of order, starting with key {}: its records on {} \
+             arrived after newer ones on partition {}",
             names::group(config, group),
             count(reads.records, "record"),
             count(reads.keys, "key"),

@@ -21,7 +21,7 @@ impl Diagnosis for BatchesExpiring {
     }
 
     fn summary(&self) -> &'static str {
-        "producers let batches expire"
+        "producers have expiring batches"
     }
 
     fn scope(&self) -> Scope {
@@ -48,8 +48,8 @@ impl Diagnosis for BatchesExpiring {
             ),
         };
         Verdict::Raised(format!(
-            "producer {name} gave up {} in the last {SECONDS} s: no acknowledgement within \
-             {key} ({timeout_ms} ms)",
+            "producer {name} expired {} in the last {SECONDS} s: no acknowledgement within {key} \
+             ({timeout_ms} ms)",
             count(expired, "record"),
         ))
     }
@@ -91,9 +91,8 @@ impl Diagnosis for ReorderingRisk {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "producer {name} sent {} again in the last {SECONDS} s, without idempotence and with \
-             up to {} requests in flight: later records may stand before earlier ones, and \
-             records may stand twice",
+            "producer {name} retried {} in the last {SECONDS} s without idempotence and with up \
+             to {} requests in flight: records may be reordered or duplicated",
             batches(retried),
             max_in_flight,
         ))
@@ -137,8 +136,8 @@ impl Diagnosis for TinyBatches {
         }
         if ACK_BOUND_SHARE <= in_acks {
             return Verdict::Raised(format!(
-                "producer {name} sends {per_batch:.1} records a batch because it waits for every \
-                 acknowledgement: {batch_rate:.0} records/s are all that its round trips allow"
+                "producer {name} sends {per_batch:.1} records per batch because it waits for \
+                 every acknowledgement: round trips limit it to {batch_rate:.0} records/s"
             ));
         }
         if TINY_BATCHES_PER_SECOND <= batch_rate {
@@ -148,7 +147,7 @@ impl Diagnosis for TinyBatches {
             };
             return Verdict::Raised(format!(
                 "producer {name} sends {batch_rate:.0} batches/s of {per_batch:.1} records with \
-                 linger.ms={}: brokers pay for every batch",
+                 linger.ms={}: raise linger.ms to reduce broker load",
                 linger_us as f64 / 1_000.0,
             ));
         }
@@ -181,7 +180,7 @@ impl Diagnosis for LostAtExit {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "producer {name} ended without flush() or close(), and {} in its buffer went with it",
+            "producer {name} exited without flush() or close() and lost {} in its buffer",
             count(lost, "record"),
         ))
     }

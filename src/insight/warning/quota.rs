@@ -15,7 +15,7 @@ impl Diagnosis for Throttled {
     }
 
     fn summary(&self) -> &'static str {
-        "producers are over their quotas"
+        "producers are throttled by quotas"
     }
 
     fn scope(&self) -> Scope {
@@ -34,8 +34,8 @@ impl Diagnosis for Throttled {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "producer {name} is over its producer_byte_rate: brokers answer with up to \
-             {throttle_ms} ms of throttle time, and do not read its connections for so long"
+            "producer {name} exceeds its producer_byte_rate quota: brokers throttle it for up to \
+             {throttle_ms} ms"
         ))
     }
 }

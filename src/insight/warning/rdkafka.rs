@@ -35,8 +35,8 @@ impl Diagnosis for ReportsUnpolled {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "producer {name} does not poll: {} of {most} messages are done and keep their places \
-             in the queue until rd_kafka_poll() serves their reports",
+            "producer {name} does not poll: delivery reports occupy {} of {most} queue slots \
+             until it calls rd_kafka_poll()",
             queue.reported,
         ))
     }
@@ -78,8 +78,8 @@ impl Diagnosis for QueueFull {
             "queue.buffering.max.kbytes"
         };
         Verdict::Raised(format!(
-            "producer {name} has a full queue ({limit}): {under_way} messages wait for their \
-             brokers, and produce() ends in _QUEUE_FULL",
+            "producer {name} has a full queue ({limit}): {under_way} messages await delivery, \
+             and produce() fails with _QUEUE_FULL",
         ))
     }
 }

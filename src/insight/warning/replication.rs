@@ -14,7 +14,7 @@ impl Diagnosis for PartitionsOffline {
     }
 
     fn summary(&self) -> &'static str {
-        "topics have partitions that nobody leads"
+        "topics have offline partitions"
     }
 
     fn scope(&self) -> Scope {
@@ -31,7 +31,7 @@ impl Diagnosis for PartitionsOffline {
             .collect();
         let until = match &heirs[..] {
             [] => String::new(),
-            heirs => format!(" until broker {} is back", heirs.join(" or ")),
+            heirs => format!(" until broker {} returns", heirs.join(" or ")),
         };
         let name = names::partition(checkup.config(), first.index);
         Verdict::Raised(match more {
@@ -50,7 +50,7 @@ impl Diagnosis for UnderMinIsr {
     }
 
     fn summary(&self) -> &'static str {
-        "topics have too few replicas in sync for acks=all"
+        "topics are under min ISR"
     }
 
     fn scope(&self) -> Scope {
@@ -66,11 +66,11 @@ impl Diagnosis for UnderMinIsr {
         let name = names::partition(checkup.config(), first.index);
         let who = match more {
             0 => name,
-            more => format!("{name}, like {more} more,"),
+            more => format!("{name} (and {more} more)"),
         };
         Verdict::Raised(format!(
-            "{who} has {in_sync} of the {needed} in-sync replicas that min.insync.replicas asks \
-             for: acks=all is refused"
+            "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
+             writes are rejected"
         ))
     }
 }

@@ -23,7 +23,7 @@ impl Diagnosis for SkewedPartitions {
     }
 
     fn summary(&self) -> &'static str {
-        "topics are skewed"
+        "topics have partition skew"
     }
 
     fn scope(&self) -> Scope {
@@ -43,8 +43,7 @@ impl Diagnosis for SkewedPartitions {
             Finding::TooFew => Verdict::Unsure,
             Finding::Even => Verdict::Quiet,
             Finding::Skewed(skew) => Verdict::Raised(format!(
-                "{} gets {:.1} times the mean of topic {} because {}: its leader is full long \
-                 before the others",
+                "{} is a hot partition: it receives {:.1} times the mean of topic {} because {}",
                 names::partition(config, skew.spread.fullest),
                 skew.spread.max_over_mean,
                 names::topic(config, topic),
@@ -63,7 +62,7 @@ impl Diagnosis for MixedHashing {
     }
 
     fn summary(&self) -> &'static str {
-        "topics have keys on several partitions"
+        "topics have producers with different partitioners"
     }
 
     fn scope(&self) -> Scope {
@@ -85,7 +84,7 @@ impl Diagnosis for MixedHashing {
                 if let Some(key) = apart(one, other, count) {
                     return Verdict::Raised(format!(
                         "key {} of topic {} is on several partitions: producer {} {}, producer \
-                         {} {}; its history is split",
+                         {} {}; per-key ordering is lost",
                         skew::shown(key),
                         names::topic(config, topic),
                         names::producer(config, one.producer),

@@ -6,8 +6,8 @@ use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::time::SimSpan;
-use crate::text::number::moment;
 use crate::sim::view::{EntryKind, PartitionView, ProcessState, TransactionView};
+use crate::text::number::moment;
 
 /// How long a transaction may be open before its readers are worth a word.
 const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
@@ -21,7 +21,7 @@ impl Diagnosis for ReadersWait {
     }
 
     fn summary(&self) -> &'static str {
-        "readers of committed records stand at an open transaction"
+        "read_committed groups are blocked by an open transaction"
     }
 
     fn scope(&self) -> Scope {
@@ -42,7 +42,8 @@ impl Diagnosis for ReadersWait {
             return Verdict::Quiet;
         };
         Verdict::Raised(format!(
-            "group {} cannot read on in {} from offset {offset} to {}: it waits for {because}",
+            "group {} is blocked on {} at last stable offset {offset} (high watermark {}) by \
+             {because}",
             names::group(checkup.config(), group),
             names::partition(checkup.config(), view.index),
             view.high_watermark,
@@ -94,8 +95,8 @@ fn because(
     };
     let Some(id) = ids.iter().find(takes_part) else {
         return Some(format!(
-            "a transaction of {producer_id}/{epoch} that no coordinator knows: it hangs until \
-             kafka-transactions.sh aborts it"
+            "a hanging transaction (producer id {producer_id}, epoch {epoch}); abort it with \
+             kafka-transactions.sh"
         ));
     };
     let started = id.started?;
@@ -105,8 +106,7 @@ fn because(
     }
     let due = started + SimSpan::from_millis(id.timeout_ms);
     Some(format!(
-        "the transaction of {}, open since {}{}; its coordinator aborts it after {} \
-         (transaction.timeout.ms)",
+        "transaction {}, opened at {}{}; it times out at {} (transaction.timeout.ms)",
         names::shown(&id.transactional_id),
         moment(started),
         owner(id, checkup),
@@ -122,13 +122,13 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
             && client.owns.is_some_and(|(of, _)| of == id.producer.0)
     });
     let Some(client) = owners.next_back() else {
-        return " by a client that is gone".to_owned();
+        return " by a client that has exited".to_owned();
     };
     let name = names::producer(checkup.config(), client.producer);
     let view = checkup.producers.get(client.producer.index());
     match view.map(|view| view.state) {
-        Some(ProcessState::Paused) => format!(" by {name}, which is stopped"),
+        Some(ProcessState::Paused) => format!(" by {name}, which is paused"),
         Some(ProcessState::Running) | None => format!(" by {name}"),
-        Some(_) => format!(" by {name}, which is gone"),
+        Some(_) => format!(" by {name}, which has exited"),
     }
 }

@@ -54,13 +54,13 @@ impl Diagnosis for BufferBound {
         }
         let rate = (latest.records_sent - before.records_sent) as f64 / spent;
         let what = if view.queue.is_some() {
-            "room in its queue"
+            "queue capacity"
         } else {
             "buffer.memory"
         };
         Verdict::Raised(format!(
-            "producer {name} is buffer-bound: its threads spent {:.0} % of the last {SECONDS} s \
-             waiting for {what}, and {rate:.0} records/s got in",
+            "producer {name} is buffer-bound: its threads spent {:.0}% of the last {SECONDS} s \
+             waiting for {what} and sent {rate:.0} records/s",
             share * 100.0,
         ))
     }
@@ -75,7 +75,7 @@ impl Diagnosis for BufferFilling {
     }
 
     fn summary(&self) -> &'static str {
-        "producers fill their buffer"
+        "producer buffers are filling"
     }
 
     fn scope(&self) -> Scope {
@@ -106,8 +106,7 @@ impl Diagnosis for BufferFilling {
             return Verdict::Quiet;
         }
         Verdict::Raised(format!(
-            "producer {name} fills its buffer: {}/s more come than leave, so buffer.memory \
-             ({}) will be full {}",
+            "producer {name} is filling its buffer at {}/s: buffer.memory ({}) will be full {}",
             bytes(growth as u64),
             bytes(total),
             moment(left),
@@ -133,7 +132,7 @@ impl Diagnosis for MetadataBlocked {
     }
 
     fn summary(&self) -> &'static str {
-        "producers wait for metadata"
+        "producers are blocked on metadata"
     }
 
     fn scope(&self) -> Scope {
@@ -162,7 +161,7 @@ impl Diagnosis for MetadataBlocked {
         };
         Verdict::Raised(format!(
             "producer {name} has waited for metadata of topic {} since {since}: send() blocks \
-             until the topic is known, {max_block_ms} ms (max.block.ms) at most",
+             for up to {max_block_ms} ms (max.block.ms)",
             names::topic(config, topic),
         ))
     }
@@ -177,7 +176,7 @@ impl Diagnosis for MetricLies {
     }
 
     fn summary(&self) -> &'static str {
-        "wait ratios look better than they are"
+        "producers under-report bufferpool-wait-ratio"
     }
 
     fn scope(&self) -> Scope {
@@ -200,9 +199,8 @@ impl Diagnosis for MetricLies {
         match (before.wait_ratio, latest.wait_ratio) {
             (Some(before), Some(latest)) if latest < before || latest == 0.0 => {
                 Verdict::Raised(format!(
-                    "producer {name}'s bufferpool-wait-ratio reads {latest:.2} and falls, while a \
-                     thread has been waiting for memory since {since}: a wait is recorded only \
-                     when it ends"
+                    "producer {name} under-reports bufferpool-wait-ratio ({latest:.2}): a thread \
+                     has been blocked since {since}, but a wait is recorded only when it ends"
                 ))
             }
             _ => Verdict::Unsure,

@@ -2,16 +2,17 @@
 
 use super::producer::DISK_BEHIND;
 use super::{Case, Cause, Effect, Link};
-use crate::insight::events::message::state_words;
+use crate::insight::events::action;
+use crate::insight::events::message::{link_state, state_words};
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::text::number::bytes;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::SimTime;
 use crate::sim::view::PartitionView;
+use crate::text::number::bytes;
 
 impl Case<'_> {
     pub(super) fn of_cluster(self) -> Vec<Effect> {
@@ -73,10 +74,10 @@ impl Case<'_> {
         let heir = heirs.next().or(view.last_known_leader);
         let text = match heir {
             Some(heir) => format!(
-                "nobody leads {name}: only broker {} has all that is committed",
+                "{name} is offline: only broker {} has all committed records",
                 names::broker(self.config(), heir)
             ),
-            None => format!("nobody leads {name}"),
+            None => format!("{name} is offline"),
         };
         let cause = heir.map_or(Cause::Unknown, |heir| Cause::Effect(Effect::Away(heir)));
         (Link { at, text }, cause)
@@ -88,8 +89,8 @@ impl Case<'_> {
             |fact| matches!(fact, Fact::IsrChanged { partition: other, .. } if *other == partition),
         );
         let text = format!(
-            "{} has {} of the {} in-sync replicas of min.insync.replicas: its leader refuses \
-             acks=all",
+            "{} is under min ISR (ISR size {}, min.insync.replicas={}): acks=all writes are \
+             rejected",
             names::partition(self.config(), partition),
             view.isr.len(),
             view.min_isr,
@@ -110,7 +111,8 @@ impl Case<'_> {
         let name = names::broker(self.config(), follower);
         let behind = view.log_end_offset.saturating_sub(view.high_watermark);
         let text = format!(
-            "acks=all waits for broker {name}, which is in sync and {behind} records behind in {}",
+            "acks=all waits for broker {name}, which is in the ISR but {behind} records behind \
+             on {}",
             names::partition(self.config(), partition),
         );
         let leader = view.leader.unwrap_or(follower);
@@ -192,10 +194,10 @@ impl Case<'_> {
         let series = Metric::Broker(broker, BrokerFigure::AppendRate);
         let rate = self.insight.series(series).and_then(Series::last);
         let takes = rate.map_or(String::new(), |rate| {
-            format!(", and it takes {}/s", bytes(rate as u64))
+            format!(" (limited to {}/s)", bytes(rate as u64))
         });
         let text = format!(
-            "the disk of broker {} is {} ms behind{takes}",
+            "broker {} has a disk write backlog of {} ms{takes}",
             names::broker(self.config(), broker),
             backlog.as_millis(),
         );
@@ -216,18 +218,8 @@ impl Case<'_> {
     }
 
     pub(super) fn link_broken(self, one: Peer, two: Peer) -> (Link, Cause) {
-        let config = self.config();
-        let state = match self.simulation.link_state(one, two) {
-            LinkState::Up => "is as configured",
-            LinkState::Degraded => "is worse than configured",
-            LinkState::Cut => "is cut: what is sent is never answered",
-            LinkState::Refusing => "refuses connections",
-        };
-        let text = format!(
-            "the link between {} and {} {state}",
-            names::peer(config, one),
-            names::peer(config, two),
-        );
+        let state = link_state(self.simulation.link_state(one, two));
+        let text = action::link(state, one, two, self.config());
         (Link::now(text), self.deed_between(one, two))
     }
 }

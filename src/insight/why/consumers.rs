@@ -67,14 +67,17 @@ impl Case<'_> {
     pub(super) fn group_behind(self, group: GroupIndex) -> (Link, Cause) {
         let name = names::group(self.config(), group);
         let Some(view) = self.insight.groups().get(group.index()) else {
-            return (Link::now(format!("group {name} reads")), Cause::Unknown);
+            return (
+                Link::now(format!("group {name} has no lag data")),
+                Cause::Unknown,
+            );
         };
         let lag: u64 = view
             .partitions
             .iter()
             .filter_map(GroupPartitionView::lag)
             .sum();
-        let text = format!("group {name} is {} behind", count(lag, "record"));
+        let text = format!("group {name} has a lag of {}", count(lag, "record"));
         if let Some(partition) = self.stuck_at(group) {
             return (
                 Link::now(text),
@@ -82,7 +85,10 @@ impl Case<'_> {
             );
         }
         let cause = if view.state != GroupState::Stable {
-            let text = format!("its group is {}: nobody reads meanwhile", view.state.name());
+            let text = format!(
+                "the group is in state {}: consumption is paused",
+                view.state.name()
+            );
             let at = self.last(|fact| {
                 matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
             });
@@ -114,7 +120,7 @@ impl Case<'_> {
             .series(Metric::Group(group, GroupFigure::ConsumeRate));
         let rate = series.and_then(Series::last).unwrap_or(0.0);
         Link::now(format!(
-            "its applications process {rate:.0} records/s, and more are written"
+            "its consumers process {rate:.0} records/s, less than is produced"
         ))
     }
 
@@ -127,7 +133,7 @@ impl Case<'_> {
             is_records && entry.offset >= view.last_stable_offset
         });
         let held = format!(
-            "readers of committed records stop at offset {} of {name}",
+            "read_committed consumers are blocked at offset {} of {name}",
             view.last_stable_offset
         );
         let Some((producer_id, epoch)) = first.map(|entry| entry.producer) else {
@@ -141,13 +147,14 @@ impl Case<'_> {
         };
         let Some(id) = ids.iter().find(is_open) else {
             let text = format!(
-                "{held}: a transaction of {producer_id}/{epoch} is open, and no coordinator knows it"
+                "{held}: no coordinator tracks the open transaction of producer id \
+                 {producer_id}, epoch {epoch}"
             );
-            let root = "it hangs until kafka-transactions.sh aborts it".to_owned();
+            let root = "the transaction is hanging; abort it with kafka-transactions.sh".to_owned();
             return (Link::now(text), Cause::Root(Link::now(root)));
         };
         let shown = names::shown(&id.transactional_id);
-        let text = format!("{held}: the transaction of {shown} is {}", id.state.name());
+        let text = format!("{held}: transaction {shown} is {}", id.state.name());
         let link = Link {
             at: id.started,
             text,
@@ -176,7 +183,7 @@ impl Case<'_> {
         };
         let due = started + SimSpan::from_millis(id.timeout_ms);
         Cause::Root(Link::now(format!(
-            "its owner has not ended it; the coordinator aborts it after {:.1} s \
+            "its producer has not committed or aborted; it times out at {:.1} s \
              (transaction.timeout.ms)",
             due.as_seconds()
         )))
@@ -189,12 +196,12 @@ impl Case<'_> {
         let ids = self.simulation.transactions();
         let known = ids.iter().find(|view| &*view.transactional_id == id);
         let Some((view, coordinator)) = known.and_then(|id| Some((id, id.coordinator?))) else {
-            let text = format!("no coordinator of {shown} can be reached");
+            let text = format!("the coordinator of {shown} is unavailable");
             return (Link::now(text), self.any_broker_away());
         };
         let broker = names::broker(self.config(), coordinator);
         let text = format!(
-            "the coordinator of {shown} is broker {broker}, and has it as {}",
+            "the coordinator of {shown}, broker {broker}, reports state {}",
             view.state.name()
         );
         let (here, there) = (Peer::Producer(producer), Peer::Broker(coordinator));

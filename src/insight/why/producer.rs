@@ -5,7 +5,6 @@ use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
-use crate::text::number::bytes;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
@@ -18,6 +17,7 @@ use crate::sim::view::{
     ConnectionState, ConnectionView, PartitionView, ProcessState, ProducerView, RdkafkaFigure,
     ThreadState,
 };
+use crate::text::number::bytes;
 
 /// Share of a pool or queue that is worth a question.
 const USED_SHARE: f64 = 0.10;
@@ -54,23 +54,19 @@ impl Case<'_> {
         let view = self.simulation.producer(producer);
         let name = names::producer(self.config(), producer);
         let Some((on, since)) = longest_wait(&view) else {
-            return (Link::now(format!("{name} waited")), Cause::Unknown);
+            return (Link::now(format!("{name} was blocked")), Cause::Unknown);
         };
         let (what, cause) = match on {
-            BlockedOn::Memory { .. } => ("for memory, inside send()", Effect::Full(producer)),
-            BlockedOn::Room => ("for room in the queue", Effect::Full(producer)),
-            BlockedOn::Metadata { .. } => {
-                ("for metadata, inside send()", Effect::NoMetadata(producer))
-            }
-            BlockedOn::Acks => ("for its acknowledgements", Effect::Unfinished(producer)),
-            BlockedOn::Flush => ("inside flush()", Effect::Unfinished(producer)),
-            BlockedOn::Close => ("inside close()", Effect::Unfinished(producer)),
-            BlockedOn::Reports => ("for delivery reports", Effect::Unfinished(producer)),
-            BlockedOn::Transaction(_) => {
-                ("inside a transactional call", Effect::Coordinator(producer))
-            }
+            BlockedOn::Memory { .. } => ("on buffer.memory in send()", Effect::Full(producer)),
+            BlockedOn::Room => ("on a full queue", Effect::Full(producer)),
+            BlockedOn::Metadata { .. } => ("on metadata in send()", Effect::NoMetadata(producer)),
+            BlockedOn::Acks => ("on acknowledgements", Effect::Unfinished(producer)),
+            BlockedOn::Flush => ("in flush()", Effect::Unfinished(producer)),
+            BlockedOn::Close => ("in close()", Effect::Unfinished(producer)),
+            BlockedOn::Reports => ("on delivery reports", Effect::Unfinished(producer)),
+            BlockedOn::Transaction(_) => ("in a transactional call", Effect::Coordinator(producer)),
         };
-        let text = format!("a thread of {name} waits {what}");
+        let text = format!("a thread of {name} is blocked {what}");
         (Link::since(since, text), Cause::Effect(cause))
     }
 
@@ -113,7 +109,7 @@ impl Case<'_> {
                 buffer.oldest_batch_age,
             )
         };
-        let words = ["not sent yet", "in flight", "to be sent again"];
+        let words = ["not sent yet", "in flight", "awaiting retry"];
         let held: Vec<String> = parts
             .into_iter()
             .zip(words)
@@ -121,7 +117,7 @@ impl Case<'_> {
             .map(|((_, shown), words)| format!("{shown} {words}"))
             .collect();
         let held = held.join(", ");
-        let text = format!("what {name} sent is not acknowledged: {held}");
+        let text = format!("{name} has unacknowledged records: {held}");
         let at = age.map(|age| SimTime::from_nanos(self.nanos_now() - age.as_nanos()));
         (Link { at, text }, self.suspect(producer, &view))
     }
@@ -133,7 +129,8 @@ impl Case<'_> {
             .queue
             .is_some_and(|queue| queue.reported > queue.messages / 2)
         {
-            let text = "most of it is done, and its reports wait for a poll() that does not come";
+            let text =
+                "the queue holds mostly delivery reports: the application is not calling poll()";
             return Cause::Root(Link::now(text.to_owned()));
         }
         let queued = |view: &&PartitionView| view.queued_bytes > 0;
@@ -172,16 +169,16 @@ impl Case<'_> {
         let connection = connection(&view, broker);
         let text = match connection.map(|it| (it.state, it.in_flight)) {
             Some((ConnectionState::Ready, 1)) => {
-                format!("broker {name} has not answered a request")
+                format!("broker {name} has not responded to 1 request")
             }
             Some((ConnectionState::Ready, in_flight)) => {
-                format!("broker {name} has not answered {in_flight} requests")
+                format!("broker {name} has not responded to {in_flight} requests")
             }
             Some((ConnectionState::Connecting | ConnectionState::CheckingApiVersions, _)) => {
-                format!("no connection to broker {name} is ready yet")
+                format!("the client is still connecting to broker {name}")
             }
             Some((ConnectionState::Disconnected, _)) | None => {
-                format!("there is no connection to broker {name}")
+                format!("the client is disconnected from broker {name}")
             }
         };
         let is_it = |fact: &Fact| {
@@ -206,7 +203,7 @@ impl Case<'_> {
             return Cause::Effect(Effect::Away(broker));
         }
         if self.is_throttled(producer, broker) {
-            let text = "brokers throttle the client: it is over its producer_byte_rate";
+            let text = "brokers throttle the client: it exceeds its producer_byte_rate quota";
             return Cause::Root(Link::now(text.to_owned()));
         }
         if let Some(cause) = self.replicas_of(producer, broker) {
@@ -266,10 +263,10 @@ impl Case<'_> {
         let forgot = self.last(|fact| *fact == rebootstrapped);
         let text = match forgot {
             Some(_) => format!(
-                "no broker that {name} knew was usable: it forgot its topics and went back to \
-                 bootstrap.servers"
+                "{name} could not reach any known broker: it dropped its metadata and returned \
+                 to bootstrap.servers"
             ),
-            None => format!("{name} has no metadata of its topics"),
+            None => format!("{name} has no metadata for its topics"),
         };
         let brokers = (0..self.config().brokers.len()).map(|place| BrokerIndex(place as u16));
         let mut obstacles = brokers.map(|broker| self.obstacle(producer, broker));
@@ -304,13 +301,13 @@ impl Case<'_> {
         };
         let asked = self.simulation.producer(producer).rate_asked;
         let wish = if asked.is_finite() && asked > 0.0 {
-            format!("{name} wants to send {asked:.0} records/s")
+            format!("{name} has a target rate of {asked:.0} records/s")
         } else {
-            format!("{name} sends as fast as it can")
+            format!("{name} has no rate limit")
         };
         let text = match figure(OwnFigure::AckRate) {
             Some(acked) => {
-                format!("{wish}, and {acked:.0} were acknowledged in the last second")
+                format!("{wish}; {acked:.0} records were acknowledged in the last second")
             }
             None => wish,
         };
@@ -322,11 +319,11 @@ impl Case<'_> {
         let state = match self.simulation.producer(producer).state {
             ProcessState::NotStarted => "has not started yet",
             ProcessState::Running => "runs",
-            ProcessState::Paused => "is stopped",
+            ProcessState::Paused => "is paused",
             ProcessState::Closed => "has closed its client",
-            ProcessState::Exited => "is gone",
+            ProcessState::Exited => "has exited",
         };
-        let link = Link::now(format!("the process of {name} {state}"));
+        let link = Link::now(format!("producer {name} {state}"));
         (link, self.deed_to_process(producer))
     }
 

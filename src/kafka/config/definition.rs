@@ -253,9 +253,9 @@ impl ConfigKey {
                 format!("(case insensitive) [{}]", texts.join(", "))
             }
             Valid::NonEmpty => "non-empty string".to_owned(),
-            Valid::DistinctItems => "no empty items; repeated ones count once".to_owned(),
+            Valid::DistinctItems => "no empty items; duplicates are ignored".to_owned(),
             Valid::DistinctItemsNotEmpty => {
-                "at least one item, none empty; repeated ones count once".to_owned()
+                "at least one item, none empty; duplicates are ignored".to_owned()
             }
             Valid::ItemsOf(items) => format!("items of [{}]", items.join(", ")),
         }

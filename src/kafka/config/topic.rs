@@ -40,57 +40,52 @@ const KEYS: &[ConfigKey] = &[
         "segment.bytes",
         Int,
         "1073741824",
-        "The size at which a segment is closed.",
+        "Size at which a log segment rolls.",
     )
     .valid(Valid::AtLeast(1_048_576)),
     key(
         "segment.ms",
         Long,
         "604800000",
-        "The age at which a segment is closed.",
+        "Age at which a log segment rolls.",
     )
     .valid(AT_LEAST_1),
     key(
         "flush.messages",
         Long,
         FOREVER_MS,
-        "After how many records the log is flushed.",
+        "Records between log flushes.",
     )
     .valid(AT_LEAST_1)
     .ignored(),
-    key(
-        "flush.ms",
-        Long,
-        FOREVER_MS,
-        "After how long the log is flushed.",
-    )
-    .valid(AT_LEAST_0)
-    .ignored(),
+    key("flush.ms", Long, FOREVER_MS, "Time between log flushes.")
+        .valid(AT_LEAST_0)
+        .ignored(),
     key(
         "retention.bytes",
         Long,
         "-1",
-        "The size above which old segments go; -1 is no limit.",
+        "Retention size per partition; -1 is unlimited.",
     ),
     key(
         "retention.ms",
         Long,
         "604800000",
-        "The age above which segments go; -1 is never.",
+        "Retention time; -1 is unlimited.",
     )
     .valid(Valid::AtLeast(-1)),
     key(
         "max.message.bytes",
         Int,
         "1048588",
-        "The largest batch that is taken, in bytes.",
+        "Maximum record batch size in bytes.",
     )
     .valid(AT_LEAST_0),
     key(
         "index.interval.bytes",
         Int,
         "4096",
-        "How many bytes lie between entries of the index.",
+        "Bytes between offset index entries.",
     )
     .valid(AT_LEAST_0)
     .ignored(),
@@ -98,28 +93,28 @@ const KEYS: &[ConfigKey] = &[
         "delete.retention.ms",
         Long,
         "86400000",
-        "How long a tombstone outlives its cleaning.",
+        "Tombstone retention time after compaction.",
     )
     .valid(AT_LEAST_0),
     key(
         "min.compaction.lag.ms",
         Long,
         "0",
-        "How long a record is safe from compaction.",
+        "Minimum time before a record can be compacted.",
     )
     .valid(AT_LEAST_0),
     key(
         "max.compaction.lag.ms",
         Long,
         FOREVER_MS,
-        "How long a record may wait for compaction.",
+        "Maximum time before a record is eligible for compaction.",
     )
     .valid(AT_LEAST_1),
     key(
         "file.delete.delay.ms",
         Long,
         "60000",
-        "How long a removed file stays on the disk.",
+        "Delay before a deleted segment is removed from disk.",
     )
     .valid(AT_LEAST_0)
     .ignored(),
@@ -127,41 +122,41 @@ const KEYS: &[ConfigKey] = &[
         "min.cleanable.dirty.ratio",
         Double,
         "0.5",
-        "The share of dirty bytes that starts a cleaning.",
+        "Dirty ratio that triggers compaction.",
     )
     .valid(Valid::BetweenDoubles(0.0, 1.0)),
     key(
         "cleanup.policy",
         List,
         "delete",
-        "Whether old segments go, old values go, or both.",
+        "Cleanup policy: delete, compact or both.",
     )
     .valid(Valid::ItemsOf(&["compact", "delete"])),
     key(
         "unclean.leader.election.enable",
         Boolean,
         "false",
-        "Whether a replica that fell behind may lead, at the price of lost records.",
+        "Allow an out-of-sync replica to become leader, risking data loss.",
     ),
     key(
         "min.insync.replicas",
         Int,
         "1",
-        "How many replicas acks=all needs in sync.",
+        "Minimum ISR size for acks=all writes.",
     )
     .valid(AT_LEAST_1),
     key(
         "compression.type",
         Text,
         "producer",
-        "How batches are stored; producer is as they came.",
+        "Codec of stored batches; producer keeps the original codec.",
     )
     .valid(CODECS),
     key(
         "compression.gzip.level",
         Int,
         "-1",
-        "How hard gzip tries, where batches are stored with it.",
+        "Compression level for gzip.",
     )
     .valid(Valid::GzipLevel)
     .since(3, 8),
@@ -169,7 +164,7 @@ const KEYS: &[ConfigKey] = &[
         "compression.lz4.level",
         Int,
         "9",
-        "How hard LZ4 tries, where batches are stored with it.",
+        "Compression level for LZ4.",
     )
     .valid(Valid::Between(1, 17))
     .since(3, 8),
@@ -177,7 +172,7 @@ const KEYS: &[ConfigKey] = &[
         "compression.zstd.level",
         Int,
         "3",
-        "How hard Zstandard tries, where batches are stored with it.",
+        "Compression level for Zstandard.",
     )
     .valid(Valid::Between(-131_072, 22))
     .since(3, 8),
@@ -185,14 +180,14 @@ const KEYS: &[ConfigKey] = &[
         "preallocate",
         Boolean,
         "false",
-        "Whether segments take their space at once.",
+        "Preallocate segment files.",
     )
     .ignored(),
     key(
         "message.timestamp.type",
         Text,
         "CreateTime",
-        "Whose clock stamps records.",
+        "Timestamp type: CreateTime or LogAppendTime.",
     )
     .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"]))
     .ignored(),
@@ -200,7 +195,7 @@ const KEYS: &[ConfigKey] = &[
         "message.timestamp.before.max.ms",
         Long,
         FOREVER_MS,
-        "How far a timestamp may lie in the past.",
+        "Maximum time a record timestamp may be behind the broker clock.",
     )
     .valid(AT_LEAST_0)
     .ignored(),
@@ -208,7 +203,7 @@ const KEYS: &[ConfigKey] = &[
         "message.timestamp.after.max.ms",
         Long,
         "3600000",
-        "How far a timestamp may lie in the future.",
+        "Maximum time a record timestamp may be ahead of the broker clock.",
     )
     .valid(AT_LEAST_0)
     .ignored(),

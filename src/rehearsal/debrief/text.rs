@@ -60,10 +60,10 @@ fn times(debrief: &Debrief, text: &mut String) {
         || "never".to_owned(),
         |page| {
             let since = page - times.begins;
-            format!("{} ({since:.1} s after it began)", seconds(page))
+            format!("{} ({since:.1} s after the incident began)", seconds(page))
         },
     );
-    text.push_str("\n## Times\n\n");
+    text.push_str("\n## Response times\n\n");
     let lines = [
         ("Time to page", page),
         ("Time to detect", since_page(debrief, times.detect)),
@@ -91,12 +91,12 @@ fn times(debrief: &Debrief, text: &mut String) {
 
 /// What had to be reached, and what the playbook asked for.
 fn told(debrief: &Debrief, text: &mut String) {
-    text.push_str("\n## What had to be reached\n\n");
+    text.push_str("\n## Goals\n\n");
     for goal in &debrief.goals {
         let mark = if goal.is_reached { "x" } else { " " };
         append(text, format_args!("- [{mark}] {}", literal(&goal.name)));
         match goal.seen {
-            Some(seen) => append(text, format_args!(" (last seen: {})\n", figure(seen))),
+            Some(seen) => append(text, format_args!(" (last value: {})\n", figure(seen))),
             None => text.push('\n'),
         }
     }
@@ -123,18 +123,18 @@ fn figure(value: f64) -> String {
 
 fn damage(debrief: &Debrief, text: &mut String) {
     let records = &debrief.records;
-    text.push_str("\n## Records\n\n| what | records |\n|---|---|\n");
+    text.push_str("\n## Records\n\n| Outcome | Records |\n|---|---|\n");
     let lines = [
         ("sent", records.sent),
         ("acknowledged", records.acknowledged),
-        ("lost after they were acknowledged", records.lost),
-        ("gone with their process", records.abandoned),
+        ("acknowledged but lost", records.lost),
+        ("abandoned at exit", records.abandoned),
         ("duplicated", records.duplicated),
         ("out of order", records.reordered),
         ("delayed", records.delayed),
         ("refused by send()", records.refused),
         ("failed", records.failed),
-        ("still under way", records.under_way),
+        ("pending", records.under_way),
     ];
     for (what, count) in lines {
         append(text, format_args!("| {what} | {count} |\n"));
@@ -143,7 +143,7 @@ fn damage(debrief: &Debrief, text: &mut String) {
         append(
             text,
             format_args!(
-                "\nError budget: {} of {} records were bad, {:.0} may be: {:.0} % of it is used.\n",
+                "\nError budget: {} of {} records were bad, {:.0} allowed ({:.0}% used).\n",
                 budget.bad,
                 budget.records,
                 budget.allowed,
@@ -154,7 +154,7 @@ fn damage(debrief: &Debrief, text: &mut String) {
 }
 
 fn deeds(debrief: &Debrief, text: &mut String) {
-    text.push_str("\n## What was done\n\n");
+    text.push_str("\n## Operator actions\n\n");
     if debrief.deeds.is_empty() {
         text.push_str("Nothing.\n");
     }
@@ -172,14 +172,14 @@ fn deeds(debrief: &Debrief, text: &mut String) {
 }
 
 fn cause(debrief: &Debrief, text: &mut String) {
-    text.push_str("\n## What happened\n\n");
+    text.push_str("\n## Root cause\n\n");
     moments(&debrief.faults, usize::MAX, text);
     if !debrief.warnings.is_empty() {
-        text.push_str("\nWhat the warnings said, and since when:\n\n");
+        text.push_str("\nWarnings, by time first raised:\n\n");
         moments(&debrief.warnings, WARNINGS_TOLD, text);
     }
     if !debrief.chains.is_empty() {
-        text.push_str("\nWhere it came from, as it stood when an alert fired last:\n\n");
+        text.push_str("\nCausal chain when the last alert fired:\n\n");
     }
     for chain in &debrief.chains {
         for (place, link) in chain.iter().enumerate() {
@@ -194,11 +194,7 @@ fn cause(debrief: &Debrief, text: &mut String) {
         }
     }
     commands("Reference solution", &debrief.solution, text);
-    commands(
-        "What is usually tried, and does not help",
-        &debrief.trap,
-        text,
-    );
+    commands("Common fix that does not work", &debrief.trap, text);
 }
 
 fn commands(title: &str, lines: &[String], text: &mut String) {

@@ -23,10 +23,7 @@ pub fn check(entity: &str, config: &Config) -> Result<(), String> {
         let first: Vec<&str> = names().take(LISTED_MAX).collect();
         format!("known entities include {}", first.join(", "))
     };
-    Err(format!(
-        "unknown entity `{}`\n\n{hint}",
-        escaped(entity)
-    ))
+    Err(format!("unknown entity `{}`\n\n{hint}", escaped(entity)))
 }
 
 fn all(config: &Config) -> Vec<String> {

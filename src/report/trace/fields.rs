@@ -254,5 +254,11 @@ fn of_fact<'a>(line: Line<'a>, fact: &Fact) -> Line<'a> {
         } => line
             .with("operation", operation.method())
             .exception(exception),
-Fact::CommandApplied(_) | Fact::PoolExhausted { .. } | Fact::ClientClosed { .. } | Fact::Rebootstrapped { .. } | Fact::TransactionsShown { .. } | Fact::Ended => line,
-}}
+        Fact::CommandApplied(_)
+        | Fact::PoolExhausted { .. }
+        | Fact::ClientClosed { .. }
+        | Fact::Rebootstrapped { .. }
+        | Fact::TransactionsShown { .. }
+        | Fact::Ended => line,
+    }
+}

@@ -31,9 +31,10 @@ fn a_log_of_sums_ends_like_one_of_batches_and_says_what_it_lacks() {
 #[test]
 fn a_long_dump_shows_its_end() {
     let mut desk = Desk::shop("trace = ['key-1']");
-    desk.types("rate shop 3000")
-        .waits(4.0)
-        .sees(&format!("{DUMP} events-0 --print-data-log"), "batches omitted");
+    desk.types("rate shop 3000").waits(4.0).sees(
+        &format!("{DUMP} events-0 --print-data-log"),
+        "batches omitted",
+    );
 }
 
 #[test]

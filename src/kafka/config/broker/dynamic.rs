@@ -18,11 +18,11 @@ pub type Level = BTreeMap<String, String>;
 pub const THROTTLES: &[ConfigKey] = &[
     throttle(
         "leader.replication.throttled.rate",
-        "Bytes per second sent to throttled replicas.",
+        "Leader replication throttle in bytes per second.",
     ),
     throttle(
         "follower.replication.throttled.rate",
-        "Bytes per second taken as a throttled replica.",
+        "Follower replication throttle in bytes per second.",
     ),
 ];
 
@@ -83,7 +83,7 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
         let near = nearest(name, table().chain(THROTTLES));
         return Err(ConfigProblem {
             hint: near.map(|known| format!("did you mean {known}?")),
-            ..ConfigProblem::new(name, format!("{name} is no broker configuration"))
+            ..ConfigProblem::new(name, format!("unknown broker configuration {name}"))
         });
     }
     if let Some(first) = fixed.first() {

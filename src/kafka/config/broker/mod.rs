@@ -74,7 +74,7 @@ pub fn validate(
             .filter(|(key, _)| !Component::Broker.accepts(key))
             .map(|(key, _)| {
                 let mut problem =
-                    ConfigProblem::new(key, format!("{key} is no broker configuration"));
+                    ConfigProblem::new(key, format!("unknown broker configuration {key}"));
                 problem.hint = nearest(key, table()).map(|known| format!("did you mean {known}?"));
                 problem
             }),
@@ -247,7 +247,10 @@ mod tests {
             problems[0].text,
             "Invalid value 0 for configuration num.io.threads: Value must be at least 1"
         );
-        assert_eq!(problems[1].text, "num.io.thread is no broker configuration");
+        assert_eq!(
+            problems[1].text,
+            "unknown broker configuration num.io.thread"
+        );
         assert_eq!(
             problems[1].hint.as_deref(),
             Some("did you mean num.io.threads?")

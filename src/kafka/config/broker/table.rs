@@ -43,35 +43,30 @@ pub(super) const KEYS: &[ConfigKey] = &[
     count(
         "num.partitions",
         "1",
-        "Partitions of a topic that is made without a number.",
+        "Default partition count for new topics.",
     ),
     factor(
         "default.replication.factor",
         "1",
-        "Replicas of a topic that is made without a number.",
+        "Default replication factor for new topics.",
     ),
     key(
         "auto.create.topics.enable",
         Boolean,
         "true",
-        "Whether asking for a topic makes it.",
+        "Allow automatic topic creation.",
     )
     .high(),
-    key("broker.rack", String, "", "The rack of the broker.").null(),
+    key("broker.rack", String, "", "Broker rack.").null(),
     // Requests.
-    count(
-        "num.network.threads",
-        "3",
-        "Threads of a listener that read requests and write answers.",
-    )
-    .ignored(),
-    count("num.io.threads", "8", "Threads that handle requests.")
+    count("num.network.threads", "3", "Network threads per listener.").ignored(),
+    count("num.io.threads", "8", "Request handler threads.")
         .high()
         .ignored(),
     count(
         "queued.max.requests",
         "500",
-        "Requests that may wait before reading stops.",
+        "Maximum queued requests before network threads block.",
     )
     .high()
     .ignored(),
@@ -79,55 +74,51 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "queued.max.request.bytes",
         Long,
         "-1",
-        "Bytes of such requests; -1 is no limit.",
+        "Maximum bytes of queued requests; -1 is unlimited.",
     )
     .ignored(),
     count(
         "socket.request.max.bytes",
         "104857600",
-        "The largest request that is read.",
+        "Maximum request size.",
     )
     .ignored(),
     int_ms(
         "request.timeout.ms",
         "30000",
-        "How long the broker waits for other brokers' answers.",
+        "Inter-broker request timeout.",
     ),
     key(
         "connections.max.idle.ms",
         Long,
         "600000",
-        "How long an unused connection is kept.",
+        "Idle connection timeout.",
     )
     .ignored(),
-    count(
-        "quota.window.num",
-        "11",
-        "Samples over which quotas are measured.",
-    ),
+    count("quota.window.num", "11", "Number of quota samples."),
     count(
         "quota.window.size.seconds",
         "1",
-        "The length of such a sample.",
+        "Duration of one quota sample.",
     ),
     // Replication.
     long_ms(
         "replica.lag.time.max.ms",
         "30000",
-        "How long a follower may be behind before it leaves the in-sync set.",
+        "Time a follower may lag before removal from the ISR.",
     )
     .high(),
     int_ms(
         "replica.fetch.wait.max.ms",
         "500",
-        "How long a follower's empty fetch waits for data.",
+        "Maximum time a follower fetch waits for data.",
     )
     .high(),
     key(
         "replica.fetch.min.bytes",
         Int,
         "1",
-        "Bytes that a follower's fetch waits for.",
+        "Minimum bytes in a follower fetch response.",
     )
     .high()
     .ignored(),
@@ -135,27 +126,27 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "replica.fetch.max.bytes",
         Int,
         "1048576",
-        "Bytes of one partition in a follower's fetch.",
+        "Maximum bytes per partition in a follower fetch response.",
     )
     .valid(AT_LEAST_0),
     key(
         "replica.fetch.response.max.bytes",
         Int,
         "10485760",
-        "Bytes of a follower's whole fetch.",
+        "Maximum bytes in a follower fetch response.",
     )
     .valid(AT_LEAST_0),
     key(
         "replica.fetch.backoff.ms",
         Int,
         "1000",
-        "How long a follower pauses after an error.",
+        "Follower fetch backoff after an error.",
     )
     .valid(AT_LEAST_0),
     count(
         "num.replica.fetchers",
         "1",
-        "Threads that fetch from one broker.",
+        "Replica fetcher threads per source broker.",
     )
     .high()
     .ignored(),
@@ -163,7 +154,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "replica.high.watermark.checkpoint.interval.ms",
         Long,
         "5000",
-        "How often high watermarks are written to disk.",
+        "High watermark checkpoint interval.",
     )
     .high()
     .ignored(),
@@ -171,64 +162,64 @@ pub(super) const KEYS: &[ConfigKey] = &[
     int_ms(
         "broker.heartbeat.interval.ms",
         "2000",
-        "How often a broker shows that it lives.",
+        "Interval between broker heartbeats.",
     ),
     int_ms(
         "broker.session.timeout.ms",
         "9000",
-        "How long a silent broker keeps its leaderships.",
+        "Time without a heartbeat before a broker is fenced.",
     ),
     key(
         "controlled.shutdown.enable",
         Boolean,
         "true",
-        "Whether a stopping broker hands leaderships over first.",
+        "Transfer leadership before shutting down.",
     )
     .ignored(),
     key(
         "auto.leader.rebalance.enable",
         Boolean,
         "true",
-        "Whether leadership returns to preferred replicas.",
+        "Return leadership to preferred replicas automatically.",
     )
     .high(),
     key(
         "leader.imbalance.check.interval.seconds",
         Long,
         "300",
-        "How often that is looked at.",
+        "Interval between leader imbalance checks.",
     )
     .valid(AT_LEAST_1)
     .high(),
     long_ms(
         "unclean.leader.election.interval.ms",
         "300000",
-        "How often partitions without a leader are looked at for an unclean one (internal).",
+        "Interval between unclean election checks (internal).",
     ),
     key(
         "controller.quorum.append.linger.ms",
         Int,
         "25",
-        "How long controllers gather records before they write.",
+        "Time the controller batches metadata writes.",
     )
     .valid(AT_LEAST_0),
     int_ms(
         "controller.quorum.election.timeout.ms",
         "1000",
-        "How long an election of a controller may take.",
+        "Controller election timeout.",
     )
     .high(),
     int_ms(
         "controller.quorum.fetch.timeout.ms",
         "2000",
-        "How long a controller waits for its leader.",
+        "Time without a quorum fetch before a controller election.",
     )
     .high(),
     key(
         "metadata.max.idle.interval.ms",
         Int,
         "500",
-        "How often an idle controller writes an empty record.",
+        "Interval between no-op metadata records.",
     )
     .valid(AT_LEAST_0)
     .ignored(),
@@ -236,116 +227,116 @@ pub(super) const KEYS: &[ConfigKey] = &[
     count(
         "transaction.state.log.num.partitions",
         "50",
-        "Partitions of the transactions' log.",
+        "Partition count of __transaction_state.",
     )
     .high(),
     factor(
         "transaction.state.log.replication.factor",
         "3",
-        "Replicas of the transactions' log.",
+        "Replication factor of __transaction_state.",
     ),
     count(
         "transaction.state.log.min.isr",
         "2",
-        "Replicas of that log that must be in sync.",
+        "Minimum ISR size of __transaction_state.",
     )
     .high(),
     count(
         "transaction.state.log.segment.bytes",
         "104857600",
-        "The size of that log's segments.",
+        "Segment size of __transaction_state.",
     )
     .high()
     .ignored(),
     count(
         "transaction.state.log.load.buffer.size",
         "5242880",
-        "Bytes that are read at once when it is loaded.",
+        "Read buffer size for loading __transaction_state.",
     )
     .high()
     .ignored(),
     int_ms(
         "transaction.max.timeout.ms",
         "900000",
-        "The longest transaction.timeout.ms of a producer.",
+        "Maximum transaction.timeout.ms a producer may request.",
     )
     .high(),
     int_ms(
         "transactional.id.expiration.ms",
         "604800000",
-        "How long an unused transactional id is remembered.",
+        "Time before an idle transactional id expires.",
     )
     .high(),
     int_ms(
         "transaction.abort.timed.out.transaction.cleanup.interval.ms",
         "10000",
-        "How often overdue transactions are looked for.",
+        "Interval between checks for timed-out transactions.",
     ),
     int_ms(
         "transaction.remove.expired.transaction.cleanup.interval.ms",
         "3600000",
-        "How often unused transactional ids are looked for.",
+        "Interval between checks for expired transactional ids.",
     )
     .ignored(),
     key(
         "transaction.partition.verification.enable",
         Boolean,
         "true",
-        "Whether a leader asks if a transaction is really open.",
+        "Verify that a partition is in the transaction before appending.",
     ),
     int_ms(
         "add.partitions.to.txn.retry.backoff.ms",
         "20",
-        "The first pause before the broker asks again.",
+        "Initial AddPartitionsToTxn retry backoff.",
     )
     .high(),
     int_ms(
         "add.partitions.to.txn.retry.backoff.max.ms",
         "100",
-        "The longest pause before the broker asks again.",
+        "Maximum AddPartitionsToTxn retry backoff.",
     )
     .high(),
     int_ms(
         "producer.id.expiration.ms",
         "86400000",
-        "How long an unused producer id is remembered.",
+        "Time before an idle producer id expires.",
     ),
     int_ms(
         "producer.id.expiration.check.interval.ms",
         "600000",
-        "How often unused producer ids are looked for (internal).",
+        "Interval between checks for expired producer ids (internal).",
     ),
     key(
         "transaction.two.phase.commit.enable",
         Boolean,
         "false",
-        "Whether outside coordinators may decide.",
+        "Allow two-phase commit with an external coordinator.",
     )
     .ignored(),
     // Groups.
     count(
         "offsets.topic.num.partitions",
         "50",
-        "Partitions of the offsets' log.",
+        "Partition count of __consumer_offsets.",
     )
     .high(),
     factor(
         "offsets.topic.replication.factor",
         "3",
-        "Replicas of the offsets' log.",
+        "Replication factor of __consumer_offsets.",
     ),
     key(
         "group.initial.rebalance.delay.ms",
         Int,
         "3000",
-        "How long a new group waits for members.",
+        "Delay before a new group's first rebalance.",
     ),
     // What topics get that do not say otherwise.
     key(
         "min.insync.replicas",
         Int,
         "1",
-        "How many replicas acks=all needs in sync.",
+        "Minimum ISR size for acks=all writes.",
     )
     .valid(AT_LEAST_1)
     .high(),
@@ -353,14 +344,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "unclean.leader.election.enable",
         Boolean,
         "false",
-        "Whether a replica that fell behind may lead, at the price of lost records.",
+        "Allow an out-of-sync replica to become leader, risking data loss.",
     )
     .high(),
     key(
         "message.max.bytes",
         Int,
         "1048588",
-        "The largest batch that is taken.",
+        "Maximum record batch size in bytes.",
     )
     .valid(AT_LEAST_0)
     .high(),
@@ -368,14 +359,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.cleanup.policy",
         List,
         "delete",
-        "Whether old segments go, old values go, or both.",
+        "Cleanup policy: delete, compact or both.",
     )
     .valid(Valid::ItemsOf(&["compact", "delete"])),
     key(
         "log.retention.hours",
         Int,
         "168",
-        "The age above which segments go, in hours.",
+        "Retention time in hours.",
     )
     .high(),
     key(
@@ -390,7 +381,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.retention.ms",
         Long,
         "",
-        "The same in milliseconds, which counts first; -1 is never.",
+        "Retention time in ms; overrides minutes and hours; -1 is unlimited.",
     )
     .null()
     .high(),
@@ -398,14 +389,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.retention.bytes",
         Long,
         "-1",
-        "The size above which old segments go; -1 is no limit.",
+        "Retention size per partition; -1 is unlimited.",
     )
     .high(),
     key(
         "log.segment.bytes",
         Int,
         "1073741824",
-        "The size at which a segment is closed.",
+        "Size at which a log segment rolls.",
     )
     .valid(Valid::AtLeast(1_048_576))
     .high(),
@@ -413,7 +404,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.roll.hours",
         Int,
         "168",
-        "The age at which a segment is closed, in hours.",
+        "Age in hours at which a log segment rolls.",
     )
     .valid(AT_LEAST_1)
     .high(),
@@ -421,7 +412,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.roll.ms",
         Long,
         "",
-        "The same in milliseconds, which counts first.",
+        "Age in ms at which a log segment rolls; overrides log.roll.hours.",
     )
     .null()
     .high(),
@@ -429,72 +420,72 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "log.message.timestamp.type",
         String,
         "CreateTime",
-        "Whose clock stamps records.",
+        "Timestamp type: CreateTime or LogAppendTime.",
     )
     .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"]))
     .ignored(),
     long_ms(
         "log.message.timestamp.before.max.ms",
         FOREVER_MS,
-        "How far a timestamp may lie in the past.",
+        "Maximum time a record timestamp may be behind the broker clock.",
     )
     .ignored(),
     long_ms(
         "log.message.timestamp.after.max.ms",
         "3600000",
-        "How far a timestamp may lie in the future.",
+        "Maximum time a record timestamp may be ahead of the broker clock.",
     )
     .ignored(),
     key(
         "log.cleaner.min.cleanable.ratio",
         Double,
         "0.5",
-        "The share of dirty bytes that starts a cleaning.",
+        "Dirty ratio that triggers compaction.",
     )
     .valid(Valid::BetweenDoubles(0.0, 1.0)),
     long_ms(
         "log.cleaner.delete.retention.ms",
         "86400000",
-        "How long a tombstone outlives its cleaning.",
+        "Tombstone retention time after compaction.",
     ),
     long_ms(
         "log.cleaner.min.compaction.lag.ms",
         "0",
-        "How long a record is safe from compaction.",
+        "Minimum time before a record can be compacted.",
     ),
     long_ms(
         "log.cleaner.max.compaction.lag.ms",
         FOREVER_MS,
-        "How long a record may wait for compaction.",
+        "Maximum time before a record is eligible for compaction.",
     )
     .valid(AT_LEAST_1),
     long_ms(
         "log.retention.check.interval.ms",
         "300000",
-        "How often old segments are looked for.",
+        "Interval between retention checks.",
     )
     .valid(AT_LEAST_1),
-    key("log.cleaner.threads", Int, "1", "Threads that compact.")
+    key("log.cleaner.threads", Int, "1", "Log cleaner threads.")
         .valid(AT_LEAST_0)
         .ignored(),
     long_ms(
         "log.cleaner.backoff.ms",
         "15000",
-        "How long an idle cleaner sleeps.",
+        "Log cleaner backoff when there is nothing to compact.",
     )
     .ignored(),
     key(
         "log.cleaner.dedupe.buffer.size",
         Long,
         "134217728",
-        "Bytes of memory for compaction.",
+        "Log cleaner deduplication buffer size.",
     )
     .ignored(),
     key(
         "num.recovery.threads.per.data.dir",
         Int,
         "2",
-        "Threads that repair a log after a crash.",
+        "Log recovery threads per data directory.",
     )
     .valid(AT_LEAST_1)
     .high()
@@ -503,7 +494,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "compression.type",
         String,
         "producer",
-        "How batches are stored; producer is as they came.",
+        "Codec of stored batches; producer keeps the original codec.",
     )
     .valid(Valid::OneOf(&[
         "uncompressed",
@@ -518,7 +509,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "compression.gzip.level",
         Int,
         "-1",
-        "How hard gzip tries, where batches are stored with it.",
+        "Compression level for gzip.",
     )
     .valid(Valid::GzipLevel)
     .since(3, 8),
@@ -526,7 +517,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "compression.lz4.level",
         Int,
         "9",
-        "How hard LZ4 tries, where batches are stored with it.",
+        "Compression level for LZ4.",
     )
     .valid(Valid::Between(1, 17))
     .since(3, 8),
@@ -534,7 +525,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "compression.zstd.level",
         Int,
         "3",
-        "How hard Zstandard tries, where batches are stored with it.",
+        "Compression level for Zstandard.",
     )
     .valid(Valid::Between(-131_072, 22))
     .since(3, 8),

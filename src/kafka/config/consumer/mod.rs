@@ -70,7 +70,7 @@ pub fn validate(
 
 /// A note about a key that means nothing to this client.
 fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
-    let ignores = "the client does not know this key and ignores it";
+    let ignores = "unknown key, ignored by the client";
     let text = match find(name) {
         None if Component::Consumer.accepts(name) => return Some(super::without_effect(name)),
         None => match nearest(name, table().filter(|key| key.is_known_to(version))) {
@@ -79,10 +79,7 @@ fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
         },
         Some(key) if !key.is_known_to(version) => {
             let (major, minor) = key.since;
-            format!(
-                "a {version} client does not know this key and ignores it; it came with \
-                 {major}.{minor}"
-            )
+            format!("ignored by a {version} client; added in {major}.{minor}")
         }
         Some(_) => return None,
     };
@@ -177,7 +174,7 @@ fn offset_reset(
         "latest" => OffsetReset::Latest,
         "none" => OffsetReset::None,
         text if text.starts_with("by_duration:P") => {
-            let text = "the simulation has no timestamps to search: it stands for earliest";
+            let text = "timestamp lookup is not simulated; earliest is used instead";
             notes.push(Note::new(OFFSET_RESET, NoteKind::NotModelled, text.into()));
             OffsetReset::Earliest
         }
@@ -264,7 +261,7 @@ fn group_protocol(values: &Values<'_>, problems: &mut Vec<ConfigProblem>, notes:
         problems.push(ConfigProblem::new(first, text));
     }
     if is_new {
-        let text = "the simulation has the classic protocol only, which stands in for it";
+        let text = "not simulated; the classic protocol is used instead";
         notes.push(Note::new(
             GROUP_PROTOCOL,
             NoteKind::NotModelled,

@@ -36,7 +36,7 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
                 "hot.keys",
                 ValueKind::List,
                 "",
-                "Keys with so many records that one partition is too few.",
+                "Hot keys to spread over several partitions.",
             )
             .valid(Valid::DistinctItemsNotEmpty)
             .required()
@@ -45,20 +45,20 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
                 "hot.keys.spread",
                 ValueKind::Int,
                 "4",
-                "How many partitions share the records of a hot key.",
+                "Number of partitions per hot key.",
             )
             .valid(Valid::AtLeast(1)),
         ],
     },
     CustomClass {
         name: VIP_ROUTING,
-        help: "Sets the last partitions of a topic apart for some keys.",
+        help: "Reserves the last partitions of a topic for listed keys.",
         keys: &[
             ConfigKey::new(
                 "vip.keys",
                 ValueKind::List,
                 "",
-                "Keys that have partitions to themselves.",
+                "Keys that use the reserved partitions.",
             )
             .valid(Valid::DistinctItemsNotEmpty)
             .required()
@@ -67,7 +67,7 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
                 "vip.partitions",
                 ValueKind::Int,
                 "1",
-                "How many partitions are set apart, from the last one on.",
+                "Number of reserved partitions.",
             )
             .valid(Valid::AtLeast(1)),
         ],

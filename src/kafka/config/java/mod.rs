@@ -85,18 +85,14 @@ fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
         }
         let suggestion = nearest(name, table().filter(|key| key.is_known_to(version)));
         let text = suggestion.map_or_else(
-            || "the client does not know this key and ignores it".to_owned(),
-            |known| {
-                format!("the client does not know this key and ignores it; did you mean {known}?")
-            },
+            || "unknown key, ignored by the client".to_owned(),
+            |known| format!("unknown key, ignored by the client; did you mean {known}?"),
         );
         return Some(Note::new(name, NoteKind::Unknown, text));
     };
     if !key.is_known_to(version) {
         let (major, minor) = key.since;
-        let text = format!(
-            "a {version} client does not know this key and ignores it; it came with {major}.{minor}"
-        );
+        let text = format!("ignored by a {version} client; added in {major}.{minor}");
         return Some(Note::new(name, NoteKind::Unknown, text));
     }
     None
@@ -121,8 +117,8 @@ fn partitioner_note(version: KafkaVersion, values: &Values) -> Option<Note> {
     custom_partitioner::find(class).is_none().then(|| {
         let examples: Vec<_> = CUSTOM_CLASSES.iter().map(|class| class.name).collect();
         let text = format!(
-            "{class} cannot be simulated; the default partitioner stands in for it. Examples that \
-             can: {}",
+            "{class} cannot be simulated; the default partitioner is used instead. Supported \
+             examples: {}",
             examples.join(", ")
         );
         Note::new(PARTITIONER_CLASS, NoteKind::NotModelled, text)
@@ -147,7 +143,7 @@ fn removed_note(version: KafkaVersion, class: &str) -> Option<Note> {
     let text = if version.at_least(3, 3) {
         advice.to_owned()
     } else {
-        "clients of 4.0 and later do not have this class and refuse it".to_owned()
+        "this class was removed in 4.0, and later clients reject it".to_owned()
     };
     Some(Note::new(PARTITIONER_CLASS, NoteKind::Deprecated, text))
 }

@@ -118,10 +118,7 @@ fn backoffs_above_their_maximum(version: KafkaVersion, outcome: &mut Outcome) {
 
 fn constant_wait(max_key: &str, backoff: ExponentialBackoff) -> String {
     let ExponentialBackoff { initial_ms, max_ms } = backoff;
-    format!(
-        "{initial_ms} ms is larger than {max_key} ({max_ms} ms): the wait is constantly {max_ms} \
-         ms, without jitter"
-    )
+    format!("{initial_ms} ms exceeds {max_key}, so a constant {max_ms} ms is used, without jitter")
 }
 
 /// R1.
@@ -130,7 +127,7 @@ fn reconnect_backoff_without_maximum(values: &Values, outcome: &mut Outcome) {
         let base_ms = outcome.settings.reconnect_backoff.initial_ms;
         outcome.settings.reconnect_backoff = ExponentialBackoff::constant(base_ms);
         let text = format!(
-            "{RECONNECT_BACKOFF_MAX} is not set and follows: the wait is constantly {base_ms} ms, \
+            "{RECONNECT_BACKOFF_MAX} is unset, so the backoff is a constant {base_ms} ms, \
              without jitter"
         );
         outcome.note(RECONNECT_BACKOFF, text);
@@ -162,7 +159,7 @@ fn idempotence(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
                 outcome.refuse(key, refusal);
             } else {
                 let text = format!(
-                    "idempotence is off because {key} is {}",
+                    "idempotence is disabled because {key} is {}",
                     values.written(key)
                 );
                 outcome.note(key, text);
@@ -209,7 +206,7 @@ fn idempotence_on_demand(values: &Values, outcome: &mut Outcome) {
             };
             outcome.note(
                 cause,
-                "acks is all, because an idempotent producer needs it".to_owned(),
+                "acks is set to all because idempotence requires it".to_owned(),
             );
         }
     }
@@ -292,10 +289,7 @@ fn delivery_timeout(values: &Values, outcome: &mut Outcome) {
     }
     if outcome.settings.linger_ms > INT_MAX {
         outcome.settings.linger_ms = INT_MAX;
-        outcome.note(
-            LINGER,
-            format!("the client lingers for at most {INT_MAX} ms"),
-        );
+        outcome.note(LINGER, format!("the client caps linger.ms at {INT_MAX}"));
     }
     let settings = &mut outcome.settings;
     let needed_ms = (settings.linger_ms + settings.request_timeout_ms).min(INT_MAX);

@@ -32,7 +32,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "security.protocol",
         String,
         "PLAINTEXT",
-        "How connections are encrypted and authenticated.",
+        "Security protocol for broker connections.",
     )
     .valid(Valid::OneOfIgnoringCase(&[
         "SASL_SSL",
@@ -45,70 +45,48 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "security.providers",
         String,
         "",
-        "Classes that provide security algorithms.",
+        "Security provider classes.",
     )
     .null()
     .since(2, 4),
-    key(
-        "ssl.protocol",
-        String,
-        "TLSv1.3",
-        "The protocol of encrypted connections.",
-    )
-    .medium(),
-    key("ssl.provider", String, "", "Who provides the protocol.")
+    key("ssl.protocol", String, "TLSv1.3", "TLS protocol version.").medium(),
+    key("ssl.provider", String, "", "Security provider for TLS.")
         .null()
         .medium(),
-    key("ssl.cipher.suites", List, "", "Ciphers that may be used.")
+    key("ssl.cipher.suites", List, "", "Allowed TLS cipher suites.")
         .valid(Valid::DistinctItems)
         .before(4, 2, DefaultValue::Null),
     key(
         "ssl.enabled.protocols",
         List,
         "TLSv1.2,TLSv1.3",
-        "Protocols that may be used.",
+        "Enabled TLS protocol versions.",
     )
     .valid(Valid::DistinctItems)
     .medium(),
-    key(
-        "ssl.keystore.type",
-        String,
-        "JKS",
-        "The format of the key store.",
-    )
-    .medium(),
-    key(
-        "ssl.keystore.location",
-        String,
-        "",
-        "The file of the key store.",
-    )
-    .null()
-    .high(),
-    key(
-        "ssl.keystore.password",
-        Password,
-        "",
-        "The password of the key store.",
-    )
-    .null()
-    .high(),
-    key(
-        "ssl.key.password",
-        Password,
-        "",
-        "The password of the private key.",
-    )
-    .null()
-    .high(),
-    key("ssl.keystore.key", Password, "", "The private key itself.")
+    key("ssl.keystore.type", String, "JKS", "Keystore format.").medium(),
+    key("ssl.keystore.location", String, "", "Path to the keystore.")
         .null()
         .high(),
+    key("ssl.keystore.password", Password, "", "Keystore password.")
+        .null()
+        .high(),
+    key("ssl.key.password", Password, "", "Private key password.")
+        .null()
+        .high(),
+    key(
+        "ssl.keystore.key",
+        Password,
+        "",
+        "Private key in PEM format.",
+    )
+    .null()
+    .high(),
     key(
         "ssl.keystore.certificate.chain",
         Password,
         "",
-        "The certificates of the private key.",
+        "Certificate chain in PEM format.",
     )
     .null()
     .high(),
@@ -116,22 +94,16 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "ssl.truststore.certificates",
         Password,
         "",
-        "The certificates to trust.",
+        "CA certificates in PEM format.",
     )
     .null()
     .high(),
-    key(
-        "ssl.truststore.type",
-        String,
-        "JKS",
-        "The format of the trust store.",
-    )
-    .medium(),
+    key("ssl.truststore.type", String, "JKS", "Truststore format.").medium(),
     key(
         "ssl.truststore.location",
         String,
         "",
-        "The file of the trust store.",
+        "Path to the truststore.",
     )
     .null()
     .high(),
@@ -139,7 +111,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "ssl.truststore.password",
         Password,
         "",
-        "The password of the trust store.",
+        "Truststore password.",
     )
     .null()
     .high(),
@@ -147,39 +119,39 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "ssl.keymanager.algorithm",
         String,
         "SunX509",
-        "How keys are managed.",
+        "Key manager algorithm.",
     ),
     key(
         "ssl.trustmanager.algorithm",
         String,
         "PKIX",
-        "How trust is managed.",
+        "Trust manager algorithm.",
     ),
     key(
         "ssl.endpoint.identification.algorithm",
         String,
         "https",
-        "How the broker's name is checked.",
+        "Broker hostname verification algorithm.",
     ),
     key(
         "ssl.secure.random.implementation",
         String,
         "",
-        "Where random numbers come from.",
+        "SecureRandom implementation for TLS.",
     )
     .null(),
     key(
         "ssl.engine.factory.class",
         Class,
         "",
-        "The class that makes encrypted connections.",
+        "SSL engine factory class.",
     )
     .null(),
     key(
         "sasl.kerberos.service.name",
         String,
         "",
-        "The principal that brokers run as.",
+        "Kerberos service name of the brokers.",
     )
     .null()
     .medium(),
@@ -187,62 +159,62 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.kerberos.kinit.cmd",
         String,
         "/usr/bin/kinit",
-        "The command that fetches tickets.",
+        "Kerberos kinit command.",
     ),
     key(
         "sasl.kerberos.ticket.renew.window.factor",
         Double,
         "0.8",
-        "How much of a ticket's life passes before its renewal.",
+        "Fraction of a ticket's lifetime before renewal.",
     ),
     key(
         "sasl.kerberos.ticket.renew.jitter",
         Double,
         "0.05",
-        "How much of that time is random.",
+        "Random jitter added to the renewal time.",
     ),
     key(
         "sasl.kerberos.min.time.before.relogin",
         Long,
         "60000",
-        "How long at least lies between renewals.",
+        "Minimum time between Kerberos ticket renewals.",
     ),
     key(
         "sasl.login.refresh.window.factor",
         Double,
         "0.8",
-        "How much of a login's life passes before its refresh.",
+        "Fraction of a credential's lifetime before refresh.",
     ),
     key(
         "sasl.login.refresh.window.jitter",
         Double,
         "0.05",
-        "How much of that time is random.",
+        "Random jitter added to the renewal time.",
     ),
     key(
         "sasl.login.refresh.min.period.seconds",
         Short,
         "60",
-        "How long at least lies between refreshes.",
+        "Minimum time between credential refreshes.",
     ),
     key(
         "sasl.login.refresh.buffer.seconds",
         Short,
         "300",
-        "How long before its end a login is refreshed.",
+        "Minimum time between a refresh and credential expiry.",
     ),
     key(
         "sasl.mechanism",
         String,
         "GSSAPI",
-        "How the client proves who it is.",
+        "SASL authentication mechanism.",
     )
     .medium(),
     key(
         "sasl.jaas.config",
         Password,
         "",
-        "The login entry, with its secrets.",
+        "JAAS login configuration.",
     )
     .null()
     .medium(),
@@ -250,7 +222,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.client.callback.handler.class",
         Class,
         "",
-        "The class that answers the mechanism's questions.",
+        "SASL client callback handler class.",
     )
     .null()
     .medium(),
@@ -258,44 +230,44 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.login.callback.handler.class",
         Class,
         "",
-        "The class that answers the login's questions.",
+        "SASL login callback handler class.",
     )
     .null()
     .medium(),
-    key("sasl.login.class", Class, "", "The class that logs in.")
+    key("sasl.login.class", Class, "", "SASL login class.")
         .null()
         .medium(),
     key(
         "sasl.login.connect.timeout.ms",
         Int,
         "",
-        "How long connecting for a login may take.",
+        "Connect timeout for the authentication provider.",
     )
     .null(),
     key(
         "sasl.login.read.timeout.ms",
         Int,
         "",
-        "How long an answer to a login may take.",
+        "Read timeout for the authentication provider.",
     )
     .null(),
     key(
         "sasl.login.retry.backoff.max.ms",
         Long,
         "10000",
-        "The longest wait between logins.",
+        "Maximum login retry backoff.",
     ),
     key(
         "sasl.login.retry.backoff.ms",
         Long,
         "100",
-        "The first wait between logins.",
+        "Initial login retry backoff.",
     ),
     oauth(
         "sasl.oauthbearer.jwt.retriever.class",
         Class,
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
-        "The class that fetches tokens.",
+        "JWT retriever class.",
     )
     .medium()
     .since(4, 1),
@@ -303,7 +275,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.jwt.validator.class",
         Class,
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
-        "The class that checks tokens.",
+        "JWT validator class.",
     )
     .medium()
     .since(4, 1),
@@ -311,7 +283,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.scope",
         String,
         "",
-        "The scope to ask for.",
+        "OAuth scope to request.",
     )
     .null()
     .medium()
@@ -320,7 +292,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.client.credentials.client.id",
         String,
         "",
-        "The client's name at the issuer.",
+        "OAuth client id.",
     )
     .null()
     .medium()
@@ -329,7 +301,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.client.credentials.client.secret",
         Password,
         "",
-        "The client's secret at the issuer.",
+        "OAuth client secret.",
     )
     .null()
     .medium()
@@ -338,7 +310,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.algorithm",
         String,
         "RS256",
-        "How an assertion is signed.",
+        "Assertion signing algorithm.",
     )
     .valid(Valid::OneOfIgnoringCase(&["ES256", "RS256"]))
     .medium()
@@ -347,7 +319,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.aud",
         String,
         "",
-        "Whom an assertion is meant for.",
+        "Assertion audience (aud).",
     )
     .null()
     .medium()
@@ -356,7 +328,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.exp.seconds",
         Int,
         "300",
-        "How long an assertion holds.",
+        "Assertion lifetime (exp).",
     )
     .valid(Valid::Between(0, 86_400))
     .since(4, 1),
@@ -364,7 +336,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.iss",
         String,
         "",
-        "Who issues an assertion.",
+        "Assertion issuer (iss).",
     )
     .null()
     .medium()
@@ -373,7 +345,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.jti.include",
         Boolean,
         "false",
-        "Whether an assertion carries an id of its own.",
+        "Include a unique id (jti) in assertions.",
     )
     .medium()
     .since(4, 1),
@@ -381,7 +353,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.nbf.seconds",
         Int,
         "60",
-        "How long before its making an assertion holds already.",
+        "Assertion not-before offset (nbf).",
     )
     .valid(Valid::Between(0, 3600))
     .since(4, 1),
@@ -389,7 +361,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.claim.sub",
         String,
         "",
-        "Whom an assertion is about.",
+        "Assertion subject (sub).",
     )
     .null()
     .medium()
@@ -398,7 +370,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.file",
         String,
         "",
-        "The file of a ready assertion.",
+        "Path to a pre-generated assertion.",
     )
     .null()
     .medium()
@@ -407,7 +379,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.private.key.file",
         String,
         "",
-        "The file of the key that signs assertions.",
+        "Path to the assertion signing key.",
     )
     .null()
     .medium()
@@ -416,7 +388,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.private.key.passphrase",
         Password,
         "",
-        "The passphrase of that key.",
+        "Passphrase of the assertion signing key.",
     )
     .null()
     .medium()
@@ -425,7 +397,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.assertion.template.file",
         String,
         "",
-        "The file that assertions are made after.",
+        "Path to the assertion template.",
     )
     .null()
     .medium()
@@ -434,19 +406,19 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.scope.claim.name",
         String,
         "scope",
-        "The claim that carries the scope.",
+        "Name of the scope claim.",
     ),
     oauth(
         "sasl.oauthbearer.sub.claim.name",
         String,
         "sub",
-        "The claim that carries the subject.",
+        "Name of the subject claim.",
     ),
     oauth(
         "sasl.oauthbearer.token.endpoint.url",
         String,
         "",
-        "Where tokens are issued.",
+        "OAuth token endpoint URL.",
     )
     .null()
     .medium(),
@@ -454,7 +426,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.jwks.endpoint.url",
         String,
         "",
-        "Where keys for tokens are published.",
+        "JWKS endpoint URL.",
     )
     .null()
     .medium(),
@@ -462,31 +434,31 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.jwks.endpoint.refresh.ms",
         Long,
         "3600000",
-        "How old those keys may become.",
+        "JWKS refresh interval.",
     ),
     oauth(
         "sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms",
         Long,
         "10000",
-        "The longest wait between attempts to fetch them.",
+        "Maximum JWKS retry backoff.",
     ),
     oauth(
         "sasl.oauthbearer.jwks.endpoint.retry.backoff.ms",
         Long,
         "100",
-        "The first wait between attempts to fetch them.",
+        "Initial JWKS retry backoff.",
     ),
     oauth(
         "sasl.oauthbearer.clock.skew.seconds",
         Int,
         "30",
-        "How far clocks may differ.",
+        "Allowed clock skew.",
     ),
     oauth(
         "sasl.oauthbearer.expected.audience",
         List,
         "",
-        "Whom a token must be meant for.",
+        "Expected token audience.",
     )
     .valid(Valid::DistinctItems)
     .before(4, 2, DefaultValue::Null),
@@ -494,14 +466,14 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.oauthbearer.expected.issuer",
         String,
         "",
-        "Who must have issued a token.",
+        "Expected token issuer.",
     )
     .null(),
     oauth(
         "sasl.oauthbearer.header.urlencode",
         Boolean,
         "false",
-        "Whether the client's name and secret travel URL-encoded.",
+        "URL-encode the client id and secret.",
     )
     .since(3, 9),
 ];

@@ -26,7 +26,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "bootstrap.servers",
         List,
         "",
-        "Addresses to learn the cluster from, as host:port.",
+        "Bootstrap brokers, as host:port.",
     )
     .valid(Valid::DistinctItemsNotEmpty)
     .required()
@@ -36,7 +36,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "client.dns.lookup",
         String,
         "use_all_dns_ips",
-        "How a name with several addresses is used.",
+        "DNS lookup mode for broker hostnames.",
     )
     .valid(Valid::OneOf(&[
         "use_all_dns_ips",
@@ -48,7 +48,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "buffer.memory",
         Long,
         "33554432",
-        "Bytes of memory for batches that wait or are on the way.",
+        "Total bytes for queued and in-flight batches.",
     )
     .valid(AT_LEAST_0)
     .high(),
@@ -56,7 +56,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "retries",
         Int,
         "2147483647",
-        "How often a batch is sent again after a retriable error.",
+        "Maximum retries after a retriable error.",
     )
     .valid(Valid::Between(0, 2_147_483_647))
     .high(),
@@ -64,7 +64,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "acks",
         String,
         "all",
-        "Whose append is waited for: none (0), the leader's (1) or all.",
+        "Required acknowledgements: none (0), leader (1) or all ISR.",
     )
     .valid(Valid::OneOf(&["all", "-1", "0", "1"]))
     .before(3, 0, DefaultValue::Text("1")),
@@ -72,7 +72,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "compression.type",
         String,
         "none",
-        "How batches are compressed.",
+        "Batch compression codec.",
     )
     .valid(Valid::OneOf(&["none", "gzip", "snappy", "lz4", "zstd"]))
     .high(),
@@ -80,20 +80,25 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "compression.gzip.level",
         Int,
         "-1",
-        "How hard gzip tries; -1 is its own default.",
+        "Compression level for gzip; -1 uses its default.",
     )
     .valid(Valid::GzipLevel)
     .medium()
     .since(3, 8),
-    key("compression.lz4.level", Int, "9", "How hard LZ4 tries.")
-        .valid(Valid::Between(1, 17))
-        .medium()
-        .since(3, 8),
+    key(
+        "compression.lz4.level",
+        Int,
+        "9",
+        "Compression level for LZ4.",
+    )
+    .valid(Valid::Between(1, 17))
+    .medium()
+    .since(3, 8),
     key(
         "compression.zstd.level",
         Int,
         "3",
-        "How hard Zstandard tries.",
+        "Compression level for Zstandard.",
     )
     .valid(Valid::Between(-131_072, 22))
     .medium()
@@ -102,7 +107,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "batch.size",
         Int,
         "16384",
-        "Bytes of memory that a batch takes, and its usual limit.",
+        "Bytes allocated per batch, and its usual size limit.",
     )
     .valid(AT_LEAST_0)
     .medium(),
@@ -110,14 +115,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "partitioner.adaptive.partitioning.enable",
         Boolean,
         "true",
-        "Whether keyless records prefer partitions with short queues.",
+        "Send more null-key records to partitions with short queues.",
     )
     .since(3, 3),
     key(
         "partitioner.availability.timeout.ms",
         Long,
         "0",
-        "How long a broker may be unable to take data before its partitions are avoided; 0 is off.",
+        "Time before an unavailable broker's partitions are avoided; 0 disables it.",
     )
     .valid(AT_LEAST_0)
     .since(3, 3),
@@ -125,7 +130,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "partitioner.ignore.keys",
         Boolean,
         "false",
-        "Whether keyed records are placed like keyless ones.",
+        "Ignore keys when choosing a partition.",
     )
     .medium()
     .since(3, 3),
@@ -133,7 +138,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "linger.ms",
         Long,
         "5",
-        "How long a batch waits for company.",
+        "Time to wait for more records before sending a batch.",
     )
     .valid(AT_LEAST_0)
     .medium()
@@ -142,7 +147,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "delivery.timeout.ms",
         Int,
         "120000",
-        "How long after its batch's creation a record may still be delivered.",
+        "Delivery timeout from batch creation, including retries.",
     )
     .valid(AT_LEAST_0)
     .medium(),
@@ -150,14 +155,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "client.id",
         String,
         "",
-        "The name that brokers see, for logs and quotas.",
+        "Client id for logs, metrics and quotas.",
     )
     .medium(),
     key(
         "send.buffer.bytes",
         Int,
         "131072",
-        "The socket's send buffer; -1 leaves it to the system.",
+        "Socket send buffer size; -1 uses the OS default.",
     )
     .valid(Valid::AtLeast(-1))
     .medium()
@@ -166,7 +171,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "receive.buffer.bytes",
         Int,
         "32768",
-        "The socket's receive buffer; -1 leaves it to the system.",
+        "Socket receive buffer size; -1 uses the OS default.",
     )
     .valid(Valid::AtLeast(-1))
     .medium()
@@ -175,7 +180,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "max.request.size",
         Int,
         "1048576",
-        "The largest request, and the largest record, in bytes.",
+        "Maximum request and record size in bytes.",
     )
     .valid(AT_LEAST_0)
     .medium(),
@@ -183,28 +188,22 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "reconnect.backoff.ms",
         Long,
         "50",
-        "The first wait before a node is connected to again.",
+        "Initial reconnect backoff.",
     )
     .valid(AT_LEAST_0),
     key(
         "reconnect.backoff.max.ms",
         Long,
         "1000",
-        "The longest wait before a node is connected to again.",
+        "Maximum reconnect backoff.",
     )
     .valid(AT_LEAST_0),
-    key(
-        "retry.backoff.ms",
-        Long,
-        "100",
-        "The first wait before a request is sent again.",
-    )
-    .valid(AT_LEAST_0),
+    key("retry.backoff.ms", Long, "100", "Initial retry backoff.").valid(AT_LEAST_0),
     key(
         "retry.backoff.max.ms",
         Long,
         "1000",
-        "The longest wait before a request is sent again.",
+        "Maximum retry backoff.",
     )
     .valid(AT_LEAST_0)
     .since(3, 7),
@@ -212,7 +211,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "enable.metrics.push",
         Boolean,
         "true",
-        "Whether the cluster may collect the client's metrics.",
+        "Push client metrics to the cluster.",
     )
     .since(3, 7)
     .ignored(),
@@ -220,7 +219,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "max.block.ms",
         Long,
         "60000",
-        "How long send() may wait for metadata and memory, and transactional calls for answers.",
+        "Maximum time send() and transactional calls may block.",
     )
     .valid(AT_LEAST_0)
     .medium(),
@@ -228,7 +227,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "request.timeout.ms",
         Int,
         "30000",
-        "How long an answer may take before the connection is given up.",
+        "Time to wait for a response before disconnecting.",
     )
     .valid(AT_LEAST_0)
     .medium(),
@@ -236,14 +235,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "metadata.max.age.ms",
         Long,
         "300000",
-        "How old metadata may become before it is refreshed.",
+        "Metadata refresh interval.",
     )
     .valid(AT_LEAST_0),
     key(
         "metadata.max.idle.ms",
         Long,
         "300000",
-        "How long an unused topic is remembered.",
+        "Time to cache metadata for an idle topic.",
     )
     .valid(Valid::AtLeast(5000))
     .since(2, 5),
@@ -251,21 +250,21 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "metrics.sample.window.ms",
         Long,
         "30000",
-        "How long one sample of a metric collects.",
+        "Duration of one metric sample.",
     )
     .valid(AT_LEAST_0),
     key(
         "metrics.num.samples",
         Int,
         "2",
-        "How many samples a metric looks back.",
+        "Number of samples per metric.",
     )
     .valid(AT_LEAST_1),
     key(
         "metrics.recording.level",
         String,
         "INFO",
-        "How detailed the recorded metrics are.",
+        "Metrics recording level.",
     )
     .valid(Valid::OneOf(&["INFO", "DEBUG", "TRACE"]))
     .ignored(),
@@ -273,7 +272,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "metric.reporters",
         List,
         "org.apache.kafka.common.metrics.JmxReporter",
-        "Classes that carry metrics elsewhere.",
+        "Metrics reporter classes.",
     )
     .valid(Valid::DistinctItems)
     .ignored(),
@@ -281,14 +280,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "max.in.flight.requests.per.connection",
         Int,
         "5",
-        "How many requests may be unanswered on one connection.",
+        "Maximum in-flight requests per connection.",
     )
     .valid(AT_LEAST_1),
     key(
         "key.serializer",
         Class,
         BYTE_ARRAY_SERIALIZER,
-        "The class that makes bytes of keys.",
+        "Key serializer class.",
     )
     .required()
     .high()
@@ -297,7 +296,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "value.serializer",
         Class,
         BYTE_ARRAY_SERIALIZER,
-        "The class that makes bytes of values.",
+        "Value serializer class.",
     )
     .required()
     .high()
@@ -306,7 +305,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "socket.connection.setup.timeout.ms",
         Long,
         "10000",
-        "How long the first attempt to connect may take.",
+        "Initial connection setup timeout.",
     )
     .medium()
     .since(2, 7),
@@ -314,7 +313,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "socket.connection.setup.timeout.max.ms",
         Long,
         "30000",
-        "How long a later attempt to connect may take.",
+        "Maximum connection setup timeout.",
     )
     .medium()
     .since(2, 7)
@@ -323,31 +322,26 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "connections.max.idle.ms",
         Long,
         "540000",
-        "How long an unused connection is kept.",
+        "Idle connection timeout.",
     )
     .medium(),
     key(
         "partitioner.class",
         Class,
         "",
-        "The class that places records; without one, keys are hashed and the rest sticks.",
+        "Partitioner class; by default keys are hashed and null keys are sticky.",
     )
     .null()
     .medium()
     .before(3, 3, DefaultValue::Text(DEFAULT_PARTITIONER)),
-    key(
-        "interceptor.classes",
-        List,
-        "",
-        "Classes that see every record on its way.",
-    )
-    .valid(Valid::DistinctItems)
-    .ignored(),
+    key("interceptor.classes", List, "", "Interceptor classes.")
+        .valid(Valid::DistinctItems)
+        .ignored(),
     key(
         "bootstrap.resolve.timeout.ms",
         Long,
         "0",
-        "How long bootstrap names may take to resolve.",
+        "DNS resolution timeout for bootstrap servers.",
     )
     .valid(AT_LEAST_0)
     .high()
@@ -357,23 +351,23 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "metadata.cluster.check.enable",
         Boolean,
         "true",
-        "Whether answers of another cluster are refused.",
+        "Reject responses from a different cluster.",
     )
     .since(4, 4)
     .ignored(),
-    key("client.rack", String, "", "Where the client stands.").since(4, 4),
+    key("client.rack", String, "", "Client rack.").since(4, 4),
     key(
         "partitioner.rack.aware",
         Boolean,
         "false",
-        "Whether leaders in the client's rack are preferred.",
+        "Prefer leaders in the client's rack.",
     )
     .since(4, 4),
     key(
         "buffer.memory.allocation.strategy",
         String,
         "full",
-        "Whether a batch takes all of its memory at once (internal).",
+        "Batch memory allocation strategy (internal).",
     )
     .valid(Valid::OneOf(&["full", "incremental"]))
     .medium()
@@ -387,20 +381,20 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
         "enable.idempotence",
         Boolean,
         "true",
-        "Whether retries can neither repeat nor reorder records.",
+        "Prevent duplicates and reordering on retry.",
     )
     .before(3, 0, DefaultValue::Text("false")),
     key(
         "transaction.timeout.ms",
         Int,
         "60000",
-        "How long a transaction may stay open before the coordinator aborts it.",
+        "Time before the coordinator aborts an open transaction.",
     ),
     key(
         "transaction.two.phase.commit.enable",
         Boolean,
         "false",
-        "Whether an outside coordinator decides about transactions.",
+        "Allow two-phase commit with an external coordinator.",
     )
     .since(4, 1)
     .checked(),
@@ -408,7 +402,7 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
         "transactional.id",
         String,
         "",
-        "The name under which transactions outlive the process.",
+        "Identifies a transactional producer across restarts.",
     )
     .null()
     .valid(Valid::NonEmpty),
@@ -416,7 +410,7 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
         "metadata.recovery.strategy",
         String,
         "rebootstrap",
-        "What the client does when it can reach no broker that it knows.",
+        "Recovery strategy when no known broker is reachable.",
     )
     .valid(Valid::OneOfIgnoringCase(&["REBOOTSTRAP", "NONE"]))
     .since(3, 8)
@@ -425,7 +419,7 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
         "metadata.recovery.rebootstrap.trigger.ms",
         Long,
         "300000",
-        "How long metadata may fail to arrive before the client starts from bootstrap.servers.",
+        "Time without metadata before the client rebootstraps.",
     )
     .valid(AT_LEAST_0)
     .since(4, 0),
@@ -433,7 +427,7 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
         "config.providers",
         List,
         "",
-        "Names of sources that values can be fetched from.",
+        "Configuration provider names.",
     )
     .valid(Valid::DistinctItems)
     .since(4, 2)

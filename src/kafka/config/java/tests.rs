@@ -150,8 +150,8 @@ fn a_backoff_above_its_maximum_is_constantly_the_maximum() {
     assert_eq!(
         notes("4.3.0", config),
         [
-            "retry.backoff.ms: 5000 ms is larger than retry.backoff.max.ms (1000 ms): the wait is \
-          constantly 1000 ms, without jitter"
+            "retry.backoff.ms: 5000 ms exceeds retry.backoff.max.ms, so a constant \
+          1000 ms is used, without jitter"
         ]
     );
     assert_eq!(notes("3.6.0", config), [] as [&str; 0]);
@@ -171,11 +171,11 @@ fn idempotence_nobody_asked_for_gives_way_and_a_note_says_so() {
     assert!(!settings_of("4.3.0", "acks=1").idempotence);
     assert_eq!(
         notes("4.3.0", "acks=1"),
-        ["acks: idempotence is off because acks is 1"]
+        ["acks: idempotence is disabled because acks is 1"]
     );
     assert_eq!(
         notes("4.3.0", "retries=0"),
-        ["retries: idempotence is off because retries is 0"]
+        ["retries: idempotence is disabled because retries is 0"]
     );
 }
 
@@ -308,10 +308,7 @@ fn racks_are_known_since_4_4() {
     assert_eq!(settings.partitioner.preferred_rack.as_deref(), Some("a"));
     assert_eq!(
         notes("4.3.0", aware),
-        [
-            "partitioner.rack.aware: a 4.3.0 client does not know this key and ignores it; it came \
-          with 4.4"
-        ]
+        ["partitioner.rack.aware: ignored by a 4.3.0 client; added in 4.4"]
     );
 }
 
@@ -364,7 +361,7 @@ fn a_partitioner_of_the_application_is_configured_by_its_own_keys() {
     );
     assert_eq!(
         notes("4.3.0", "hot.keys=a"),
-        ["hot.keys: the client does not know this key and ignores it"]
+        ["hot.keys: unknown key, ignored by the client"]
     );
 }
 
@@ -406,7 +403,7 @@ fn removed_partitioners_are_refused_since_4_0_and_noted_before() {
     let uniform = "partitioner.class=org.apache.kafka.clients.producer.UniformStickyPartitioner";
     assert_eq!(
         notes("3.2.0", uniform),
-        ["partitioner.class: clients of 4.0 and later do not have this class and refuse it"]
+        ["partitioner.class: this class was removed in 4.0, and later clients reject it"]
     );
     assert!(notes("3.2.0", "").is_empty());
 }
@@ -447,8 +444,8 @@ fn unknown_keys_are_accepted_and_the_nearest_known_one_is_named() {
     assert_eq!(
         notes("4.3.0", "linger.mss=20;my.own=1"),
         [
-            "linger.mss: the client does not know this key and ignores it; did you mean linger.ms?",
-            "my.own: the client does not know this key and ignores it",
+            "linger.mss: unknown key, ignored by the client; did you mean linger.ms?",
+            "my.own: unknown key, ignored by the client",
         ]
     );
     assert_eq!(settings_of("4.3.0", "linger.mss=20").linger_ms, 5);

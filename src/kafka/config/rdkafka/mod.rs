@@ -197,7 +197,7 @@ fn half_read(name: &str, value: &super::grammar::Value, rest: &str) -> Note {
         super::grammar::Value::Integer(number) => number.to_string(),
         _ => String::new(),
     };
-    let text = format!("the client reads {number}, and ignores the '{rest}' behind it");
+    let text = format!("the client parses {number} and ignores the trailing '{rest}'");
     Note::new(name, NoteKind::Changed, text)
 }
 

@@ -139,7 +139,7 @@ fn transactions_need_idempotence(values: &Values, outcome: &mut Outcome) {
     };
     outcome.note(
         TRANSACTIONAL_ID,
-        "idempotence is on, because transactions need it".to_owned(),
+        "idempotence is enabled because transactions require it".to_owned(),
     );
 }
 
@@ -200,7 +200,8 @@ fn sticking_follows_linger(values: &Values, linger_ms: Option<f64>, outcome: &mu
     outcome.settings.sticky_linger_ms = sticky_ms;
     if sticky_ms == 0 {
         let text = format!(
-            "{STICKY_LINGER} is not set and follows: keyless messages do not stick to a partition"
+            "{STICKY_LINGER} is unset and defaults to 2 * linger.ms: null-key messages do not \
+             stick to a partition"
         );
         outcome.note(LINGER, text);
     }
@@ -226,7 +227,7 @@ fn connections(values: &Values, outcome: &mut Outcome) {
     let brokers = values.text(BOOTSTRAP).unwrap_or_default();
     if !values.is_set(MAX_IDLE) && brokers.to_ascii_lowercase().contains("azure") {
         settings.connections.idle_max_ms = Some(IDLE_ON_AZURE_MAX_MS);
-        let text = format!("{MAX_IDLE} is {IDLE_ON_AZURE_MAX_MS}, because this looks like Azure");
+        let text = format!("{MAX_IDLE} defaults to {IDLE_ON_AZURE_MAX_MS} for Azure endpoints");
         outcome.note(BOOTSTRAP, text);
     }
     if is_inverted && values.are_read(&[RECONNECT_BACKOFF, RECONNECT_BACKOFF_MAX]) {
@@ -271,7 +272,7 @@ fn linger_within_timeout(values: &Values, linger_ms: Option<f64>, outcome: &mut 
     };
     let cut_ms = timeout_ms as f64 - LINGER_BELOW_TIMEOUT_MS;
     outcome.settings.linger_us = effective::linger_us(cut_ms);
-    let text = format!("{LINGER} is not set and gives way: it is {cut_ms}");
+    let text = format!("{LINGER} is unset and is lowered to {cut_ms}");
     outcome.note(MESSAGE_TIMEOUT, text);
 }
 
@@ -337,7 +338,7 @@ fn warnings(values: &Values, outcome: &mut Outcome) {
         ..
     } = outcome.settings;
     let cut = |first_ms| {
-        format!("{first_ms} ms is larger than {RETRY_BACKOFF_MAX} ({max_ms} ms), which is the wait")
+        format!("{first_ms} ms exceeds {RETRY_BACKOFF_MAX}, so the backoff is {max_ms} ms")
     };
     if !values.are_read(&[RETRY_BACKOFF, RETRY_BACKOFF_MAX, FAST_REFRESH]) {
         return;
@@ -351,11 +352,13 @@ fn warnings(values: &Values, outcome: &mut Outcome) {
     // A transaction's coordinator already counts as a broker.
     let has_addresses = values.text(BOOTSTRAP).is_some() || outcome.is_transactional();
     if values.is_set(BOOTSTRAP) && !has_addresses {
-        let text = "no addresses: the client would never connect; the simulated one does";
+        let text =
+            "no bootstrap servers: a real client would never connect, but the simulated one does";
         outcome.warn(BOOTSTRAP, text.to_owned());
     }
     if let RequiredAcks::Refused(acks) = outcome.settings.acks {
-        let text = format!("brokers refuse {acks} (INVALID_REQUIRED_ACKS); the client does not");
+        let text =
+            format!("the client accepts {acks}, but brokers reject it with INVALID_REQUIRED_ACKS");
         outcome.note(ACKS, text);
     }
 }

@@ -99,7 +99,7 @@ fn a_unit_behind_a_number_is_ignored_as_the_client_does_but_not_silently() {
     assert_eq!(settings("batch.size=16k").batch_size_bytes, 16);
     assert_eq!(
         notes("batch.size=16k"),
-        ["batch.size: the client reads 16, and ignores the 'k' behind it"]
+        ["batch.size: the client parses 16 and ignores the trailing 'k'"]
     );
     assert_eq!(notes("linger.ms=7.5"), [] as [&str; 0]);
 }
@@ -212,7 +212,7 @@ fn acks_that_every_broker_refuses_are_noted() {
     assert_eq!(settings("acks=2").acks, RequiredAcks::Refused(2));
     assert_eq!(
         notes("acks=2"),
-        ["acks: brokers refuse 2 (INVALID_REQUIRED_ACKS); the client does not"]
+        ["acks: the client accepts 2, but brokers reject it with INVALID_REQUIRED_ACKS"]
     );
 }
 

@@ -46,16 +46,15 @@ const DEBUG_CONTEXTS: &[&str] = &[
 
 /// Properties of the client itself.
 pub(in super::super) const CLIENT: &[Property] = &[
-    Property::words(
-        "builtin.features",
-        FEATURES,
-        "Features that the build must have.",
-    )
-    .ignored(),
-    Property::text("client.id", "rdkafka", "The name that brokers see."),
+    Property::words("builtin.features", FEATURES, "Required built-in features.").ignored(),
+    Property::text(
+        "client.id",
+        "rdkafka",
+        "Client id for logs, metrics and quotas.",
+    ),
     Property::optional(
         "metadata.broker.list",
-        "Addresses to learn the cluster from, as host or host:port.",
+        "Bootstrap brokers, as host or host:port.",
     )
     .high()
     .checked()
@@ -64,21 +63,21 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "message.max.bytes",
         (1000, 1_000_000_000),
         "1000000",
-        "The largest message, and another limit on a batch.",
+        "Maximum message size; also limits batch size.",
     )
     .medium(),
     Property::integer(
         "message.copy.max.bytes",
         (0, 1_000_000_000),
         "65535",
-        "Messages up to this are copied into requests.",
+        "Maximum size of a message copied into the request buffer.",
     )
     .ignored(),
     Property::integer(
         "receive.message.max.bytes",
         (1000, 2_147_483_647),
         "100000000",
-        "The largest answer that is taken.",
+        "Maximum response size.",
     )
     .medium()
     .ignored(),
@@ -86,280 +85,257 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "max.in.flight.requests.per.connection",
         (1, 1_000_000),
         "1000000",
-        "Requests that may wait for an answer on one connection.",
+        "Maximum in-flight requests per connection.",
     )
     .alias(&["max.in.flight"]),
     Property::word(
         "metadata.recovery.strategy",
         &["none", "rebootstrap"],
         "rebootstrap",
-        "What happens when no known broker can be reached.",
+        "Recovery strategy when no known broker is reachable.",
     ),
     Property::integer(
         "metadata.recovery.rebootstrap.trigger.ms",
         (0, 2_147_483_647),
         "300000",
-        "How long metadata may fail before the client starts over.",
+        "Time without metadata before the client rebootstraps.",
     )
     .ignored(),
     Property::integer(
         "topic.metadata.refresh.interval.ms",
         (-1, 3_600_000),
         "300000",
-        "How often metadata is asked for; -1 is only on demand.",
+        "Metadata refresh interval; -1 refreshes only on demand.",
     ),
     Property::integer(
         "metadata.max.age.ms",
         (1, 86_400_000),
         "900000",
-        "How long metadata is believed; three refresh intervals where it is not set.",
+        "Metadata cache lifetime; defaults to three refresh intervals.",
     )
     .ignored(),
     Property::integer(
         "topic.metadata.refresh.fast.interval.ms",
         (1, 60_000),
         "100",
-        "The first wait between questions for a lost leader.",
+        "Initial metadata refresh interval after losing a leader.",
     ),
     Property::integer(
         "topic.metadata.refresh.fast.cnt",
         (0, 1000),
         "10",
-        "Without effect.",
+        "Has no effect.",
     )
     .deprecated(),
     Property::flag(
         "topic.metadata.refresh.sparse",
         "true",
-        "Whether metadata is asked for only of topics in use.",
+        "Request metadata only for topics in use.",
     )
     .ignored(),
     Property::integer(
         "topic.metadata.propagation.max.ms",
         (0, 3_600_000),
         "30000",
-        "For how long after its first use a topic may be unknown.",
+        "Time to wait for an unknown topic to appear in metadata.",
     ),
-    Property::optional(
-        "topic.blacklist",
-        "Patterns of topics to be taken for missing.",
-    )
-    .ignored(),
-    Property::words(
-        "debug",
-        DEBUG_CONTEXTS,
-        "What is written to the log in detail.",
-    )
-    .medium()
-    .ignored(),
+    Property::optional("topic.blacklist", "Topic patterns to ignore in metadata.").ignored(),
+    Property::words("debug", DEBUG_CONTEXTS, "Debug contexts to log.")
+        .medium()
+        .ignored(),
     Property::integer(
         "socket.timeout.ms",
         (10, 300_000),
         "60000",
-        "How long an answer may take.",
+        "Request timeout.",
     ),
     Property::integer(
         "socket.blocking.max.ms",
         (1, 60_000),
         "1000",
-        "Without effect.",
+        "Has no effect.",
     )
     .deprecated(),
     Property::integer(
         "socket.send.buffer.bytes",
         (0, 100_000_000),
         "0",
-        "The send buffer of a socket; 0 is the system's.",
+        "Socket send buffer size; 0 uses the OS default.",
     )
     .ignored(),
     Property::integer(
         "socket.receive.buffer.bytes",
         (0, 100_000_000),
         "0",
-        "The receive buffer of a socket; 0 is the system's.",
+        "Socket receive buffer size; 0 uses the OS default.",
     )
     .ignored(),
-    Property::flag(
-        "socket.keepalive.enable",
-        "false",
-        "Whether TCP asks idle connections for a sign of life.",
-    )
-    .ignored(),
-    Property::flag(
-        "socket.nagle.disable",
-        "true",
-        "Whether TCP sends small packets at once.",
-    )
-    .ignored(),
+    Property::flag("socket.keepalive.enable", "false", "Enable TCP keepalive.").ignored(),
+    Property::flag("socket.nagle.disable", "true", "Disable Nagle's algorithm.").ignored(),
     Property::integer(
         "socket.max.fails",
         (0, 1_000_000),
         "1",
-        "Requests that may time out before the connection closes; 0 is any number.",
+        "Request failures before disconnecting; 0 is unlimited.",
     ),
     Property::integer(
         "broker.address.ttl",
         (0, 86_400_000),
         "1000",
-        "How long a resolved address is used.",
+        "DNS cache lifetime for broker addresses.",
     )
     .ignored(),
     Property::word(
         "broker.address.family",
         &["any", "v4", "v6"],
         "any",
-        "Which addresses are used.",
+        "Allowed IP address families.",
     )
     .ignored(),
     Property::integer(
         "socket.connection.setup.timeout.ms",
         (1000, 2_147_483_647),
         "30000",
-        "How long connecting may take.",
+        "Connection setup timeout.",
     )
     .medium(),
     Property::integer(
         "connections.max.idle.ms",
         (0, 2_147_483_647),
         "0",
-        "How long a connection may be idle; 0 is for ever.",
+        "Idle connection timeout; 0 disables it.",
     )
     .medium(),
     Property::integer(
         "reconnect.backoff.jitter.ms",
         (0, 3_600_000),
         "0",
-        "Without effect.",
+        "Has no effect.",
     )
     .deprecated(),
     Property::integer(
         "reconnect.backoff.ms",
         (0, 3_600_000),
         "100",
-        "The first wait before a broker is connected to again.",
+        "Initial reconnect backoff.",
     )
     .medium(),
     Property::integer(
         "reconnect.backoff.max.ms",
         (0, 3_600_000),
         "10000",
-        "The longest wait before a broker is connected to again.",
+        "Maximum reconnect backoff.",
     )
     .medium(),
     Property::integer(
         "statistics.interval.ms",
         (0, 86_400_000),
         "0",
-        "How often statistics are given; 0 is never.",
+        "Statistics interval; 0 disables statistics.",
     )
     .high(),
     Property::integer(
         "enabled_events",
         (0, 2_147_483_647),
         "0",
-        "Which events are given instead of callbacks.",
+        "Event types delivered through the event API.",
     )
     .ignored(),
-    Property::integer("log_level", (0, 7), "6", "How much is logged.").ignored(),
-    Property::flag("log.queue", "false", "Whether log lines wait to be polled.").ignored(),
+    Property::integer("log_level", (0, 7), "6", "Log level.").ignored(),
+    Property::flag("log.queue", "false", "Queue log messages for polling.").ignored(),
     Property::flag(
         "log.thread.name",
         "true",
-        "Whether log lines name their thread.",
+        "Include the thread name in log messages.",
     )
     .ignored(),
     Property::flag(
         "enable.random.seed",
         "true",
-        "Whether random numbers differ from run to run.",
+        "Seed the random number generator at startup.",
     )
     .ignored(),
-    Property::flag(
-        "log.connection.close",
-        "true",
-        "Whether closed connections are logged.",
-    )
-    .ignored(),
+    Property::flag("log.connection.close", "true", "Log broker disconnects.").ignored(),
     Property::integer(
         "internal.termination.signal",
         (0, 128),
         "0",
-        "A signal that ends the client's threads sooner.",
+        "Signal used to stop client threads quickly.",
     )
     .ignored(),
-    Property::flag(
-        "api.version.request",
-        "true",
-        "Whether brokers are asked for their versions.",
-    )
-    .high()
-    .deprecated(),
+    Property::flag("api.version.request", "true", "Send ApiVersions requests.")
+        .high()
+        .deprecated(),
     Property::integer(
         "api.version.request.timeout.ms",
         (1, 300_000),
         "10000",
-        "How long the answer about versions may take.",
+        "ApiVersions request timeout.",
     )
     .ignored(),
     Property::integer(
         "api.version.fallback.ms",
         (0, 604_800_000),
         "0",
-        "How long a version is guessed where the question failed.",
+        "Time to use the fallback version after ApiVersions fails.",
     )
     .medium()
     .deprecated(),
     Property::text(
         "broker.version.fallback",
         "0.10.0",
-        "The version that is guessed then.",
+        "Broker version assumed when ApiVersions fails.",
     )
     .medium()
     .deprecated(),
     Property::flag(
         "allow.auto.create.topics",
         "true",
-        "Whether a question for a missing topic makes it.",
+        "Allow automatic topic creation.",
     )
     .ignored(),
     Property::flag(
         "enable_sasl_queue",
         "false",
-        "Whether logins are refreshed by their own queue.",
+        "Use a separate queue for SASL refresh callbacks.",
     )
     .ignored(),
     Property::flag(
         "enable.sparse.connections",
         "true",
-        "Whether connections are made only when they are needed.",
+        "Connect to brokers only when needed.",
     )
     .ignored(),
     Property::integer(
         "metadata.request.timeout.ms",
         (10, 900_000),
         "10",
-        "Without effect.",
+        "Has no effect.",
     )
     .deprecated(),
     Property::text(
         "client.software.name",
         "librdkafka",
-        "The name that brokers log.",
+        "Client software name reported to brokers.",
     )
     .ignored(),
-    Property::optional("client.software.version", "The version that brokers log.").ignored(),
+    Property::optional(
+        "client.software.version",
+        "Client software version reported to brokers.",
+    )
+    .ignored(),
     Property::integer(
         "test.mock.num.brokers",
         (0, 10_000),
         "0",
-        "Brokers of a mock cluster.",
+        "Number of mock brokers.",
     )
     .ignored(),
     Property::integer(
         "test.mock.broker.rtt",
         (0, 3_600_000),
         "0",
-        "The distance to them.",
+        "Round-trip time to mock brokers.",
     )
     .ignored(),
 ];

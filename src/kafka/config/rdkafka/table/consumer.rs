@@ -4,112 +4,111 @@ use super::super::property::{Property, Standing};
 
 /// Properties of consumers, and `client.rack`, which stands among them.
 pub(in super::super) const CONSUMER: &[Property] = &[
-    Property::optional("group.id", "The name of a consumer's group.").consumer(),
-    Property::optional("group.instance.id", "The name of a static member.").consumer(),
+    Property::optional("group.id", "Consumer group id.").consumer(),
+    Property::optional(
+        "group.instance.id",
+        "Instance id for static group membership.",
+    )
+    .consumer(),
     Property::text(
         "partition.assignment.strategy",
         "range,roundrobin",
-        "How partitions are shared out.",
+        "Partition assignors, in order of preference.",
     )
     .consumer(),
     Property::integer(
         "session.timeout.ms",
         (1, 3_600_000),
         "45000",
-        "How long a member may be silent.",
+        "Time without a heartbeat before a member is removed.",
     )
     .consumer(),
     Property::integer(
         "heartbeat.interval.ms",
         (1, 3_600_000),
         "3000",
-        "How often a member shows that it lives.",
+        "Interval between group heartbeats.",
     )
     .consumer(),
-    Property::text(
-        "group.protocol.type",
-        "consumer",
-        "What kind of group it is.",
-    )
-    .consumer(),
+    Property::text("group.protocol.type", "consumer", "Group protocol type.").consumer(),
     Property::word(
         "group.protocol",
         &["classic", "consumer"],
         "classic",
-        "How a group agrees.",
+        "Group protocol: classic or consumer.",
     )
     .consumer(),
     Property::optional(
         "group.remote.assignor",
-        "Who shares out partitions at the broker.",
+        "Server-side assignor for the consumer protocol.",
     )
     .consumer(),
     Property::integer(
         "coordinator.query.interval.ms",
         (1, 3_600_000),
         "600000",
-        "How often the coordinator is asked for.",
+        "Interval between coordinator lookups.",
     )
     .consumer(),
     Property::integer(
         "max.poll.interval.ms",
         (1, 86_400_000),
         "300000",
-        "How long a member may not poll.",
+        "Maximum time between poll() calls.",
     )
     .consumer(),
     Property::flag(
         "enable.auto.commit",
         "true",
-        "Whether positions are committed in the background.",
+        "Commit offsets automatically.",
     )
     .consumer(),
     Property::integer(
         "auto.commit.interval.ms",
         (0, 86_400_000),
         "5000",
-        "How often positions are committed.",
+        "Interval between automatic offset commits.",
     )
     .consumer(),
     Property::flag(
         "enable.auto.offset.store",
         "true",
-        "Whether the last message's position is kept for that.",
+        "Store the last consumed offset automatically.",
     )
     .consumer(),
     Property::integer(
         "queued.min.messages",
         (1, 10_000_000),
         "100000",
-        "Messages to have in advance.",
+        "Minimum messages to prefetch.",
     )
     .consumer(),
     Property::integer(
         "queued.max.messages.kbytes",
         (1, 2_097_151),
         "65536",
-        "Kilobytes to have in advance.",
+        "Maximum kilobytes to prefetch.",
     )
     .consumer(),
     Property::integer(
         "fetch.wait.max.ms",
         (0, 300_000),
         "500",
-        "How long a broker waits for data.",
+        "Maximum time a fetch waits for fetch.min.bytes.",
     )
     .consumer(),
     Property::integer(
         "fetch.queue.backoff.ms",
         (0, 300_000),
         "1000",
-        "How long fetching pauses with a full queue.",
+        "Fetch backoff when the local queue is full.",
     )
     .consumer(),
     Property::integer(
         "fetch.message.max.bytes",
         (1, 1_000_000_000),
         "1048576",
-        "Bytes to fetch of a partition.",
+        "Maximum bytes per partition in a fetch response.",
     )
     .consumer()
     .alias(&["max.partition.fetch.bytes"]),
@@ -117,28 +116,28 @@ pub(in super::super) const CONSUMER: &[Property] = &[
         "fetch.max.bytes",
         (0, 2_147_483_135),
         "52428800",
-        "Bytes to fetch at once.",
+        "Maximum bytes in a fetch response.",
     )
     .consumer(),
     Property::integer(
         "fetch.min.bytes",
         (0, 2_147_483_647),
         "1",
-        "Bytes that a broker waits for.",
+        "Minimum bytes in a fetch response.",
     )
     .consumer(),
     Property::integer(
         "fetch.error.backoff.ms",
         (0, 300_000),
         "500",
-        "How long fetching pauses after an error.",
+        "Fetch backoff after an error.",
     )
     .consumer(),
     Property::word(
         "offset.store.method",
         &["none", "file", "broker"],
         "broker",
-        "Where positions are kept.",
+        "Offset storage method.",
     )
     .consumer()
     .standing(Standing::Deprecated),
@@ -146,33 +145,33 @@ pub(in super::super) const CONSUMER: &[Property] = &[
         "isolation.level",
         &["read_uncommitted", "read_committed"],
         "read_committed",
-        "Whether open transactions are seen.",
+        "Whether uncommitted transactional records are consumed.",
     )
     .consumer(),
     Property::flag(
         "enable.partition.eof",
         "false",
-        "Whether a partition's end is told.",
+        "Emit an event at the end of a partition.",
     )
     .consumer(),
-    Property::flag("check.crcs", "false", "Whether checksums are checked.").consumer(),
+    Property::flag("check.crcs", "false", "Verify the CRC of consumed records.").consumer(),
     Property::text(
         "client.rack",
         "",
-        "Where the client stands; only consumers look at it.",
+        "Client rack, for fetching from a nearby replica.",
     )
     .ignored(),
     Property::integer(
         "max.poll.records",
         (1, 2_147_483_647),
         "500",
-        "Records that one poll gives.",
+        "Maximum records returned by one poll().",
     )
     .consumer(),
     Property::text(
         "share.acknowledgement.mode",
         "implicit",
-        "How a share group acknowledges.",
+        "Share group acknowledgement mode.",
     )
     .consumer(),
 ];

@@ -53,16 +53,16 @@ pub(super) const JAVA_KEYS: &[(&str, &str)] = &[
     ),
     (
         "max.block.ms",
-        "librdkafka never waits for room: a full queue refuses at once (_QUEUE_FULL)",
+        "librdkafka does not block by default: a full queue returns _QUEUE_FULL",
     ),
-    ("max.request.size", "librdkafka has message.max.bytes"),
+    ("max.request.size", "librdkafka uses message.max.bytes"),
     (
         "partitioner.class",
-        "librdkafka has partitioner, such as murmur2_random",
+        "librdkafka uses partitioner, such as murmur2_random",
     ),
     (
         "partitioner.ignore.keys",
-        "librdkafka has partitioner=random",
+        "librdkafka uses partitioner=random",
     ),
     (
         "key.serializer",
@@ -72,23 +72,29 @@ pub(super) const JAVA_KEYS: &[(&str, &str)] = &[
         "value.serializer",
         "librdkafka takes bytes: there are no serializers",
     ),
-    ("compression.gzip.level", "librdkafka has compression.level"),
-    ("compression.lz4.level", "librdkafka has compression.level"),
-    ("compression.zstd.level", "librdkafka has compression.level"),
+    (
+        "compression.gzip.level",
+        "librdkafka uses compression.level",
+    ),
+    ("compression.lz4.level", "librdkafka uses compression.level"),
+    (
+        "compression.zstd.level",
+        "librdkafka uses compression.level",
+    ),
     (
         "socket.connection.setup.timeout.max.ms",
-        "librdkafka has socket.connection.setup.timeout.ms alone",
+        "librdkafka has only socket.connection.setup.timeout.ms",
     ),
     (
         "send.buffer.bytes",
-        "librdkafka has socket.send.buffer.bytes",
+        "librdkafka uses socket.send.buffer.bytes",
     ),
     (
         "receive.buffer.bytes",
-        "librdkafka has socket.receive.buffer.bytes",
+        "librdkafka uses socket.receive.buffer.bytes",
     ),
     (
         "metadata.max.idle.ms",
-        "librdkafka forgets topics by metadata.max.age.ms",
+        "librdkafka expires topic metadata after metadata.max.age.ms",
     ),
 ];

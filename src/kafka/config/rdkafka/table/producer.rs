@@ -20,7 +20,7 @@ const PARTITIONERS: [&str; 7] = {
 pub(in super::super) const PRODUCER: &[Property] = &[
     Property::optional(
         "transactional.id",
-        "The name under which transactions survive a restart.",
+        "Identifies a transactional producer across restarts.",
     )
     .producer()
     .high(),
@@ -28,21 +28,21 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "transaction.timeout.ms",
         (1000, 2_147_483_647),
         "60000",
-        "How long a transaction may stay open.",
+        "Time before the coordinator aborts an open transaction.",
     )
     .producer()
     .medium(),
     Property::flag(
         "enable.idempotence",
         "false",
-        "Whether retries are told from new messages.",
+        "Prevent duplicates and reordering on retry.",
     )
     .producer()
     .high(),
     Property::flag(
         "enable.gapless.guarantee",
         "false",
-        "Whether a gap in a partition's messages is fatal.",
+        "Treat a gap in the message sequence as fatal.",
     )
     .producer()
     .standing(Standing::Experimental),
@@ -50,7 +50,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "queue.buffering.max.messages",
         (0, 2_147_483_647),
         "100000",
-        "Messages that may wait in the client; 0 is any number.",
+        "Maximum queued messages; 0 is unlimited.",
     )
     .producer()
     .high(),
@@ -58,7 +58,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "queue.buffering.max.kbytes",
         (1, 2_147_483_647),
         "1048576",
-        "Kilobytes of values that may wait in the client.",
+        "Maximum kilobytes of queued values.",
     )
     .producer()
     .high(),
@@ -66,7 +66,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "queue.buffering.max.ms",
         (0.0, 900_000.0),
         "5",
-        "How long a message waits for others.",
+        "Time to wait for more records before sending a batch.",
     )
     .producer()
     .high()
@@ -75,7 +75,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "message.send.max.retries",
         (0, 2_147_483_647),
         "2147483647",
-        "How often a message is sent again.",
+        "Maximum retries after a retriable error.",
     )
     .producer()
     .high()
@@ -84,28 +84,28 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "retry.backoff.ms",
         (1, 300_000),
         "100",
-        "The first wait before a message is sent again.",
+        "Initial retry backoff.",
     )
     .medium(),
     Property::integer(
         "retry.backoff.max.ms",
         (1, 300_000),
         "1000",
-        "The longest wait before a message is sent again.",
+        "Maximum retry backoff.",
     )
     .medium(),
     Property::integer(
         "queue.buffering.backpressure.threshold",
         (1, 1_000_000),
         "1",
-        "Requests that may wait for a broker's socket.",
+        "Unsent requests per broker at which batching pauses.",
     )
     .producer(),
     Property::word(
         "compression.codec",
         CODECS,
         "none",
-        "How batches are compressed.",
+        "Batch compression codec.",
     )
     .producer()
     .medium()
@@ -114,7 +114,7 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "batch.num.messages",
         (1, 1_000_000),
         "10000",
-        "The most messages of a batch.",
+        "Maximum messages per batch.",
     )
     .producer()
     .medium(),
@@ -122,21 +122,21 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "batch.size",
         (1, 2_147_483_647),
         "1000000",
-        "The most bytes of a batch.",
+        "Maximum batch size in bytes.",
     )
     .producer()
     .medium(),
     Property::flag(
         "delivery.report.only.error",
         "false",
-        "Whether only failed messages are reported.",
+        "Emit delivery reports only for failures.",
     )
     .producer(),
     Property::integer(
         "sticky.partitioning.linger.ms",
         (0, 900_000),
         "10",
-        "How long keyless messages stay with a partition; twice the linger where it is not set.",
+        "Time null-key messages stick to a partition; defaults to twice linger.ms.",
     )
     .producer(),
     Property::word(
@@ -146,13 +146,13 @@ pub(in super::super) const PRODUCER: &[Property] = &[
             "resolve_canonical_bootstrap_servers_only",
         ],
         "use_all_dns_ips",
-        "How a name with several addresses is used.",
+        "DNS lookup mode for broker hostnames.",
     )
     .ignored(),
     Property::flag(
         "enable.metrics.push",
         "true",
-        "Whether brokers may ask for metrics.",
+        "Push client metrics to the cluster.",
     )
     .ignored(),
 ];
@@ -163,7 +163,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "request.required.acks",
         (-1, 1000),
         "-1",
-        "Whose append is waited for: none (0), the leader's (1) or all (-1).",
+        "Required acknowledgements: none (0), leader (1) or all ISR (-1).",
     )
     .producer()
     .topic()
@@ -173,7 +173,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "request.timeout.ms",
         (1, 900_000),
         "30000",
-        "How long a broker waits for its replicas.",
+        "Time the leader waits for replica acknowledgements.",
     )
     .producer()
     .topic()
@@ -182,7 +182,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "message.timeout.ms",
         (0, 2_147_483_647),
         "300000",
-        "How long a message may take in all; 0 is for ever.",
+        "Delivery timeout, including retries; 0 is unlimited.",
     )
     .producer()
     .topic()
@@ -192,20 +192,20 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "queuing.strategy",
         &["fifo", "lifo"],
         "fifo",
-        "Which message of a partition goes first.",
+        "Queue order: fifo or lifo.",
     )
     .producer()
     .topic()
     .standing(Standing::DeprecatedAndExperimental)
     .ignored(),
-    Property::flag("produce.offset.report", "false", "Without effect.")
+    Property::flag("produce.offset.report", "false", "Has no effect.")
         .producer()
         .topic()
         .deprecated(),
     Property::text(
         "partitioner",
         "consistent_random",
-        "How a message finds its partition.",
+        "Partitioner that assigns messages to partitions.",
     )
     .producer()
     .topic()
@@ -215,7 +215,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "compression.level",
         (-1, 12),
         "-1",
-        "How hard the codec tries; -1 is its own choice.",
+        "Compression level; -1 uses the codec's default.",
     )
     .producer()
     .topic()
@@ -223,7 +223,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
     Property::flag(
         "auto.commit.enable",
         "true",
-        "Whether positions are committed in the background.",
+        "Commit offsets automatically.",
     )
     .consumer()
     .topic()
@@ -240,7 +240,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
             "error",
         ],
         "largest",
-        "Where reading starts without a position.",
+        "Start position when there is no valid committed offset.",
     )
     .consumer()
     .topic()
@@ -248,7 +248,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
     Property::text(
         "offset.store.path",
         ".",
-        "Where positions are kept in files.",
+        "Path for file-based offset storage.",
     )
     .consumer()
     .topic()
@@ -257,7 +257,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "offset.store.sync.interval.ms",
         (-1, 86_400_000),
         "-1",
-        "How often those files are synced.",
+        "Fsync interval of the offset file.",
     )
     .consumer()
     .topic()
@@ -266,7 +266,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "consume.callback.max.messages",
         (0, 1_000_000),
         "0",
-        "Messages that one call hands out.",
+        "Maximum messages per consume callback call.",
     )
     .consumer()
     .topic(),
