@@ -1,22 +1,27 @@
-//! The swarm: random clusters, clients, loads and faults, and what must hold in all of them.
+//! The swarm: checks invariants on random clusters, clients, loads and faults.
 //!
-//! A seed draws a [`Plan`], which is a scenario file; the file is loaded as any other, run in
-//! random slices, and checked against the logs and what the producers were told. A plan that
-//! breaks an invariant is made smaller, until only the faults that matter are left.
+//! A seed generates a [`Plan`], which is a scenario file. The file is loaded, run in random slices,
+//! and checked against the logs and the producers' delivery results. A plan that violates an
+//! invariant is minimized to the faults that cause the violation.
 //!
-//! Invariants: the same seed is the same plan and the same verdict; what is checked never reads
-//! the bookkeeping that it checks.
+//! The same seed always gives the same plan and verdict. No check reads the bookkeeping that it
+//! verifies.
 
 mod audit;
 mod check;
 mod consumers;
+mod delivery;
 mod drive;
+mod exemption;
 mod fuzz;
 mod generate;
+mod invariant;
 mod plan;
 mod progress;
 mod rng;
 mod shrink;
+#[cfg(test)]
+mod tests;
 mod transactions;
 mod watch;
 
@@ -27,33 +32,39 @@ use crate::scenario::{self, Overrides, Paint, Scenario, Source};
 use crate::sim::extension::Setup;
 
 use check::Ending;
-pub use check::{Broken, Invariant};
+use exemption::Coverage;
+pub(crate) use exemption::exemptions_help;
 pub use fuzz::{Request, run};
 pub use generate::draw;
+pub use invariant::{Broken, Invariant};
 pub use plan::{Episode, HEALED_MS, Part, Piece, Plan, Step};
 pub use shrink::{RUNS_MAX, Shrunk, shrink};
 
-/// What a run came to.
+/// The result of checking one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// Everything that does not hold.
+    /// The violations found.
     pub broken: Vec<Broken>,
     /// Records that were sent.
     pub records: u64,
-    /// What became of them, over all producers, in words and numbers.
+    /// Record counts by outcome, over all producers.
     pub fates: Vec<(&'static str, u64)>,
-    /// The digest of the run; nothing where it came to no end.
+    /// The digest of the run, if it finished.
     pub digest: Option<u64>,
 }
 
-/// Draws the plan of a seed, runs it and checks it.
+/// Generates, runs and checks the plan for a seed.
 pub fn judge(seed: u64) -> Verdict {
     judge_plan(&draw(seed))
 }
 
 /// Runs a plan and checks it.
 pub fn judge_plan(plan: &Plan) -> Verdict {
-    let text = plan.toml("What does chance find?", "");
+    run_plan(plan).0
+}
+
+fn run_plan(plan: &Plan) -> (Verdict, Coverage) {
+    let text = plan.toml("Do the invariants hold under random faults?", "");
     let source = Source::Text {
         name: format!("swarm-{}", plan.seed),
         text,
@@ -70,17 +81,21 @@ pub fn judge_plan(plan: &Plan) -> Verdict {
 /// Runs a scenario and checks it. Whether it drains is checked where all loads end by themselves
 /// and no broker or link is down at the end.
 pub fn judge_scenario(scenario: &Scenario) -> Verdict {
-    judge_run(&Arc::clone(&scenario.config).into(), Ending::Open)
+    judge_run(&Arc::clone(&scenario.config).into(), Ending::Open).0
 }
 
-fn judge_run(setup: &Setup, ending: Ending) -> Verdict {
-    let judged = catch_unwind(AssertUnwindSafe(|| {
-        let run = drive::observe(setup, setup.config.seed);
-        let mut broken = check::check(&run, ending);
-        broken.extend(drive::replay(setup, &run));
-        verdict(&run, broken)
-    }));
-    judged.unwrap_or_else(|panic| {
+fn judge_run(setup: &Setup, ending: Ending) -> (Verdict, Coverage) {
+    catch_panic(|| judge_observed(setup, &drive::observe(setup, setup.config.seed), ending))
+}
+
+fn judge_observed(setup: &Setup, run: &drive::Observed, ending: Ending) -> (Verdict, Coverage) {
+    let (mut broken, coverage) = check::check(run, ending);
+    broken.extend(drive::replay(setup, run));
+    (verdict(run, broken), coverage)
+}
+
+fn catch_panic(judge: impl FnOnce() -> (Verdict, Coverage)) -> (Verdict, Coverage) {
+    catch_unwind(AssertUnwindSafe(judge)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
         failed(Broken {
@@ -93,12 +108,12 @@ fn judge_run(setup: &Setup, ending: Ending) -> Verdict {
 fn verdict(run: &drive::Observed, broken: Vec<Broken>) -> Verdict {
     let simulation = &run.simulation;
     let producers = (0..simulation.config().producers.len())
-        .map(|place| crate::sim::ids::ProducerIndex(place as u16));
+        .map(|index| crate::sim::ids::ProducerIndex(index as u16));
     let mut fates: Vec<(&'static str, u64)> = Vec::new();
     let mut records = 0;
     for producer in producers {
         records += simulation.producer_totals(producer).records_sent;
-        for (what, count) in check::summary(run.census.of(producer)) {
+        for (what, count) in check::summary(run.audit.of(producer)) {
             match fates.iter_mut().find(|(known, _)| *known == what) {
                 Some((_, sum)) => *sum += count,
                 None => fates.push((what, count)),
@@ -113,11 +128,12 @@ fn verdict(run: &drive::Observed, broken: Vec<Broken>) -> Verdict {
     }
 }
 
-fn failed(broken: Broken) -> Verdict {
-    Verdict {
+fn failed(broken: Broken) -> (Verdict, Coverage) {
+    let verdict = Verdict {
         broken: vec![broken],
         records: 0,
         fates: Vec::new(),
         digest: None,
-    }
+    };
+    (verdict, Coverage::default())
 }

@@ -1,6 +1,6 @@
-//! Random clusters, clients, loads and faults: what must hold in all of them.
+//! Invariants on random clusters, clients, loads and faults.
 //!
-//! `kdrill swarm --runs N --seed S` runs the same for as long as somebody likes.
+//! `kdrill swarm --runs N --seed S` runs the same checks on more seeds.
 
 use std::fs;
 use std::path::Path;
@@ -39,9 +39,9 @@ fn judged() -> Vec<(u64, Verdict)> {
     verdicts.into_inner().unwrap_or_default()
 }
 
-/// Shrunk runs that once broke a promise, each for another reason.
+/// Minimized runs that each exposed a different bug.
 #[test]
-fn what_the_swarm_found_once_holds_now() {
+fn regression_scenarios_satisfy_the_invariants() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/swarm");
     let files = fs::read_dir(folder).unwrap();
     let mut names: Vec<_> = files.map(|file| file.unwrap().path()).collect();
@@ -55,7 +55,7 @@ fn what_the_swarm_found_once_holds_now() {
 }
 
 #[test]
-fn whatever_goes_wrong_the_promises_are_kept() {
+fn generated_runs_satisfy_the_invariants() {
     let verdicts = judged();
     assert_eq!(verdicts.len() as u64, RUNS);
     let broken: Vec<String> = verdicts
@@ -67,7 +67,7 @@ fn whatever_goes_wrong_the_promises_are_kept() {
         })
         .collect();
     assert!(broken.is_empty(), "{}", broken.join("\n"));
-    // Runs in which nothing happens would keep every promise.
+    // Runs without faults would satisfy every invariant.
     let sum = |what: &str| {
         let fates = verdicts.iter().flat_map(|(_, verdict)| &verdict.fates);
         let counts = fates.filter(|(known, _)| *known == what);

@@ -1,17 +1,16 @@
-//! Every record of a run by itself: what its producer was told, and how often logs hold it.
+//! The record audit: each record's delivery result and number of copies in the log.
 //!
-//! Nothing here is the engine's own bookkeeping, nor the ledger's: what producers were told comes
-//! from the moments when callbacks ran, and what became of records is read from the logs.
+//! Results come from callbacks and copies from the logs, independently of the ledger.
 
 use crate::sim::Simulation;
 use crate::sim::fact::{Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 
-/// What one producer was told, and what logs hold of it.
+/// The audit of one producer.
 #[derive(Clone, Debug, Default)]
-pub struct Told {
+pub struct ProducerAudit {
     /// By partition and ordinal.
-    records: Vec<Vec<Record>>,
+    pub records: Vec<Vec<Record>>,
     /// Records that failed before they had a partition.
     pub failed_unassigned: u64,
     /// Records that went away with their process before they had a partition.
@@ -23,16 +22,18 @@ pub struct Told {
 /// One record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Record {
-    acknowledged: u8,
-    failed: u8,
+    pub acknowledged: u8,
+    pub failed: u8,
     abandoned: u8,
-    /// Times that it stands in the log.
+    /// Its number of copies in the log.
     pub copies: u16,
+    /// Whether any leader ever appended it.
+    pub was_appended: bool,
 }
 
-/// What became of one record.
+/// The outcome of one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Fate {
+pub enum Outcome {
     /// Acknowledged, and a log holds it.
     AcknowledgedPresent,
     /// Acknowledged, and no log holds it.
@@ -45,67 +46,60 @@ pub enum Fate {
     AbandonedAbsent,
     /// Its process ended first, and a log holds it.
     AbandonedPresent,
-    /// Nobody was told anything.
-    UnderWay,
-    /// Its producer was told more than one thing, or one thing twice.
+    /// No delivery result yet.
+    Pending,
+    /// More than one delivery result.
     Contradicted,
 }
 
 impl Record {
-    /// What became of it.
-    pub fn fate(self) -> Fate {
+    /// The record's outcome.
+    pub fn outcome(self) -> Outcome {
         let is_present = self.copies > 0;
         match (self.acknowledged, self.failed, self.abandoned) {
-            (0, 0, 0) => Fate::UnderWay,
-            (1, 0, 0) if is_present => Fate::AcknowledgedPresent,
-            (1, 0, 0) => Fate::AcknowledgedLost,
-            (0, 1, 0) if is_present => Fate::FailedPresent,
-            (0, 1, 0) => Fate::FailedAbsent,
-            (0, 0, 1) if is_present => Fate::AbandonedPresent,
-            (0, 0, 1) => Fate::AbandonedAbsent,
-            _ => Fate::Contradicted,
+            (0, 0, 0) => Outcome::Pending,
+            (1, 0, 0) if is_present => Outcome::AcknowledgedPresent,
+            (1, 0, 0) => Outcome::AcknowledgedLost,
+            (0, 1, 0) if is_present => Outcome::FailedPresent,
+            (0, 1, 0) => Outcome::FailedAbsent,
+            (0, 0, 1) if is_present => Outcome::AbandonedPresent,
+            (0, 0, 1) => Outcome::AbandonedAbsent,
+            _ => Outcome::Contradicted,
         }
     }
 
-    fn is_acknowledged(self) -> bool {
+    pub fn is_acknowledged(self) -> bool {
         self.acknowledged > 0
     }
 }
 
 /// All records of a run.
 #[derive(Clone, Debug)]
-pub struct Census {
-    producers: Vec<Told>,
+pub struct RecordAudit {
+    pub producers: Vec<ProducerAudit>,
 }
 
-/// A place in a log where two acknowledged records of one producer stand the wrong way round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Overtaken {
-    /// Where.
-    pub partition: PartitionIndex,
-    /// The earlier record, which stands behind.
-    pub earlier: u64,
-    /// The later one.
-    pub later: u64,
-    /// The offset of the earlier one.
-    pub offset: u64,
-}
-
-impl Census {
-    /// Nobody was told anything yet.
+impl RecordAudit {
+    /// An empty audit.
     pub fn new(producers: usize) -> Self {
         Self {
-            producers: vec![Told::default(); producers],
+            producers: vec![ProducerAudit::default(); producers],
         }
     }
 
-    /// Takes what producers were told.
-    pub fn hear(&mut self, flows: &[Flow]) {
+    /// Records appends and delivery results.
+    pub fn observe(&mut self, flows: &[Flow]) {
         for flow in flows {
             match *flow {
+                Flow::Appended(ref batch) => {
+                    let index = (batch.producer, batch.partition);
+                    self.mark(index, (batch.first_ordinal, batch.records), |record| {
+                        record.was_appended = true;
+                    });
+                }
                 Flow::Acknowledged(ref batch) => {
-                    let place = (batch.producer, batch.partition);
-                    self.mark(place, (batch.first_ordinal, batch.records), |record| {
+                    let index = (batch.producer, batch.partition);
+                    self.mark(index, (batch.first_ordinal, batch.records), |record| {
                         record.acknowledged = record.acknowledged.saturating_add(1);
                     });
                 }
@@ -134,11 +128,11 @@ impl Census {
                     end,
                     ..
                 } => {
-                    let told = &mut self.producers[producer.index()];
+                    let audit = &mut self.producers[producer.index()];
                     match end {
-                        UnassignedEnd::Failed => told.failed_unassigned += u64::from(records),
+                        UnassignedEnd::Failed => audit.failed_unassigned += u64::from(records),
                         UnassignedEnd::Abandoned => {
-                            told.abandoned_unassigned += u64::from(records);
+                            audit.abandoned_unassigned += u64::from(records);
                         }
                     }
                 }
@@ -147,10 +141,10 @@ impl Census {
         }
     }
 
-    /// Reads all logs: how often each record stands there.
+    /// Counts each record's copies in the logs.
     pub fn read_logs(&mut self, simulation: &Simulation) {
-        for told in &mut self.producers {
-            for record in told.records.iter_mut().flatten() {
+        for audit in &mut self.producers {
+            for record in audit.records.iter_mut().flatten() {
                 record.copies = 0;
             }
         }
@@ -163,51 +157,9 @@ impl Census {
         }
     }
 
-    /// What one producer was told.
-    pub fn of(&self, producer: ProducerIndex) -> &Told {
+    /// The audit of one producer.
+    pub fn of(&self, producer: ProducerIndex) -> &ProducerAudit {
         &self.producers[producer.index()]
-    }
-
-    /// The first place in a log where acknowledged records of a producer are out of order; copies
-    /// beyond a record's first do not count.
-    pub fn overtaken(&self, producer: ProducerIndex, simulation: &Simulation) -> Option<Overtaken> {
-        simulation
-            .partitions()
-            .find_map(|partition| self.overtaken_in(producer, partition, simulation))
-    }
-
-    fn overtaken_in(
-        &self,
-        producer: ProducerIndex,
-        partition: PartitionIndex,
-        simulation: &Simulation,
-    ) -> Option<Overtaken> {
-        let records = self.producers[producer.index()]
-            .records
-            .get(partition.index())?;
-        let mut is_seen = vec![false; records.len()];
-        let mut latest = None;
-        for (offset, _, ordinal) in simulation
-            .log_records(partition)
-            .filter(|(_, whose, _)| *whose == producer)
-        {
-            let place = ordinal as usize;
-            let is_known = records.get(place).is_some_and(|r| r.is_acknowledged());
-            if !is_known || is_seen[place] {
-                continue;
-            }
-            is_seen[place] = true;
-            if let Some(later) = latest.filter(|&later| ordinal < later) {
-                return Some(Overtaken {
-                    partition,
-                    earlier: ordinal,
-                    later,
-                    offset,
-                });
-            }
-            latest = Some(ordinal);
-        }
-        None
     }
 
     fn mark(
@@ -229,25 +181,32 @@ impl Census {
     }
 }
 
-impl Told {
-    /// All records that ever had a partition: the partition's place, the ordinal, the record.
+impl ProducerAudit {
+    /// The records sent to one partition, by ordinal.
+    pub fn in_partition(&self, partition: PartitionIndex) -> &[Record] {
+        self.records
+            .get(partition.index())
+            .map_or(&[], Vec::as_slice)
+    }
+
+    /// Every record that was assigned a partition, as (partition index, ordinal, record).
     pub fn records(&self) -> impl Iterator<Item = (usize, u64, Record)> + '_ {
-        self.records.iter().enumerate().flat_map(|(place, all)| {
+        self.records.iter().enumerate().flat_map(|(index, all)| {
             let numbered = (0_u64..).zip(all);
-            numbered.map(move |(ordinal, record)| (place, ordinal, *record))
+            numbered.map(move |(ordinal, record)| (index, ordinal, *record))
         })
     }
 
-    /// How many ended so.
-    pub fn count(&self, fate: Fate) -> u64 {
+    /// The number of records with this outcome.
+    pub fn count(&self, outcome: Outcome) -> u64 {
         let counted = self
             .records()
-            .filter(|(_, _, record)| record.fate() == fate);
+            .filter(|(_, _, record)| record.outcome() == outcome);
         counted.count() as u64
     }
 
     /// Copies beyond the first, over all records.
-    pub fn surplus(&self) -> u64 {
+    pub fn duplicates(&self) -> u64 {
         let copies = self
             .records()
             .map(|(_, _, record)| u64::from(record.copies));
@@ -260,17 +219,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_record_has_one_fate_and_two_answers_contradict_each_other() {
+    fn a_record_has_one_outcome_and_two_results_contradict_each_other() {
         let record = |acknowledged, failed, copies| Record {
             acknowledged,
             failed,
             abandoned: 0,
+            was_appended: true,
             copies,
         };
-        assert_eq!(record(0, 0, 1).fate(), Fate::UnderWay);
-        assert_eq!(record(1, 0, 0).fate(), Fate::AcknowledgedLost);
-        assert_eq!(record(0, 1, 2).fate(), Fate::FailedPresent);
-        assert_eq!(record(1, 1, 1).fate(), Fate::Contradicted);
-        assert_eq!(record(2, 0, 1).fate(), Fate::Contradicted);
+        assert_eq!(record(0, 0, 1).outcome(), Outcome::Pending);
+        assert_eq!(record(1, 0, 0).outcome(), Outcome::AcknowledgedLost);
+        assert_eq!(record(0, 1, 2).outcome(), Outcome::FailedPresent);
+        assert_eq!(record(1, 1, 1).outcome(), Outcome::Contradicted);
+        assert_eq!(record(2, 0, 1).outcome(), Outcome::Contradicted);
     }
 }

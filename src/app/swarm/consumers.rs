@@ -1,89 +1,90 @@
-//! What must hold of consumer groups once everything is cured.
+//! Invariants of consumer groups after the cluster has recovered.
 
-use super::Broken;
-use super::check::{Invariant, because};
 use super::drive::Observed;
+use super::exemption::{Coverage, Exemption};
+use super::invariant::{Broken, Invariant, violation};
 use super::transactions;
 use crate::kafka::settings::{IsolationLevel, OffsetReset};
-use crate::sim::ids::{GroupIndex, PartitionIndex};
-use crate::sim::view::{GroupPartitionView, PartitionView};
+use crate::sim::ids::ProducerIndex;
+use crate::sim::view::{GroupView, LogBatch, PartitionView};
 
-/// A group was given every record, and has committed to the end.
-pub(super) fn unfinished(run: &Observed, group: GroupIndex) -> Option<Broken> {
+/// A group that starts at the earliest offset has consumed every record and has no lag. `stuck`
+/// lists the producers under [`Exemption::OutOfSequence`].
+pub(super) fn unfinished(
+    run: &Observed,
+    group: &GroupView,
+    stuck: &[ProducerIndex],
+    coverage: &mut Coverage,
+) -> Option<Broken> {
     let config = run.simulation.config();
-    let members: Vec<_> = config
-        .consumers
-        .iter()
-        .filter(|c| c.group == group)
-        .collect();
-    let reads_all = members
-        .iter()
-        .all(|member| member.settings.offset_reset == OffsetReset::Earliest);
-    let isolation = members.first()?.settings.fetch.isolation;
-    if !reads_all
-        || members
-            .iter()
-            .any(|m| m.settings.fetch.isolation != isolation)
-    {
+    let members = || config.consumers.iter().filter(|c| c.group == group.index);
+    let isolation = members().next()?.settings.fetch.isolation;
+    let reads_all = members().all(|member| {
+        member.settings.offset_reset == OffsetReset::Earliest
+            && member.settings.fetch.isolation == isolation
+    });
+    if !reads_all {
         return None;
     }
-    let name = &config.groups[group.index()].name;
-    let reads =
-        |partition: &PartitionView| members.iter().any(|m| m.topics.contains(&partition.topic));
-    for partition in run.simulation.partition_views().iter().filter(|p| reads(p)) {
-        if let Some(text) = unread(run, group, (partition.index, isolation)) {
-            return Some(because(
-                Invariant::EverythingRead,
-                format!("{name}: {text}"),
-            ));
-        }
-    }
-    let view = run.simulation.group(group);
-    let end = |partition: &GroupPartitionView| match isolation {
-        IsolationLevel::ReadUncommitted => partition.high_watermark,
-        IsolationLevel::ReadCommitted => {
-            run.simulation
-                .partition(partition.partition)
-                .last_stable_offset
-        }
-    };
-    let mut behind = view.partitions.iter();
-    let behind = behind.find(|partition| {
-        let read = partition.committed.or(partition.position);
-        end(partition) > 0 && read.is_none_or(|read| read < end(partition))
-    })?;
-    let text = format!(
-        "{name}: {} is read up to {:?} of {}",
-        run.simulation.partition_name(behind.partition),
-        behind.committed.or(behind.position),
-        end(behind),
-    );
-    Some(because(Invariant::GroupsDone, text))
+    let name = &config.groups[group.index.index()].name;
+    let is_subscribed = |view: &&PartitionView| members().any(|m| m.topics.contains(&view.topic));
+    run.partitions
+        .iter()
+        .filter(is_subscribed)
+        .find_map(|view| {
+            let partition = run.simulation.partition_name(view.index);
+            let watch = run.watch.partition(view.index);
+            let end = required_end(run, view, isolation, stuck);
+            let consumed = &watch.consumed[group.index.index()];
+            let mut visible = transactions::visible(run, view.index, isolation);
+            visible.retain(|offset| *offset < end);
+            let is_missed = |offset: &&u64| consumed.count_within(**offset, **offset + 1) == 0;
+            let (expected, missed) = (
+                visible.len() as u64,
+                visible.iter().filter(is_missed).count(),
+            );
+            let total = consumed.count_within(view.log_start_offset.min(end), end);
+            let unread = (missed > 0 || total != expected).then(|| {
+                let text = format!(
+                    "{name}, {partition}: consumed {total} of {expected} records, missed {missed}"
+                );
+                violation(Invariant::EverythingRead, text)
+            });
+            let is_shortened = watch.is_truncated || view.log_start_offset != watch.start_offset;
+            coverage
+                .waive(Exemption::TruncatedLog, is_shortened, unread)
+                .or_else(|| {
+                    let progress = group
+                        .partitions
+                        .iter()
+                        .find(|p| p.partition == view.index)?;
+                    let offset = progress.committed.or(progress.position).unwrap_or(0);
+                    let text = format!("{name}, {partition}: stopped at offset {offset} of {end}");
+                    (offset < end).then(|| violation(Invariant::GroupsDone, text))
+                })
+        })
 }
 
-fn unread(
+/// The offset that a group must reach. A stuck producer keeps appending, so in its partitions that
+/// is the end of the other producers' records.
+fn required_end(
     run: &Observed,
-    group: GroupIndex,
-    (partition, isolation): (PartitionIndex, IsolationLevel),
-) -> Option<String> {
-    let watch = run.watch.partition(partition);
-    let view = run.simulation.partition(partition);
-    if watch.is_truncated || view.log_start_offset != watch.start_offset {
-        return None;
+    view: &PartitionView,
+    isolation: IsolationLevel,
+    stuck: &[ProducerIndex],
+) -> u64 {
+    let end = match isolation {
+        IsolationLevel::ReadUncommitted => view.high_watermark,
+        IsolationLevel::ReadCommitted => view.last_stable_offset,
+    };
+    if stuck
+        .iter()
+        .all(|producer| run.audit.of(*producer).in_partition(view.index).is_empty())
+    {
+        return end;
     }
-    let (from, to) = (view.log_start_offset, view.high_watermark);
-    let given = &watch.given[group.index()];
-    let offsets = transactions::visible(&run.simulation, partition, isolation);
-    let is_given = |offset: &&u64| given.count_within(**offset, **offset + 1) == 1;
-    let (all, all_given) = (
-        given.count_within(from, to),
-        offsets.iter().filter(is_given).count(),
-    );
-    (all != offsets.len() as u64 || all_given != offsets.len()).then(|| {
-        format!(
-            "was given {all_given} of {} records of {}, and {all} in all",
-            offsets.len(),
-            run.simulation.partition_name(partition)
-        )
-    })
+    let others = run
+        .data_batches(view.index)
+        .filter(|batch| !stuck.contains(&batch.producer));
+    end.min(others.last().map_or(0, LogBatch::end_offset))
 }

@@ -1,28 +1,52 @@
-//! Lets a run happen, cut into slices at random places, and watches it.
+//! Runs a simulation in random slices and collects observations.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::audit::Census;
-use super::check::{Broken, Invariant};
-use super::rng::{Dice, Subject};
+use super::audit::RecordAudit;
+use super::invariant::{Broken, Invariant};
+use super::rng::{Random, Stream};
 use super::watch::Watch;
 use crate::insight::ledger::Ledger;
-use crate::sim::config::{Config, HistoryDetail};
+use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
 use crate::sim::extension::Setup;
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
+use crate::sim::view::{Content, GroupView, LogBatch, PartitionView, ProducerView};
 use crate::sim::{Output, Progress, Simulation};
 
-/// A run at its end, and what was seen of it.
+/// A finished run. Checks read the copied views and logs, which tests can corrupt.
 #[derive(Clone, Debug)]
 pub(super) struct Observed {
     pub(super) simulation: Simulation,
-    pub(super) census: Census,
+    pub(super) audit: RecordAudit,
     pub(super) watch: Watch,
     pub(super) ledger: Ledger,
+    pub(super) partitions: Vec<PartitionView>,
+    pub(super) logs: BTreeMap<PartitionIndex, Vec<LogBatch>>,
+    pub(super) producers: Vec<ProducerView>,
+    pub(super) groups: Vec<GroupView>,
+    pub(super) digest: u64,
 }
 
-/// The same world, whose logs remember every batch: what a log has folded cannot be checked.
-fn remembering(config: &Config) -> Arc<Config> {
+impl Observed {
+    pub(super) fn config(&self, producer: ProducerIndex) -> &ProducerConfig {
+        &self.simulation.config().producers[producer.index()]
+    }
+
+    /// The batches of a log, without transaction markers.
+    pub(super) fn data_batches(
+        &self,
+        partition: PartitionIndex,
+    ) -> impl Iterator<Item = &LogBatch> {
+        self.logs[&partition]
+            .iter()
+            .filter(|batch| !matches!(batch.stamp.content, Content::Marker(..)))
+    }
+}
+
+/// Makes logs keep every batch, because summarized history cannot be checked.
+fn with_batch_history(config: &Config) -> Arc<Config> {
     let mut config = config.clone();
     let topics = config.topics.iter_mut();
     for topic in topics.filter_map(|topic| topic.existing.as_mut()) {
@@ -35,54 +59,65 @@ fn remembering(config: &Config) -> Arc<Config> {
 
 /// Runs to the end in slices from a nanosecond to a second and a half.
 pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
-    let mut dice = Dice::new(seed, Subject::Slices);
-    let config = &remembering(&setup.config);
+    let mut rng = Random::new(seed, Stream::Slices);
+    let config = &with_batch_history(&setup.config);
     let mut simulation = Simulation::from_setup(&Setup {
         config: Arc::clone(config),
         ..setup.clone()
     });
-    let mut run = Observed {
-        census: Census::new(config.producers.len()),
-        watch: Watch::new(&simulation),
-        ledger: Ledger::new(config),
-        simulation: simulation.clone(),
-    };
+    let mut audit = RecordAudit::new(config.producers.len());
+    let mut watch = Watch::new(&simulation);
+    let mut ledger = Ledger::new(config);
     let mut output = Output::default();
     loop {
-        let digits = dice.between(0, 30);
-        let slice = SimSpan::from_nanos(dice.between(1, 1 << digits).saturating_add(1 << digits));
-        let budget = if dice.chance(20) {
-            dice.between(1, 500)
+        let digits = rng.between(0, 30);
+        let slice = SimSpan::from_nanos(rng.between(1, 1 << digits).saturating_add(1 << digits));
+        let budget = if rng.chance(20) {
+            rng.between(1, 500)
         } else {
             u64::MAX
         };
-        // Small slices are many; now and then a large one moves on.
-        let slice = if dice.chance(60) {
-            slice + SimSpan::from_millis(dice.between(50, 1_500))
+        // Mix in large slices so that the run finishes quickly.
+        let slice = if rng.chance(60) {
+            slice + SimSpan::from_millis(rng.between(50, 1_500))
         } else {
             slice
         };
         let advance = simulation.advance_to(simulation.now() + slice, budget);
         simulation.drain(&mut output);
-        run.census.hear(&output.flows);
-        run.ledger.observe(&output);
-        run.watch.observe(&output, &simulation);
+        audit.observe(&output.flows);
+        ledger.observe(&output);
+        watch.observe(&output, &simulation);
         if advance.progress == Progress::Ended {
             break;
         }
     }
-    run.census.read_logs(&simulation);
-    run.simulation = simulation;
-    run
+    audit.read_logs(&simulation);
+    let log = |index| (index, simulation.log_batches(index).copied().collect());
+    let producer = |index| simulation.producer(ProducerIndex(index as u16));
+    let group = |index| simulation.group(GroupIndex(index as u16));
+    Observed {
+        partitions: simulation.partition_views(),
+        logs: simulation.partitions().map(log).collect(),
+        producers: (0..simulation.config().producers.len())
+            .map(producer)
+            .collect(),
+        groups: (0..config.groups.len()).map(group).collect(),
+        digest: simulation.digest(),
+        simulation,
+        audit,
+        watch,
+        ledger,
+    }
 }
 
-/// The same run in one go must be the same run.
+/// Running in one step must give the same digest.
 pub(super) fn replay(setup: &Setup, run: &Observed) -> Option<Broken> {
     let mut simulation = Simulation::from_setup(setup);
     let _ended = simulation.advance_to(simulation.end(), u64::MAX);
-    let (sliced, whole) = (run.simulation.digest(), simulation.digest());
+    let (sliced, whole) = (run.digest, simulation.digest());
     (sliced != whole).then(|| Broken {
         invariant: Invariant::SameDigest,
-        text: format!("{sliced:016x} in slices, {whole:016x} in one go"),
+        text: format!("digest {sliced:016x} when run in slices, {whole:016x} in one step"),
     })
 }

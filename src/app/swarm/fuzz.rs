@@ -1,4 +1,4 @@
-//! `kdrill swarm`: many runs, one after the other on every core, and what they found.
+//! `kdrill swarm`: runs seeds in parallel and reports the results.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -7,8 +7,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::thread;
 
+use super::check::DUPLICATES_KEY;
+use super::exemption::Coverage;
 use super::progress::Progress;
-use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, judge, shrink};
+use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::catalog;
 use crate::os::output::Destination;
 use crate::os::{Exit, paint_for, print_error};
@@ -16,55 +18,56 @@ use crate::scenario::select;
 use crate::scenario::{Overrides, open};
 use crate::text::strings::escaped;
 
-/// Failures that are made smaller at most; of more, only the first line is said.
+/// The maximum number of failures to minimize. The rest show only their first violation.
 const SHRUNK_MAX: usize = 10;
 
 /// What to run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Scenarios to check instead of drawn ones: files, folders, names of the library.
+    /// Files, directories or library scenarios to check instead of generated ones.
     pub scenarios: Vec<PathBuf>,
-    /// How many runs are drawn.
+    /// The number of runs to generate.
     pub runs: u64,
     /// The seed of the first; the others follow it.
     pub seed: u64,
-    /// Runs at one time.
+    /// The number of parallel runs.
     pub jobs: usize,
     /// Where the files of failures go; by default they are printed.
     pub output: Option<PathBuf>,
 }
 
-/// Runs what is asked for and says what it found.
+/// Runs the request and prints the results.
 pub fn run(request: &Request) -> Exit {
     let interrupted = Arc::new(AtomicBool::new(false));
     // Without a handler Ctrl+C still ends the process, only less gracefully.
     let _registered =
         signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
     if request.scenarios.is_empty() {
-        hunt(request, &interrupted)
+        fuzz(request, &interrupted)
     } else {
         check_files(request, &interrupted)
     }
 }
 
-/// The runs that were drawn so far, added up.
+/// Totals of the runs so far.
 #[derive(Debug, Default)]
-struct Found {
+struct Totals {
     runs: u64,
     records: u64,
-    fates: Vec<(&'static str, u64)>,
-    /// Seeds with what their runs break.
+    coverage: Coverage,
+    outcomes: Vec<(&'static str, u64)>,
+    /// Failing seeds and their violations.
     failures: Vec<(u64, Vec<Broken>)>,
 }
 
-impl Found {
+impl Totals {
     fn add(&mut self, seed: u64, verdict: Verdict) {
         self.runs += 1;
         self.records += verdict.records;
         for (what, count) in verdict.fates {
-            match self.fates.iter_mut().find(|(known, _)| *known == what) {
+            match self.outcomes.iter_mut().find(|(known, _)| *known == what) {
                 Some((_, sum)) => *sum += count,
-                None => self.fates.push((what, count)),
+                None => self.outcomes.push((what, count)),
             }
         }
         if !verdict.broken.is_empty() {
@@ -73,20 +76,24 @@ impl Found {
     }
 }
 
-fn hunt(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
+fn fuzz(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
     let found = run_all(request, interrupted);
     let mut text = summary(request, &found);
     let mut exit = Exit::Held;
-    for (place, (seed, broken)) in found.failures.iter().enumerate() {
+    for (index, (seed, broken)) in found.failures.iter().enumerate() {
         exit = exit.merge(Exit::Failed);
         let Some(first) = broken.first() else {
             continue;
         };
-        if place >= SHRUNK_MAX || interrupted.load(Ordering::Relaxed) {
+        if index >= SHRUNK_MAX || interrupted.load(Ordering::Relaxed) {
             let _written = writeln!(text, "\nseed {seed}: {first}");
             continue;
         }
-        exit = exit.merge(tell(request, &mut text, (*seed, broken.as_slice(), first)));
+        exit = exit.merge(report_failure(
+            request,
+            &mut text,
+            (*seed, broken.as_slice(), first),
+        ));
     }
     if interrupted.load(Ordering::Relaxed) {
         exit = exit.merge(Exit::Interrupted);
@@ -94,35 +101,36 @@ fn hunt(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
     exit.merge(catalog::print(&text))
 }
 
-/// Draws and runs on every core, each core the next seed that nobody has.
-fn run_all(request: &Request, interrupted: &Arc<AtomicBool>) -> Found {
-    let mut found = Found::default();
+/// Runs all seeds on a pool of worker threads.
+fn run_all(request: &Request, interrupted: &Arc<AtomicBool>) -> Totals {
+    let mut found = Totals::default();
     let mut progress = Progress::new(request.runs);
     let next = Arc::new(AtomicU64::new(0));
-    let (said, heard) = mpsc::channel();
+    let (sender, receiver) = mpsc::channel();
     let workers: Vec<_> = (0..request.jobs.max(1))
         .map(|_| {
-            let (next, interrupted, said) =
-                (Arc::clone(&next), Arc::clone(interrupted), said.clone());
+            let (next, interrupted, sender) =
+                (Arc::clone(&next), Arc::clone(interrupted), sender.clone());
             let (runs, first) = (request.runs, request.seed);
             thread::spawn(move || {
                 loop {
-                    let place = next.fetch_add(1, Ordering::Relaxed);
-                    if place >= runs || interrupted.load(Ordering::Relaxed) {
+                    let index = next.fetch_add(1, Ordering::Relaxed);
+                    if index >= runs || interrupted.load(Ordering::Relaxed) {
                         return;
                     }
-                    let seed = first.wrapping_add(place);
-                    if said.send((seed, judge(seed))).is_err() {
+                    let seed = first.wrapping_add(index);
+                    if sender.send((seed, run_plan(&draw(seed)))).is_err() {
                         return;
                     }
                 }
             })
         })
         .collect();
-    drop(said);
-    for (seed, verdict) in heard {
+    drop(sender);
+    for (seed, (verdict, coverage)) in receiver {
+        found.coverage.merge(&coverage);
         if let Some(first) = verdict.broken.first() {
-            progress.say(&format!("seed {seed}: {}", one_line(first)));
+            progress.print(&format!("seed {seed}: {}", one_line(first)));
         }
         found.add(seed, verdict);
         progress.show(found.runs, found.failures.len());
@@ -140,7 +148,7 @@ fn one_line(broken: &Broken) -> String {
     text.lines().next().unwrap_or_default().to_owned()
 }
 
-fn summary(request: &Request, found: &Found) -> String {
+fn summary(request: &Request, found: &Totals) -> String {
     let last = request.seed.wrapping_add(found.runs.saturating_sub(1));
     let mut text = format!(
         "{} runs, seeds {} to {last}: {} records, {} failures\n",
@@ -149,14 +157,24 @@ fn summary(request: &Request, found: &Found) -> String {
         found.records,
         found.failures.len(),
     );
-    for (what, count) in &found.fates {
+    for (what, count) in &found.outcomes {
+        let what = if *what == DUPLICATES_KEY {
+            "duplicates"
+        } else {
+            what
+        };
         let _written = writeln!(text, "  {what:<24} {count:>12}");
     }
+    let _written = writeln!(text, "\n{}", found.coverage);
     text
 }
 
-/// A failure: what is broken, how to see it again, and the file with the faults that matter.
-fn tell(request: &Request, text: &mut String, failure: (u64, &[Broken], &Broken)) -> Exit {
+/// Reports a failure: its violations, replay command and minimized scenario.
+fn report_failure(
+    request: &Request,
+    text: &mut String,
+    failure: (u64, &[Broken], &Broken),
+) -> Exit {
     let (seed, all, first) = failure;
     let _written = writeln!(text, "\nseed {seed}");
     for broken in all {
@@ -167,7 +185,7 @@ fn tell(request: &Request, text: &mut String, failure: (u64, &[Broken], &Broken)
     let shrunk = shrink(&plan, first);
     let _written = writeln!(
         text,
-        "  {} of {} faults matter (found in {} runs)",
+        "  minimized to {} of {} faults in {} runs",
         shrunk.plan.episodes.len(),
         plan.episodes.len(),
         shrunk.runs,
@@ -181,13 +199,13 @@ fn tell(request: &Request, text: &mut String, failure: (u64, &[Broken], &Broken)
 }
 
 fn write_file(path: &Path, file: &str, text: &mut String) -> Exit {
-    // A folder that cannot be made is what writing into it says.
+    // If the directory cannot be created, the write reports the error.
     let _made = path.parent().map(std::fs::create_dir_all);
     let written = Destination::file(path).and_then(|destination| destination.write(file));
     match written {
         Ok(()) => {
             let path = escaped(&path.display().to_string());
-            let _written = writeln!(text, "  written to {path}: kdrill swarm {path}");
+            let _written = writeln!(text, "  wrote {path}; check it with: kdrill swarm {path}");
             Exit::Held
         }
         Err(error) => {
@@ -197,22 +215,22 @@ fn write_file(path: &Path, file: &str, text: &mut String) -> Exit {
     }
 }
 
-/// A scenario that shows the failure to a person.
+/// A scenario that reproduces the failure.
 fn file_of(shrunk: &Shrunk) -> String {
     let Shrunk { plan, broken, .. } = shrunk;
     let mut question = format!(
-        "Why does run {} of the swarm break {}?\n#\n# {}\n#\n# Check it: kdrill swarm FILE",
+        "Why does swarm run {} violate {}?\n#\n# {}\n#\n# Check it: kdrill swarm FILE",
         plan.seed,
         broken.invariant.name(),
         one_line(broken),
     );
     if plan.is_beyond_toml() {
-        question.push_str("\n#\n# Its seed is larger than the format's largest number.");
+        question.push_str("\n#\n# The seed was truncated to 63 bits to fit a TOML integer.");
     }
     plan.toml(&question, expectation(broken.invariant))
 }
 
-/// What a scenario can say about an invariant.
+/// The expectation that corresponds to an invariant, if any.
 const fn expectation(invariant: Invariant) -> &'static str {
     match invariant {
         Invariant::AcknowledgedStays => "[[expect]]\nno = [\"acknowledged-loss\"]\n",
@@ -221,17 +239,18 @@ const fn expectation(invariant: Invariant) -> &'static str {
         }
         Invariant::OrderKept => "[[expect]]\nno = [\"reorder\"]\n",
         Invariant::Drained => {
-            "[[expect]]\nname = \"everything is decided\"\n\
+            "[[expect]]\nname = \"no records are pending\"\n\
              metric = \"ledger.records-under-way\"\nequals = 0\n"
         }
         _ => "",
     }
 }
 
-/// Checks scenarios that somebody wrote, or that an earlier hunt left.
+/// Checks existing scenarios.
 fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
     let mut exit = Exit::Held;
     let mut text = String::new();
+    let mut total = Coverage::default();
     for wanted in select::select(&request.scenarios) {
         if interrupted.load(Ordering::Relaxed) {
             return Exit::Interrupted;
@@ -247,7 +266,9 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
         let name = select::shown(&source);
         match open(source, &Overrides::default()) {
             Ok(scenario) => {
-                let broken = super::judge_run(scenario.setup(), super::Ending::Open).broken;
+                let (Verdict { broken, .. }, coverage) =
+                    super::judge_run(scenario.setup(), super::Ending::Open);
+                total.merge(&coverage);
                 let verdict = if broken.is_empty() { "holds" } else { "BROKEN" };
                 let _written = writeln!(text, "{name}: {verdict}");
                 for broken in &broken {
@@ -261,7 +282,12 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
             }
         }
     }
-    exit.merge(catalog::print(&text))
+    exit = exit.merge(catalog::print(&text));
+    if !text.is_empty() {
+        // Standard output holds only the results, for scripts.
+        print_error(&total.to_string());
+    }
+    exit
 }
 
 impl Plan {
@@ -285,7 +311,7 @@ mod tests {
         let plan = draw(3);
         let (plan, runs) = (plan, 1);
         let text = file_of(&Shrunk { plan, broken, runs });
-        assert!(text.starts_with("# Why does run 3 of the swarm break drained?\n"));
+        assert!(text.starts_with("# Why does swarm run 3 violate drained?\n"));
         let name = "swarm-3".to_owned();
         let scenario = open(Source::Text { name, text }, &Overrides::default());
         assert_eq!(

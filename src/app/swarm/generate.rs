@@ -1,8 +1,7 @@
-//! From a seed to a [`Plan`]: a random cluster, topics, producers of both clients, consumer
-//! groups, and what goes wrong.
+//! Generates a [`Plan`] from a seed: a cluster, topics, producers, consumer groups and faults.
 //!
-//! Every configuration is one that its client accepts, every fault is cured by [`HEALED_MS`], and
-//! timeouts are short enough for everything to be decided at the end of the run.
+//! Every configuration is valid, every fault ends by [`HEALED_MS`], and timeouts are short enough
+//! for every record to complete before the run ends.
 //!
 //! [`HEALED_MS`]: super::plan::HEALED_MS
 
@@ -14,9 +13,9 @@ mod producers;
 mod topics;
 
 use super::plan::{Part, Plan};
-use super::rng::{Dice, Subject};
+use super::rng::{Random, Stream};
 
-/// What the other parts of a plan need to know of each.
+/// State shared between the generators.
 #[derive(Debug)]
 struct World {
     brokers: u64,
@@ -29,7 +28,7 @@ struct World {
     groups: Vec<(String, u64)>,
 }
 
-/// How soon the controller and leaders notice that somebody is gone.
+/// How quickly failed brokers and slow followers are detected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Pace {
     /// Within two or three seconds.
@@ -38,7 +37,7 @@ enum Pace {
     Usual,
 }
 
-/// Who controls.
+/// Where the controllers run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Controllers {
     /// Machines of their own, which never fail.
@@ -66,9 +65,9 @@ enum Client {
     Librdkafka,
 }
 
-/// What a load has to know of the client that it sends with.
+/// The client properties that constrain a load.
 #[derive(Debug)]
-struct Habits {
+struct ClientTraits {
     client: Client,
     batches: Batches,
     /// How many loads share it.
@@ -96,8 +95,8 @@ enum Batches {
 
 /// The plan of a seed.
 pub fn draw(seed: u64) -> Plan {
-    let dice = |subject| Dice::new(seed, subject);
-    let mut of_cluster = dice(Subject::Cluster);
+    let rng = |stream| Random::new(seed, stream);
+    let mut of_cluster = rng(Stream::Cluster);
     let mut world = World {
         brokers: of_cluster.pick(&[1, 2, 3, 3, 3, 3, 4, 5]),
         pace: if of_cluster.chance(75) {
@@ -110,11 +109,11 @@ pub fn draw(seed: u64) -> Plan {
         producers: Vec::new(),
         groups: Vec::new(),
     };
-    let cluster = cluster::draw(&mut of_cluster, &mut world);
-    let topics = topics::draw(&mut dice(Subject::Topics), &mut world);
-    let producers = producers::draw(&mut dice(Subject::Producers), &mut world);
-    let groups = groups::draw(&mut dice(Subject::Groups), &mut world);
-    let episodes = faults::draw(&mut dice(Subject::Faults), &world);
+    let cluster = cluster::generate(&mut of_cluster, &mut world);
+    let topics = topics::generate(&mut rng(Stream::Topics), &mut world);
+    let producers = producers::generate(&mut rng(Stream::Producers), &mut world);
+    let groups = groups::generate(&mut rng(Stream::Groups), &mut world);
+    let episodes = faults::generate(&mut rng(Stream::Faults), &world);
     Plan {
         seed,
         seconds: match world.pace {

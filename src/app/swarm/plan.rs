@@ -1,17 +1,17 @@
-//! One drawn run as a scenario file that a person can read, change and run.
+//! A generated run, as an editable scenario file.
 //!
-//! A plan is a list of parts, each a piece of TOML, and of episodes: a fault and its cure. Both
-//! can be taken out one by one, which is how a failure is made small.
+//! A plan consists of TOML tables and episodes (a fault and its recovery). Minimization removes
+//! them one by one.
 
 use std::fmt::Write as _;
 
-/// When the last fault is cured at the latest, in ms of simulated time.
+/// The time by which all faults have ended, in simulated ms.
 pub const HEALED_MS: u64 = 15_000;
 
-/// One drawn run.
+/// A generated run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// The seed that it was drawn from; that of the run, too.
+    /// The seed of both the plan and its run.
     pub seed: u64,
     /// How long the run takes, in seconds of simulated time.
     pub seconds: u64,
@@ -23,29 +23,29 @@ pub struct Plan {
     pub producers: Vec<Part>,
     /// `[[consumer]]` tables.
     pub groups: Vec<Part>,
-    /// What goes wrong, in order of beginning.
+    /// The faults, by start time.
     pub episodes: Vec<Episode>,
 }
 
-/// One table with all below it.
+/// A TOML table and its subtables.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Part {
-    /// What others call it.
+    /// The name by which episodes refer to it.
     pub name: String,
-    /// As it stands in the file.
+    /// Its TOML text.
     pub toml: String,
 }
 
-/// A fault and its cure.
+/// A fault and its recovery.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Episode {
-    /// Names of parts without which it means nothing.
+    /// The parts that it depends on.
     pub about: Vec<String>,
     /// Its commands, in order of time.
     pub steps: Vec<Step>,
 }
 
-/// One command at its moment.
+/// A timed command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// When, in ms of simulated time.
@@ -85,7 +85,7 @@ impl Plan {
         text
     }
 
-    /// All commands in order of time; those of one moment in the order of their episodes.
+    /// All commands by time, then by episode.
     pub fn steps(&self) -> Vec<&Step> {
         let all = self.episodes.iter().flat_map(|episode| &episode.steps);
         let mut steps: Vec<&Step> = all.collect();
@@ -100,7 +100,7 @@ impl Plan {
         let mut plan = self.clone();
         let parts = |parts: &[Part], piece: fn(usize) -> Piece| {
             let kept = parts.iter().enumerate();
-            let kept = kept.filter(|(place, _)| keep(piece(*place)));
+            let kept = kept.filter(|(index, _)| keep(piece(*index)));
             kept.map(|(_, part)| part.clone()).collect::<Vec<_>>()
         };
         plan.producers = parts(&self.producers, Piece::Producer);
@@ -111,8 +111,8 @@ impl Plan {
         };
         let episodes = self.episodes.iter().enumerate();
         plan.episodes = episodes
-            .filter(|(place, episode)| {
-                keep(Piece::Episode(*place)) && episode.about.iter().all(named)
+            .filter(|(index, episode)| {
+                keep(Piece::Episode(*index)) && episode.about.iter().all(named)
             })
             .map(|(_, episode)| episode.clone())
             .collect();
@@ -120,10 +120,10 @@ impl Plan {
     }
 }
 
-/// Something that can be taken out of a plan, by its place in its list.
+/// A removable element of a plan, by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Piece {
-    /// A fault and its cure.
+    /// A fault and its recovery.
     Episode(usize),
     /// A producer with its loads.
     Producer(usize),
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_written_as_people_write_them() {
+    fn times_use_the_shortest_form() {
         assert_eq!(
             [300, 2_000, 2_050, 14_125].map(show_ms),
             ["300ms", "2s", "2.05s", "14.125s"]
@@ -183,14 +183,14 @@ mod tests {
     }
 
     #[test]
-    fn commands_stand_in_order_of_time() {
+    fn commands_are_sorted_by_time() {
         let plan = plan();
         let lines: Vec<&str> = plan.steps().iter().map(|step| step.line.as_str()).collect();
         assert_eq!(lines, ["broker kill 1", "producer crash p-1"]);
     }
 
     #[test]
-    fn a_fault_goes_with_the_producer_that_it_befalls() {
+    fn removing_a_producer_removes_its_faults() {
         let smaller = plan().only(|piece| piece != Piece::Producer(0));
         assert_eq!(smaller.producers.len(), 1);
         assert_eq!(smaller.episodes, [episode(&[], 1_500, "broker kill 1")]);

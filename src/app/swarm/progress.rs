@@ -1,30 +1,30 @@
-//! How far a hunt is: a bar where somebody looks, a line now and then where somebody may read.
+//! Progress of a fuzz run: a bar on a terminal, occasional lines otherwise.
 
 use indicatif::{ProgressBar, ProgressStyle};
 use std::io::IsTerminal;
 
 use crate::os::print_error;
 
-/// Lines about a hunt that nobody watches, at most.
+/// The maximum number of progress lines without a terminal.
 const LINES_MAX: u64 = 20;
 
-/// Where the progress of a hunt is shown.
+/// The progress display.
 pub(super) struct Progress {
     runs: u64,
     bar: Option<ProgressBar>,
 }
 
 impl Progress {
-    /// Nothing done of so many runs.
+    /// Starts at zero of `runs`.
     pub(super) fn new(runs: u64) -> Self {
-        let is_seen = std::io::stderr().is_terminal();
+        let is_terminal = std::io::stderr().is_terminal();
         Self {
             runs,
-            bar: is_seen.then(|| bar(runs)),
+            bar: is_terminal.then(|| bar(runs)),
         }
     }
 
-    /// So many runs are done, and so many of them failed.
+    /// Updates the counts of finished and failed runs.
     pub(super) fn show(&mut self, done: u64, failures: usize) {
         let failed = match failures {
             0 => String::new(),
@@ -42,8 +42,8 @@ impl Progress {
         }
     }
 
-    /// Says something that stays.
-    pub(super) fn say(&mut self, text: &str) {
+    /// Prints a line above the bar.
+    pub(super) fn print(&mut self, text: &str) {
         match &self.bar {
             Some(bar) => bar.println(text),
             None => print_error(text),

@@ -1,13 +1,13 @@
-//! Chance for the generator: one seed, a stream for each subject, so that another topic drawn
-//! does not change which faults are.
+//! Random numbers for the generator. Each part of a plan has its own stream, so generating another
+//! topic does not change the faults.
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-/// What is drawn. The numbers are part of what a seed means: never renumber.
+/// The streams. Renumbering them changes the plan of every seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
-pub(super) enum Subject {
+pub(super) enum Stream {
     /// Brokers and links.
     Cluster = 1,
     /// Topics.
@@ -16,21 +16,21 @@ pub(super) enum Subject {
     Producers = 3,
     /// Consumer groups.
     Groups = 4,
-    /// What goes wrong.
+    /// Faults.
     Faults = 5,
     /// Where a run is cut into slices.
     Slices = 6,
 }
 
-/// One stream of draws.
+/// A random number generator for one stream.
 #[derive(Clone, Debug)]
-pub(super) struct Dice(ChaCha8Rng);
+pub(super) struct Random(ChaCha8Rng);
 
-impl Dice {
-    /// The stream of a subject under a seed.
-    pub(super) fn new(seed: u64, subject: Subject) -> Self {
+impl Random {
+    /// Seeds a stream.
+    pub(super) fn new(seed: u64, stream: Stream) -> Self {
         let mut source = ChaCha8Rng::seed_from_u64(seed);
-        source.set_stream(u64::from(subject as u8));
+        source.set_stream(u64::from(stream as u8));
         Self(source)
     }
 
@@ -44,7 +44,7 @@ impl Dice {
         least + self.below(most.saturating_sub(least) + 1)
     }
 
-    /// True so many times in a hundred.
+    /// True with the given probability in percent.
     pub(super) fn chance(&mut self, percent: u64) -> bool {
         self.below(100) < percent
     }
@@ -61,16 +61,16 @@ mod tests {
 
     #[test]
     fn a_stream_draws_the_same_again_and_another_subject_something_else() {
-        let draw = |seed, subject| Dice::new(seed, subject).below(u64::MAX);
-        assert_eq!(draw(7, Subject::Faults), draw(7, Subject::Faults));
-        assert_ne!(draw(7, Subject::Faults), draw(7, Subject::Topics));
-        assert_ne!(draw(7, Subject::Faults), draw(8, Subject::Faults));
+        let draw = |seed, stream| Random::new(seed, stream).below(u64::MAX);
+        assert_eq!(draw(7, Stream::Faults), draw(7, Stream::Faults));
+        assert_ne!(draw(7, Stream::Faults), draw(7, Stream::Topics));
+        assert_ne!(draw(7, Stream::Faults), draw(8, Stream::Faults));
     }
 
     #[test]
     fn draws_stay_within_their_bounds_and_reach_them() {
-        let mut dice = Dice::new(1, Subject::Cluster);
-        let drawn: Vec<u64> = (0..200).map(|_| dice.between(3, 5)).collect();
+        let mut rng = Random::new(1, Stream::Cluster);
+        let drawn: Vec<u64> = (0..200).map(|_| rng.between(3, 5)).collect();
         assert!((3..=5).all(|number| drawn.contains(&number)));
         assert!(drawn.iter().all(|number| (3..=5).contains(number)));
     }

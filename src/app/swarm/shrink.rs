@@ -1,4 +1,4 @@
-//! From a plan that breaks an invariant to the few parts of it that matter.
+//! Minimizes a plan that violates an invariant.
 //!
 //! Faults are taken out in halves, then quarters, then one by one (delta debugging); then
 //! consumer groups and producers; then faults once more. A part stays out if the same invariant
@@ -9,12 +9,12 @@ use super::{Broken, Invariant, Piece, Plan, judge_plan};
 /// Runs that one shrinking may take at most.
 pub const RUNS_MAX: u32 = 400;
 
-/// What is left of a plan.
+/// A minimized plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shrunk {
     /// The smallest plan found.
     pub plan: Plan,
-    /// What it breaks.
+    /// Its violation.
     pub broken: Broken,
     /// Runs that it took.
     pub runs: u32,

@@ -1,13 +1,14 @@
-//! What must hold of transactions in every run.
+//! Invariants of transactions.
 //!
-//! What coordinators wrote is heard while it happens; what became of each transaction is read from
-//! the logs, batch by batch. What leaders and readers keep in mind of transactions is never asked.
+//! Coordinator decisions are collected during the run, and outcomes are read from the logs. The
+//! transaction state of leaders and consumers is not used to derive outcomes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Broken;
-use super::check::{Invariant, because, keeps_what_it_has};
+use super::delivery::is_durable;
 use super::drive::Observed;
+use super::exemption::{Coverage, Exemption};
+use super::invariant::{Broken, Invariant, violation};
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::Simulation;
@@ -30,25 +31,25 @@ struct Decision {
     partitions: Vec<PartitionIndex>,
 }
 
-/// What was seen of transactions so far.
+/// Observations of transactions so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TransactionWatch {
     decisions: Vec<Decision>,
     /// When the marker at an offset was written, the last time that one was.
     markers: BTreeMap<(PartitionIndex, u64), SimTime>,
-    /// What readers of committed records were given.
-    given: Vec<Consumed>,
+    /// Reads by `read_committed` consumers.
+    consumed: Vec<Consumed>,
     /// Producer ids and epochs that clients were given, with the clients.
     owners: BTreeMap<ProducerIdAndEpoch, ProducerIndex>,
-    /// Clients that were given what another one has.
+    /// Producer ids and epochs assigned to two clients.
     shared: Vec<(ProducerIdAndEpoch, ProducerIndex, ProducerIndex)>,
-    /// What transactional producers were told to be written.
+    /// Acknowledged batches of transactional producers.
     acknowledged: Vec<Acknowledged>,
 }
 
 impl TransactionWatch {
-    /// Takes what the engine said.
-    pub(super) fn hear(&mut self, stamped: &Stamped) {
+    /// Records decisions, markers and producer id assignments.
+    pub(super) fn observe_fact(&mut self, stamped: &Stamped) {
         match &stamped.fact {
             Fact::TransactionChanged {
                 transactional_id,
@@ -87,20 +88,20 @@ impl TransactionWatch {
         }
     }
 
-    /// A transactional producer was told that records are written.
+    /// Records an acknowledgement if its producer is transactional.
     pub(super) fn note_acknowledged(&mut self, acknowledged: &Acknowledged, config: &Config) {
         if id_of(config, acknowledged.producer).is_some() {
             self.acknowledged.push(*acknowledged);
         }
     }
 
-    /// Whether the acknowledgement of a record is void, because its transaction was aborted next.
-    pub(super) fn is_void(&self, config: &Config, record: (ProducerIndex, usize, u64)) -> bool {
-        let (producer, place, ordinal) = record;
+    /// Whether the transaction of an acknowledged record was aborted.
+    pub(super) fn is_aborted(&self, config: &Config, record: (ProducerIndex, usize, u64)) -> bool {
+        let (producer, index, ordinal) = record;
         let is_it = |batch: &&Acknowledged| {
             let ordinals = batch.first_ordinal..batch.first_ordinal + u64::from(batch.records);
             batch.producer == producer
-                && batch.partition.index() == place
+                && batch.partition.index() == index
                 && ordinals.contains(&ordinal)
         };
         let Some(batch) = self.acknowledged.iter().find(is_it) else {
@@ -114,11 +115,11 @@ impl TransactionWatch {
         next.is_some_and(|decision| decision.result == TransactionResult::Abort)
     }
 
-    /// An application was given records.
-    pub(super) fn note_given(&mut self, consumed: &Consumed, simulation: &Simulation) {
-        let reader = &simulation.config().consumers[consumed.consumer.index()];
-        if reader.settings.fetch.isolation == IsolationLevel::ReadCommitted {
-            self.given.push(*consumed);
+    /// Records a read if its consumer uses `read_committed`.
+    pub(super) fn note_consumed(&mut self, consumed: &Consumed, simulation: &Simulation) {
+        let consumer = &simulation.config().consumers[consumed.consumer.index()];
+        if consumer.settings.fetch.isolation == IsolationLevel::ReadCommitted {
+            self.consumed.push(*consumed);
         }
     }
 }
@@ -127,7 +128,7 @@ fn id_of(config: &Config, producer: ProducerIndex) -> Option<&str> {
     config.producers[producer.index()].client.transactional_id()
 }
 
-/// What the log says of a batch.
+/// The transaction outcome of a batch, according to the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Outcome {
     /// It is in no transaction.
@@ -138,11 +139,11 @@ enum Outcome {
     Ended(TransactionResult, u64),
 }
 
-/// The data batches of a log, in order, with what became of each.
-fn outcomes(simulation: &Simulation, partition: PartitionIndex) -> Vec<(LogBatch, Outcome)> {
+/// The data batches of a log, in order, with their outcomes.
+fn outcomes(run: &Observed, partition: PartitionIndex) -> Vec<(LogBatch, Outcome)> {
     let mut open: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
     let mut found: Vec<(LogBatch, Outcome)> = Vec::new();
-    for batch in simulation.log_batches(partition) {
+    for batch in &run.logs[&partition] {
         let producer_id = batch.stamp.producer_id;
         match batch.stamp.content {
             Content::Plain => found.push((*batch, Outcome::None)),
@@ -151,8 +152,8 @@ fn outcomes(simulation: &Simulation, partition: PartitionIndex) -> Vec<(LogBatch
                 found.push((*batch, Outcome::Open));
             }
             Content::Marker(result, _) => {
-                for place in open.remove(&producer_id).unwrap_or_default() {
-                    found[place].1 = Outcome::Ended(result, batch.base_offset);
+                for index in open.remove(&producer_id).unwrap_or_default() {
+                    found[index].1 = Outcome::Ended(result, batch.base_offset);
                 }
             }
         }
@@ -160,9 +161,9 @@ fn outcomes(simulation: &Simulation, partition: PartitionIndex) -> Vec<(LogBatch
     found
 }
 
-/// Offsets that a reader of this isolation is given, once everything is decided.
+/// The offsets visible at an isolation level once all transactions have ended.
 pub(super) fn visible(
-    simulation: &Simulation,
+    run: &Observed,
     partition: PartitionIndex,
     isolation: IsolationLevel,
 ) -> Vec<u64> {
@@ -175,75 +176,95 @@ pub(super) fn visible(
             )
         }
     };
-    outcomes(simulation, partition)
+    outcomes(run, partition)
         .into_iter()
         .filter(|(_, outcome)| is_seen(*outcome))
         .flat_map(|(batch, _)| batch.base_offset..batch.end_offset())
         .collect()
 }
 
-/// Everything that does not hold of transactions at any time.
-pub(super) fn check(run: &Observed) -> Vec<Broken> {
+/// Violations of the invariants that apply with or without recovery.
+pub(super) fn check(run: &Observed, coverage: &mut Coverage) -> Vec<Broken> {
     let mut broken = Vec::new();
-    for view in run.simulation.partition_views() {
-        let found = outcomes(&run.simulation, view.index);
-        broken.extend(owned_by_one(run, &view, &found));
-        broken.extend(committed_once(run, &view, &found));
-        if keeps_what_it_has(run, &view) && !run.watch.is_state_lost {
-            broken.extend(atomic(run, &view));
-            broken.extend(ended_by_its_own(run, &view, &found));
-        }
-        if !run.watch.partition(view.index).is_truncated {
-            broken.extend(read_too_early(run, &view, &found));
-        }
+    for view in &run.partitions {
+        let found = outcomes(run, view.index);
+        broken.extend(owned_by_one(run, view, &found));
+        broken.extend(committed_once(run, view, &found));
+        let partial = atomic(run, view).or_else(|| commit_epoch(run, view, &found));
+        broken.extend(coverage.waive(Exemption::LostMarker, may_lack_markers(run, view), partial));
+        let is_truncated = run.watch.partition(view.index).is_truncated;
+        let dirty_read = read_too_early(run, view, &found);
+        broken.extend(coverage.waive(Exemption::TruncatedLog, is_truncated, dirty_read));
     }
     let shared = run.watch.transactions.shared.first();
     broken.extend(shared.map(|(owned, before, after)| {
         let text = format!(
-            "{} and {} were both given {}",
+            "{} and {} were both assigned {}",
             name_of(run, *before),
             name_of(run, *after),
             show(*owned)
         );
-        because(Invariant::OneOwnerPerEpoch, text)
+        violation(Invariant::OneOwnerPerEpoch, text)
     }));
     broken
 }
 
-/// What does not hold once everything is cured: no transaction is open, neither for its coordinator
-/// nor in a log. Where a log lost its marker, or a coordinator forgot what it had decided, a
-/// transaction hangs until somebody ends it by hand.
-pub(super) fn unfinished(run: &Observed) -> Option<Broken> {
-    let simulation = &run.simulation;
-    if run.watch.is_state_lost {
-        return None;
-    }
-    let ids = simulation.transactions();
-    let open = ids.iter().find(|id| !id.state.is_settled());
-    let text = if let Some(id) = open {
-        format!("{} is still {}", id.transactional_id, id.state.name())
-    } else {
-        let mut views = simulation.partition_views().into_iter();
-        let stuck = views.find(|view| {
-            let is_whole = !run.watch.partition(view.index).is_truncated;
-            let is_bound_to_end = is_whole || keeps_what_it_has(run, view);
-            is_bound_to_end && view.last_stable_offset < view.high_watermark
-        })?;
-        format!(
-            "{}: the last stable offset is {} and the high watermark {}",
-            simulation.partition_name(stuck.index),
-            stuck.last_stable_offset,
-            stuck.high_watermark
-        )
-    };
-    Some(because(Invariant::TransactionsEnd, text))
+/// Whether the coordinator has an unfinished transaction for a producer's transactional id.
+pub(super) fn is_open(run: &Observed, producer: ProducerIndex) -> bool {
+    let own = id_of(run.simulation.config(), producer);
+    run.simulation
+        .transactions()
+        .iter()
+        .any(|id| own == Some(&*id.transactional_id) && !id.state.is_settled())
 }
 
-/// The markers of a log are those that were decided, in order; each may stand more than once, since
-/// a new coordinator sends them all again.
+/// After recovery no transaction is open, at its coordinator or in a log. `stuck` lists the
+/// producers under [`Exemption::OutOfSequence`].
+pub(super) fn unfinished(
+    run: &Observed,
+    stuck: &[ProducerIndex],
+    coverage: &mut Coverage,
+) -> Vec<Broken> {
+    let simulation = &run.simulation;
+    let mut texts = Vec::new();
+    for id in simulation.transactions() {
+        let name = &*id.transactional_id;
+        let is_stuck = stuck
+            .iter()
+            .any(|producer| id_of(simulation.config(), *producer) == Some(name));
+        let open = (!id.state.is_settled() && !is_stuck)
+            .then(|| format!("transaction {name} is still in state {}", id.state.name()));
+        texts.extend(coverage.waive(Exemption::LostMarker, run.watch.is_state_lost, open));
+    }
+    for view in &run.partitions {
+        let (stable, end) = (view.last_stable_offset, view.high_watermark);
+        let is_stuck = run
+            .data_batches(view.index)
+            .any(|batch| batch.base_offset == stable && stuck.contains(&batch.producer));
+        let open = (stable < end && !is_stuck).then(|| {
+            let name = simulation.partition_name(view.index);
+            format!("{name}: the last stable offset {stable} is below the high watermark {end}")
+        });
+        texts.extend(coverage.waive(Exemption::LostMarker, may_lack_markers(run, view), open));
+    }
+    texts
+        .into_iter()
+        .map(|text| violation(Invariant::TransactionsEnd, text))
+        .collect()
+}
+
+/// Whether the log may have lost a marker, or a coordinator its decision.
+fn may_lack_markers(run: &Observed, view: &PartitionView) -> bool {
+    let watch = run.watch.partition(view.index);
+    let is_shortened = watch.is_truncated || view.log_start_offset != watch.start_offset;
+    run.watch.is_state_lost || (is_shortened && !is_durable(run, view))
+}
+
+/// A log's markers match the decisions, in order. A marker may repeat, because a new coordinator
+/// resends it.
 fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
     let mut markers: BTreeMap<i64, Vec<(i16, TransactionResult)>> = BTreeMap::new();
-    for batch in run.simulation.log_batches(view.index) {
+    for batch in &run.logs[&view.index] {
         if let Content::Marker(result, _) = batch.stamp.content {
             let of_id = markers.entry(batch.stamp.producer_id).or_default();
             of_id.push((batch.stamp.epoch, result));
@@ -264,10 +285,10 @@ fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
         let decided = decided.get(&id).unwrap_or(&nothing);
         (!repeats(markers, decided)).then(|| {
             let text = format!(
-                "{}: of producer id {id} was decided {decided:?}, and its markers are {markers:?}",
+                "{}: producer id {id} has decisions {decided:?} but markers {markers:?}",
                 run.simulation.partition_name(view.index),
             );
-            because(Invariant::Atomicity, text)
+            violation(Invariant::Atomicity, text)
         })
     })
 }
@@ -290,14 +311,13 @@ fn repeats<T: PartialEq>(long: &[T], short: &[T]) -> bool {
 }
 
 /// A COMMIT carries the epoch of what it commits (version 1) or the next one (version 2).
-fn ended_by_its_own(
+fn commit_epoch(
     run: &Observed,
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
 ) -> Option<Broken> {
-    let markers: BTreeMap<u64, i16> = run
-        .simulation
-        .log_batches(view.index)
+    let markers: BTreeMap<u64, i16> = run.logs[&view.index]
+        .iter()
         .map(|batch| (batch.base_offset, batch.stamp.epoch))
         .collect();
     found.iter().find_map(|(batch, outcome)| {
@@ -308,12 +328,12 @@ fn ended_by_its_own(
         let is_its_own = [batch.stamp.epoch, batch.stamp.epoch.saturating_add(1)];
         (!is_its_own.contains(&of_marker)).then(|| {
             let text = format!(
-                "{}: the COMMIT at {offset} of epoch {of_marker} ends a batch at {} of epoch {}",
+                "{}: COMMIT at offset {offset} (epoch {of_marker}) ends offset {} (epoch {})",
                 run.simulation.partition_name(view.index),
                 batch.base_offset,
                 batch.stamp.epoch
             );
-            because(Invariant::Atomicity, text)
+            violation(Invariant::Atomicity, text)
         })
     })
 }
@@ -336,12 +356,12 @@ fn owned_by_one(
                 name_of(run, batch.producer),
                 show(owned)
             );
-            because(Invariant::OneOwnerPerEpoch, text)
+            violation(Invariant::OneOwnerPerEpoch, text)
         })
     })
 }
 
-/// No record stands in a log twice in committed transactions.
+/// No record appears twice in committed transactions.
 fn committed_once(
     run: &Observed,
     view: &PartitionView,
@@ -356,27 +376,27 @@ fn committed_once(
         for ordinal in ordinals {
             if !seen.insert((batch.producer, ordinal)) {
                 let text = format!(
-                    "{}: record {ordinal} of {} is committed twice, the second time at {}",
+                    "{}: record {ordinal} of {} is committed twice, again at offset {}",
                     run.simulation.partition_name(view.index),
                     name_of(run, batch.producer),
                     batch.base_offset
                 );
-                return Some(because(Invariant::CommittedOnce, text));
+                return Some(violation(Invariant::CommittedOnce, text));
             }
         }
     }
     None
 }
 
-/// A reader of committed records was given what was aborted, or not decided yet.
+/// Finds a `read_committed` read of an aborted or still open transaction.
 fn read_too_early(
     run: &Observed,
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
 ) -> Option<Broken> {
     let watch = &run.watch.transactions;
-    let given = watch.given.iter().filter(|c| c.partition == view.index);
-    for consumed in given {
+    let reads = watch.consumed.iter().filter(|c| c.partition == view.index);
+    for consumed in reads {
         let first = found.partition_point(|(batch, _)| batch.end_offset() <= consumed.from_offset);
         let within = found[first..]
             .iter()
@@ -391,13 +411,13 @@ fn read_too_early(
             };
             if decided.is_none_or(|at| *at > consumed.at) {
                 let text = format!(
-                    "{}: at {} a reader of committed records was given {}, whose transaction is \
+                    "{}: at {} a read_committed consumer read offset {}, whose transaction is \
                      {outcome:?} (decided at {decided:?})",
                     run.simulation.partition_name(view.index),
                     consumed.at,
                     batch.base_offset.max(consumed.from_offset),
                 );
-                return Some(because(Invariant::OnlyCommittedRead, text));
+                return Some(violation(Invariant::OnlyCommittedRead, text));
             }
         }
     }
@@ -409,7 +429,7 @@ fn name_of(run: &Observed, producer: ProducerIndex) -> &str {
 }
 
 fn show((producer_id, epoch): ProducerIdAndEpoch) -> String {
-    format!("{producer_id}/{epoch}")
+    format!("producer id {producer_id}, epoch {epoch}")
 }
 
 #[cfg(test)]

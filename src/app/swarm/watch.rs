@@ -1,70 +1,69 @@
-//! What happens in a run while it happens: high watermarks, last stable offsets, in-sync replicas,
-//! epochs, failures that come together.
+//! Tracks high watermarks, last stable offsets, ISRs, epochs and overlapping failures during a run.
 //!
-//! A partition's promise ends (`is_void`) when every in-sync replica has lost unflushed records
-//! since it was last known to have everything: that is more than one failure at a time. An unclean
-//! election ends it too, and so does a leader that says without reason that it does not know a
-//! producer: librdkafka takes the next success for a sign that what came before was written.
+//! A partition's durability guarantee ends after an unclean election, or when every in-sync replica
+//! has lost unflushed records since it last caught up.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Broken;
-use super::check::Invariant;
+use super::invariant::{Broken, Invariant};
 use super::transactions::TransactionWatch;
 use crate::insight::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
 use crate::sim::fact::{BrokerState, Fact, Flow, Limit, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::view::PartitionView;
 use crate::sim::{Output, Simulation};
 
-/// What was seen of one partition.
+/// Observations of one partition.
 #[derive(Clone, Debug)]
 pub(super) struct PartitionWatch {
     isr: Vec<BrokerIndex>,
     /// In-sync replicas that lost records and were not seen to leave and come back.
-    robbed: BTreeSet<BrokerIndex>,
+    lost_tail: BTreeSet<BrokerIndex>,
     /// Whether acknowledged records may be lost.
-    pub(super) is_void: bool,
-    /// Times that its leader was told to refuse batches.
-    pub(super) refusals: u32,
+    pub(super) may_lose_records: bool,
+    /// The number of commands that injected errors at its leader.
+    pub(super) injected_errors: u32,
+    /// How many of them were `UNKNOWN_PRODUCER_ID`.
+    pub(super) injected_unknown_producer: u32,
     /// Whether records ever left the log.
     pub(super) is_truncated: bool,
-    /// Where its log began.
+    /// The initial log start offset.
     pub(super) start_offset: u64,
-    /// What its leader said at the last look.
-    seen: Option<Marks>,
-    /// By group: the offsets that its applications were given.
-    pub(super) given: Vec<IntervalSet>,
+    /// The leader's offsets at the previous observation.
+    seen: Option<Offsets>,
+    /// The offsets consumed, by group.
+    pub(super) consumed: Vec<IntervalSet>,
 }
 
-/// What a leader said of its log.
+/// A leader's epoch and offsets.
 #[derive(Clone, Copy, Debug)]
-struct Marks {
+struct Offsets {
     epoch: u32,
     high_watermark: u64,
     last_stable_offset: u64,
 }
 
-/// What was seen of one producer.
+/// Observations of one producer.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ProducerWatch {
     /// Times that its client bumped its epoch.
     pub(super) bumps: u64,
-    /// Records that its application was told to have failed.
-    pub(super) told_failed: u64,
-    /// Batches that went back to be sent again.
+    /// Records whose callback reported an error.
+    pub(super) failed_callbacks: u64,
+    /// Batches retried.
     pub(super) retries: u64,
     /// Whether its process ended or its client was exchanged before its load was done.
     pub(super) is_restarted: bool,
 }
 
-/// What was seen of a run so far.
+/// Observations of a run so far.
 #[derive(Clone, Debug)]
 pub(super) struct Watch {
     groups: usize,
-    /// Those of topics; those of `__transaction_state` keep no promise of their own.
-    partitions: BTreeMap<PartitionIndex, PartitionWatch>,
+    /// Partitions of user topics, without `__transaction_state`.
+    pub(super) partitions: BTreeMap<PartitionIndex, PartitionWatch>,
     pub(super) producers: Vec<ProducerWatch>,
     pub(super) transactions: TransactionWatch,
     /// Whether `__transaction_state` ever lost records: what coordinators decided may be forgotten.
@@ -73,7 +72,7 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    /// A look at the world at time zero.
+    /// Observes the initial state.
     pub(super) fn new(simulation: &Simulation) -> Self {
         let config = simulation.config();
         let mut watch = Self {
@@ -84,31 +83,31 @@ impl Watch {
             is_state_lost: false,
             broken: Vec::new(),
         };
-        watch.meet_partitions(simulation);
+        watch.add_partitions(simulation);
         watch
     }
 
-    /// What was seen of a partition.
+    /// Observations of one partition.
     pub(super) fn partition(&self, partition: PartitionIndex) -> &PartitionWatch {
         &self.partitions[&partition]
     }
 
-    /// Takes what the engine said, in its order, and looks at the engine.
+    /// Processes the engine's output in order, then checks the leaders' offsets.
     pub(super) fn observe(&mut self, output: &Output, simulation: &Simulation) {
-        self.meet_partitions(simulation);
+        self.add_partitions(simulation);
         for stamped in &output.facts {
-            self.hear(stamped, simulation);
-            self.transactions.hear(stamped);
+            self.observe_fact(stamped, simulation);
+            self.transactions.observe_fact(stamped);
         }
         for flow in &output.flows {
             match flow {
                 Flow::Consumed(consumed) => {
                     let GroupIndex(group) = consumed.group;
                     if let Some(watch) = self.partitions.get_mut(&consumed.partition) {
-                        let given = &mut watch.given[group as usize];
-                        given.insert(consumed.from_offset, consumed.to_offset);
+                        let offsets = &mut watch.consumed[group as usize];
+                        offsets.insert(consumed.from_offset, consumed.to_offset);
                     }
-                    self.transactions.note_given(consumed, simulation);
+                    self.transactions.note_consumed(consumed, simulation);
                 }
                 Flow::Acknowledged(acknowledged) => {
                     let config = simulation.config();
@@ -117,11 +116,11 @@ impl Watch {
                 _ => {}
             }
         }
-        self.look(simulation);
+        self.check_offsets(&simulation.partition_views(), simulation);
     }
 
     /// New partitions are known from here on, with all their replicas in sync.
-    fn meet_partitions(&mut self, simulation: &Simulation) {
+    fn add_partitions(&mut self, simulation: &Simulation) {
         if self.partitions.len() == simulation.partition_count() {
             return;
         }
@@ -132,34 +131,35 @@ impl Watch {
             let view = simulation.partition(index);
             let watch = PartitionWatch {
                 isr: view.replicas,
-                robbed: BTreeSet::new(),
-                is_void: false,
-                refusals: 0,
+                lost_tail: BTreeSet::new(),
+                may_lose_records: false,
+                injected_errors: 0,
+                injected_unknown_producer: 0,
                 is_truncated: false,
                 start_offset: view.log_start_offset,
                 seen: None,
-                given: vec![IntervalSet::default(); self.groups],
+                consumed: vec![IntervalSet::default(); self.groups],
             };
             self.partitions.insert(index, watch);
         }
     }
 
-    fn hear(&mut self, stamped: &Stamped, simulation: &Simulation) {
+    fn observe_fact(&mut self, stamped: &Stamped, simulation: &Simulation) {
         match &stamped.fact {
             Fact::CommandApplied(command) => self.command(command, simulation),
             Fact::IsrChanged { partition, isr } => {
                 if let Some(watch) = self.partitions.get_mut(partition) {
-                    watch.robbed.retain(|broker| isr.contains(broker));
+                    watch.lost_tail.retain(|broker| isr.contains(broker));
                     watch.isr.clone_from(isr);
                     // Only those that lost records are left in sync.
-                    watch.look_for_an_end();
+                    watch.update_durability();
                 }
             }
             Fact::LeaderChanged {
                 partition,
                 unclean: true,
                 ..
-            } => self.void(*partition),
+            } => self.allow_loss(*partition),
             Fact::RecordsTruncated { partition, .. } => match self.partitions.get_mut(partition) {
                 Some(watch) => watch.is_truncated = true,
                 None => self.is_state_lost = true,
@@ -173,13 +173,13 @@ impl Watch {
             }
             | Fact::UnassignedFailed {
                 producer, records, ..
-            } => self.of(*producer).told_failed += u64::from(*records),
+            } => self.of(*producer).failed_callbacks += u64::from(*records),
             Fact::ApplicationExited { producer, .. } => self.of(*producer).is_restarted = true,
             Fact::LimitReached {
                 limit: Limit::EventsAtOneMoment,
             } => self.broken.push(Broken {
                 invariant: Invariant::TimePasses,
-                text: format!("at {} time stood still", stamped.at),
+                text: format!("simulated time stopped advancing at {}", stamped.at),
             }),
             _ => {}
         }
@@ -188,22 +188,21 @@ impl Watch {
     fn command(&mut self, command: &Command, simulation: &Simulation) {
         match command {
             Command::Broker(broker, BrokerFault::Kill { lose_tail_records }) => {
-                self.rob(*broker, *lose_tail_records);
+                self.lose_tail(*broker, *lose_tail_records);
             }
             Command::KillCoordinator(kill) => {
                 if let Some(broker) = kill.found {
-                    self.rob(broker, kill.lose_tail_records);
+                    self.lose_tail(broker, kill.lose_tail_records);
                 }
             }
             Command::Inject {
                 error, partition, ..
             } => {
                 let index = simulation.find_partition(*partition);
-                if let (ErrorCode::UnknownProducerId, Some(index)) = (*error, index) {
-                    self.void(index);
-                }
                 if let Some(watch) = index.and_then(|index| self.partitions.get_mut(&index)) {
-                    watch.refusals += 1;
+                    watch.injected_errors += 1;
+                    watch.injected_unknown_producer +=
+                        u32::from(*error == ErrorCode::UnknownProducerId);
                 }
             }
             Command::Producer(producer, ProducerFault::Crash | ProducerFault::Restart)
@@ -212,18 +211,18 @@ impl Watch {
         }
     }
 
-    /// A broker dies, and with it so many records at the end of its logs.
-    fn rob(&mut self, broker: BrokerIndex, lose_tail_records: u64) {
+    /// A broker crashes and loses the tail of each log.
+    fn lose_tail(&mut self, broker: BrokerIndex, lose_tail_records: u64) {
         for watch in self.partitions.values_mut() {
             if lose_tail_records > 0 && watch.isr.contains(&broker) {
-                watch.robbed.insert(broker);
-                watch.look_for_an_end();
+                watch.lost_tail.insert(broker);
+                watch.update_durability();
             }
         }
     }
 
-    fn look(&mut self, simulation: &Simulation) {
-        for view in simulation.partition_views() {
+    pub(super) fn check_offsets(&mut self, views: &[PartitionView], simulation: &Simulation) {
+        for view in views {
             let Some(watch) = self.partitions.get_mut(&view.index) else {
                 continue;
             };
@@ -232,11 +231,11 @@ impl Watch {
                 continue;
             };
             if simulation.broker(leader).state != BrokerState::Running {
-                // A dead leader's high watermark is nobody's.
+                // A leader that is not running has no valid high watermark.
                 watch.seen = None;
                 continue;
             }
-            let now = Marks {
+            let now = Offsets {
                 epoch,
                 high_watermark: view.high_watermark,
                 last_stable_offset: view.last_stable_offset,
@@ -254,9 +253,9 @@ impl Watch {
         }
     }
 
-    fn void(&mut self, partition: PartitionIndex) {
+    fn allow_loss(&mut self, partition: PartitionIndex) {
         if let Some(watch) = self.partitions.get_mut(&partition) {
-            watch.is_void = true;
+            watch.may_lose_records = true;
         }
     }
 
@@ -265,8 +264,8 @@ impl Watch {
     }
 }
 
-impl Marks {
-    /// What cannot be, beside what its leader said before in the same epoch.
+impl Offsets {
+    /// Checks the offsets against each other and against earlier ones of the same epoch.
     fn wrong(self, before: Option<Self>, log_end_offset: u64) -> Option<(Invariant, String)> {
         let before = before.unwrap_or(self);
         let (mark, stable) = (self.high_watermark, self.last_stable_offset);
@@ -279,7 +278,7 @@ impl Marks {
             let text = back("high watermark", before.high_watermark, mark);
             Some((Invariant::HighWatermarkMonotone, text))
         } else if log_end_offset < mark {
-            let text = beyond("high watermark", mark, "log's end", log_end_offset);
+            let text = beyond("high watermark", mark, "log end offset", log_end_offset);
             Some((Invariant::HighWatermarkMonotone, text))
         } else if stable < before.last_stable_offset {
             let text = back("last stable offset", before.last_stable_offset, stable);
@@ -294,8 +293,9 @@ impl Marks {
 }
 
 impl PartitionWatch {
-    fn look_for_an_end(&mut self) {
+    fn update_durability(&mut self) {
         let mut intact = self.isr.iter();
-        self.is_void |= intact.all(|broker| self.robbed.contains(broker)) && !self.isr.is_empty();
+        self.may_lose_records |=
+            intact.all(|broker| self.lost_tail.contains(broker)) && !self.isr.is_empty();
     }
 }

@@ -1,7 +1,7 @@
-//! What an application sends, and what it does when it is refused or told of a failure.
+//! Generates an application's load and error handling.
 
-use super::{Batches, Client, Habits, Lines, World};
-use crate::app::swarm::rng::Dice;
+use super::{Batches, Client, ClientTraits, Lines, World};
+use crate::app::swarm::rng::Random;
 
 /// Records of a load that waits for each of them, or sends each by itself, at most.
 const SINGLY_MAX: u64 = 100;
@@ -9,47 +9,47 @@ const SINGLY_MAX: u64 = 100;
 const TRANSACTIONS_MAX: u64 = 60;
 
 /// The lines of one `[[producer.load]]`: at most ten seconds of sending.
-pub(super) fn draw(dice: &mut Dice, lines: &mut Lines, world: &World, habits: &Habits) {
+pub(super) fn generate(rng: &mut Random, lines: &mut Lines, world: &World, traits: &ClientTraits) {
     lines.push("\n[[producer.load]]");
-    let topic = dice.below(world.topics.len() as u64) as usize;
+    let topic = rng.below(world.topics.len() as u64) as usize;
     lines.text("topic", &world.topics[topic].name);
-    let rate = dice.pick(&[15, 40, 80, 150]);
+    let rate = rng.pick(&[15, 40, 80, 150]);
     lines.set("rate", rate);
-    let mut records = rate * dice.pick(&[1, 3, 6, 9]);
-    if dice.chance(30) {
+    let mut records = rate * rng.pick(&[1, 3, 6, 9]);
+    if rng.chance(30) {
         lines.text("pacing", "open");
     }
-    if dice.chance(30) {
+    if rng.chance(30) {
         lines.text("arrival", "poisson");
     }
-    if dice.chance(20) {
+    if rng.chance(20) {
         lines.set("threads", 2);
     }
-    key(dice, lines);
-    lines.set("value", value(dice));
-    let awaits = dice.below(10);
+    key(rng, lines);
+    lines.set("value", value(rng));
+    let awaits = rng.below(10);
     match awaits {
         0 => lines.text("await", "each"),
         1 => lines.set("await", "{ every = 10 }"),
         _ => {}
     }
-    if awaits == 0 || habits.batches == Batches::Single {
+    if awaits == 0 || traits.batches == Batches::Single {
         // One at a time takes its time.
         records = records.min(SINGLY_MAX);
     }
-    if let Some(most) = habits.transaction_records {
+    if let Some(most) = traits.transaction_records {
         records = records.min(most * TRANSACTIONS_MAX);
     }
     lines.set("records", records);
     lines.text(
         "on-failed",
-        dice.pick(&["count", "count", "resend", "spill"]),
+        rng.pick(&["count", "count", "resend", "spill"]),
     );
-    end(dice, lines, (habits.client, habits.loads));
+    end(rng, lines, (traits.client, traits.loads));
 }
 
-fn key(dice: &mut Dice, lines: &mut Lines) {
-    match dice.below(4) {
+fn key(rng: &mut Random, lines: &mut Lines) {
+    match rng.below(4) {
         0 => {}
         1 => lines.set("key", "{ cycle = 6, format = \"user-{n}\" }"),
         2 => lines.set("key", "{ uniform = 40, format = \"rider-{n}\" }"),
@@ -57,20 +57,19 @@ fn key(dice: &mut Dice, lines: &mut Lines) {
     }
 }
 
-fn value(dice: &mut Dice) -> String {
-    match dice.below(6) {
+fn value(rng: &mut Random) -> String {
+    match rng.below(6) {
         0 => "\"null\"".to_owned(),
         1 => "{ min = 10, max = 1500 }".to_owned(),
-        _ => format!("{{ bytes = {} }}", dice.pick(&[10, 100, 400, 1_000])),
+        _ => format!("{{ bytes = {} }}", rng.pick(&[10, 100, 400, 1_000])),
     }
 }
 
-/// What the application does when it is refused, who serves reports, and how it ends. Reports of
-/// librdkafka are served by somebody to the end, or what became of records would stay unknown; and
-/// by another thread where a call may wait for room, or it would wait for ever. A client that
-/// several loads share is closed by none of them.
-fn end(dice: &mut Dice, lines: &mut Lines, (client, loads): (Client, u32)) {
-    let refused = dice.below(6);
+/// Generates refusal handling, polling and shutdown. librdkafka is polled to the end so that every
+/// outcome is known, and from another thread if a call can block on a full queue. A client shared
+/// by several loads is never closed.
+fn end(rng: &mut Random, lines: &mut Lines, (client, loads): (Client, u32)) {
+    let refused = rng.below(6);
     let waits = client == Client::Librdkafka && refused == 3;
     match refused {
         0 => lines.text("on-refused", "spill"),
@@ -79,7 +78,7 @@ fn end(dice: &mut Dice, lines: &mut Lines, (client, loads): (Client, u32)) {
         3 if waits => lines.text("on-refused", "block"),
         _ => lines.text("on-refused", "drop"),
     }
-    match (client, dice.below(4)) {
+    match (client, rng.below(4)) {
         (Client::Librdkafka, 0) if !waits => {
             lines.set("poll", "{ every = 5 }");
             lines.text("at-end", "flush");
