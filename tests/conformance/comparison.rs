@@ -11,6 +11,8 @@ pub struct Comparison {
     pub mechanism: &'static str,
     /// The figures.
     pub figures: Vec<Figure>,
+    /// Simulation inputs that were fitted to the recording under comparison.
+    pub calibration: Option<&'static str>,
 }
 
 /// One figure, real and simulated.
@@ -44,6 +46,8 @@ pub enum Tolerance {
     Share(f64, &'static str),
     /// By this much, in the figure's own unit.
     Absolute(f64, &'static str),
+    /// The simulated value lies between these bounds, which enclose the recorded one.
+    Range(f64, f64, &'static str),
 }
 
 impl Comparison {
@@ -53,7 +57,14 @@ impl Comparison {
             case: case.into(),
             mechanism,
             figures: Vec::new(),
+            calibration: None,
         }
+    }
+
+    /// Labels the case as calibrated, and says which inputs were fitted.
+    pub fn calibrated(mut self, inputs: &'static str) -> Self {
+        self.calibration = Some(inputs);
+        self
     }
 
     /// Adds two numbers.
@@ -96,7 +107,7 @@ impl Comparison {
         let length = real.len().max(simulated.len());
         let differs = (0..length).find(|&at| real.get(at) != simulated.get(at));
         let Some(at) = differs else {
-            let all = format!("{length} alike");
+            let all = format!("{length} equal items");
             return self.text(name, all.clone(), all);
         };
         let shown = |items: &[String]| {
@@ -127,6 +138,8 @@ impl Figure {
                     Tolerance::Exact => 0.0,
                     Tolerance::Share(share, _) => real.abs() * share,
                     Tolerance::Absolute(most, _) => most,
+                    Tolerance::Range(low, ..) if simulated < real => (real - low).max(0.0),
+                    Tolerance::Range(_, high, _) => (high - real).max(0.0),
                 };
                 if apart == 0.0 { 0.0 } else { apart / allowed }
             }
@@ -137,7 +150,16 @@ impl Figure {
 
     /// Whether they are close enough.
     pub fn holds(&self) -> bool {
-        self.strain() <= 1.0
+        self.strain() <= 1.0 && !self.accepts_zero()
+    }
+
+    /// Whether the tolerance is so wide that a simulated zero would match a nonzero recording.
+    pub fn accepts_zero(&self) -> bool {
+        let zero = Self {
+            simulated: Value::Number(0.0),
+            ..self.clone()
+        };
+        zero.real != zero.simulated && zero.strain() <= 1.0
     }
 
     /// The difference in words.
@@ -145,7 +167,7 @@ impl Figure {
         match (&self.real, &self.simulated) {
             (real, simulated) if real == simulated => "none".to_string(),
             (Value::Number(real), Value::Number(simulated)) if *real != 0.0 => {
-                format!("{:+.2} %", (simulated - real) / real.abs() * 100.0)
+                format!("{:+.2}%", (simulated - real) / real.abs() * 100.0)
             }
             (Value::Number(real), Value::Number(simulated)) => format!("{:+}", simulated - real),
             _ => "differs".to_string(),
@@ -168,4 +190,38 @@ pub fn median_and_spread(mut runs: Vec<f64>) -> (f64, f64) {
     runs.sort_by(f64::total_cmp);
     let median = runs[runs.len() / 2];
     (median, (runs[runs.len() - 1] - runs[0]) / median.abs())
+}
+
+/// The smallest and largest value.
+pub fn range(runs: &[f64]) -> (f64, f64) {
+    runs.iter()
+        .fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), run| {
+            (low.min(*run), high.max(*run))
+        })
+}
+
+/// The values of a recording's repeated runs.
+pub fn runs(real: &serde_json::Value) -> Vec<f64> {
+    let runs = real["runs"].as_array().or(real.as_array());
+    runs.into_iter()
+        .flatten()
+        .filter_map(serde_json::Value::as_f64)
+        .collect()
+}
+
+#[test]
+fn a_tolerance_that_accepts_zero_fails_even_for_equal_values() {
+    let holds = |simulated, tolerance| {
+        Comparison::new("a/b", "")
+            .number("", 14.0, simulated, tolerance)
+            .holds()
+    };
+    assert!(!holds(14.0, Tolerance::Absolute(15.0, "")));
+    assert!(!holds(14.0, Tolerance::Share(1.0, "")));
+    assert!(!holds(14.0, Tolerance::Range(0.0, 20.0, "")));
+    let range = Tolerance::Range(12.0, 20.0, "");
+    assert_eq!(
+        [11.0, 12.0, 20.0, 21.0, f64::NAN].map(|value| holds(value, range)),
+        [false, true, true, false, false]
+    );
 }

@@ -71,7 +71,7 @@ pub fn compare() -> Vec<Comparison> {
         // Values are checked as the newest release checks them.
         let newest = keys(&golden.cases[&format!("{component}-4.4.0")]);
         wrong.retain(|name, own| !is_handled(component, name, newest.get(name).unwrap_or(own)));
-        Comparison::new(golden.path(case), "configuration keys are accepted").text(
+        Comparison::new(golden.path(case), "accepted configuration keys").text(
             "refused, silent or exposed keys",
             "",
             wrong.into_keys().collect::<Vec<_>>().join(" "),

@@ -10,12 +10,12 @@ use crate::exceptions::without_counts;
 use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "a partition without a leader";
+const MECHANISM: &str = "offline partition";
 /// When the load begins.
 pub const START_MS: u64 = 50;
 /// When the broker dies, after that.
 pub const DEATH_MS: u64 = 10_000;
-const DRAWS: &str = "keys are drawn by another generator";
+const DRAWS: &str = "different random keys";
 
 /// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
@@ -61,7 +61,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
             "first expiry, s",
             figure(&real_failure["first_seconds"]),
             first.map_or(f64::NAN, |(at, ..)| since_start(*at)),
-            Tolerance::Absolute(0.05, "when the first batch after the death began"),
+            Tolerance::Absolute(0.05, "creation time of the first batch after the crash"),
         )
         .number(
             "expired records",

@@ -15,7 +15,7 @@ use crate::exceptions;
 use crate::golden;
 use crate::trace::{Trace, millis};
 
-const MECHANISM: &str = "a partition without a leader, end to end";
+const MECHANISM: &str = "offline partition, end to end";
 /// A send that takes longer is the standstill.
 const STANDSTILL_MS: f64 = 5_000.0;
 
@@ -29,10 +29,10 @@ pub fn compare() -> Vec<Comparison> {
     let death = millis(START_MS + DEATH_MS);
     let (ends, spread) = median_and_spread(recorded(real));
     let comparison = Comparison::new(golden.path("small"), MECHANISM).number(
-        "standstill ends, s",
+        "send() unblocked at, s",
         ends,
         simulated(&trace, death),
-        Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
+        Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
     );
     vec![exceptions::compare(comparison, real, &trace, death)]
 }

@@ -54,7 +54,7 @@ pub fn compare(
                 format!("{class}, {name}"),
                 median,
                 simulated,
-                Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
+                Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
             );
         }
     }

@@ -9,10 +9,10 @@ mod unclean;
 
 use serde_json::Value;
 
-use crate::comparison::{Comparison, Tolerance};
+use crate::comparison::{Comparison, Tolerance, range, runs};
 use crate::golden;
 
-const MECHANISM: &str = "failing leaders and followers";
+const MECHANISM: &str = "leader and follower failures";
 /// Brokers as the recordings configure them.
 const SHORT_SESSION: &str = "config.broker.session.timeout.ms = 3000\n\
                              config.broker.heartbeat.interval.ms = 500\n\
@@ -49,36 +49,37 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
     }
 }
 
-/// Numbers of several runs.
-fn runs(real: &Value) -> Vec<f64> {
-    let runs = real["runs"].as_array().or(real.as_array());
-    runs.into_iter()
-        .flatten()
-        .filter_map(Value::as_f64)
-        .collect()
-}
-
 fn median(mut figures: Vec<f64>) -> f64 {
     figures.sort_by(f64::total_cmp);
     figures.get(figures.len() / 2).copied().unwrap_or(f64::NAN)
 }
 
-/// The simulated median beside the runs': as far from theirs as they are from each other, and
-/// `slack` more.
+/// Compares the simulated median with the range of the recorded runs. `slack` extends the range
+/// for the unrecorded failure time, by at most half of the smallest run.
+///
+/// If an effect occurs in only some recorded runs, its size is compared over the runs that show it.
 fn beside(
     comparison: Comparison,
     name: &str,
     real: &Value,
-    (simulated, slack): (f64, f64),
+    (mut simulated, slack): (Vec<f64>, f64),
 ) -> Comparison {
-    let runs = runs(real);
-    let least = runs.iter().copied().fold(f64::INFINITY, f64::min);
-    let most = runs.iter().copied().fold(f64::NEG_INFINITY, f64::max);
-    let width = most - least + slack;
-    let tolerance = if width > 0.0 {
-        Tolerance::Absolute(width, "the runs' own spread, and a phase")
+    let mut recorded = runs(real);
+    let mut name = name.to_owned();
+    if recorded.contains(&0.0) && range(&recorded).1 > 0.0 {
+        name.push_str(" (nonzero runs)");
+        recorded.retain(|run| *run != 0.0);
+        if range(&simulated).1 > 0.0 {
+            simulated.retain(|run| *run != 0.0);
+        }
+    }
+    let (low, high) = range(&recorded);
+    let slack = slack.min(low / 2.0);
+    let reason = if slack > 0.0 {
+        "recorded range plus a margin for failure timing"
     } else {
-        Tolerance::Exact
+        "recorded range"
     };
-    comparison.number(name, median(runs), simulated, tolerance)
+    let tolerance = Tolerance::Range(low - slack, high + slack, reason);
+    comparison.number(name, median(recorded), median(simulated), tolerance)
 }

@@ -36,7 +36,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
     let sent = real_of("sent");
     let after: usize = simulated.first_blocked_seconds.ceil() as usize + 1;
     let rate = |sent: &[f64]| sent[after..].iter().sum::<f64>() / (sent.len() - after) as f64;
-    let draws = "keys are drawn by another generator";
+    let draws = "different random keys";
     let mut comparison = Comparison::new(path, MECHANISM)
         .number(
             "first blocked send(), s",

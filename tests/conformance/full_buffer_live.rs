@@ -14,7 +14,7 @@ use crate::exceptions;
 use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "a full buffer, cut and refused, end to end";
+const MECHANISM: &str = "full buffer with dropped or refused connections, end to end";
 const START_MS: u64 = 50;
 /// No fault before.
 const FAULT_FROM_MS: u64 = 20_000;
@@ -38,12 +38,14 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
     let runs = real["first_waited_seconds"]["runs"].as_array();
     let runs = runs.into_iter().flatten().filter_map(Value::as_f64);
     let (median, spread) = median_and_spread(runs.collect());
-    let comparison = Comparison::new(path, MECHANISM).number(
-        "first wait, s",
-        median,
-        first_wait,
-        Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
-    );
+    let comparison = Comparison::new(path, MECHANISM)
+        .calibrated("The send rate and fault times are those measured in the recording.")
+        .number(
+            "first wait, s",
+            median,
+            first_wait,
+            Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
+        );
     exceptions::compare(comparison, real, &trace, millis(START_MS + fault_ms(case)))
 }
 

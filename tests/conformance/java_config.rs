@@ -22,7 +22,7 @@ use serde_json::Value;
 use crate::comparison::Comparison;
 use crate::golden;
 
-const MECHANISM: &str = "client configuration: refusals, effective values, silent changes";
+const MECHANISM: &str = "Java configuration: errors, effective values, silent overrides";
 const VERSION: KafkaVersion = KafkaVersion::new(4, 3, 1);
 /// What every case sets, unless it leaves the name out.
 const BASE: [(&str, &str); 4] = [

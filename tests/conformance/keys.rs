@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::comparison::Comparison;
 use crate::golden;
 
-const MECHANISM: &str = "murmur2, partitions of keys";
+const MECHANISM: &str = "murmur2 key partitioning";
 const KEYS: u64 = 10_000;
 const SEED: u64 = 42;
 /// What the recording says of the keys that it used.

@@ -15,7 +15,7 @@ use crate::keys::{KEYS_DIGEST, digest_of_keys, digest_of_partitions, keys, numbe
 use crate::trace;
 use crate::trace::{PRODUCER, Trace, warm_up};
 
-const MECHANISM: &str = "librdkafka's partitioners, by key";
+const MECHANISM: &str = "librdkafka partitioners";
 /// Partitions where a case does not say.
 const PARTITIONS: u32 = 12;
 
@@ -156,7 +156,7 @@ fn stays(
     real: &Value,
 ) -> Option<Comparison> {
     const OTHER_DRAWS: Tolerance =
-        Tolerance::Share(0.05, "which partitions are drawn, and some twice in a row");
+        Tolerance::Share(0.05, "random partition choice, including repeats");
     let (used, stays_ms) = simulated_stays(partitioner, kind);
     let comparison = comparison
         .text(
@@ -175,8 +175,13 @@ fn stays(
         return Some(comparison);
     };
     let (simulated, _) = median_and_spread(stays_ms);
-    let tolerance = Tolerance::Share(0.05, "the application's own pace");
-    Some(comparison.number("median stay in ms", median, simulated, tolerance))
+    let tolerance = Tolerance::Share(0.05, "send rate of the recorded application");
+    Some(comparison.number(
+        "median time on one partition, ms",
+        median,
+        simulated,
+        tolerance,
+    ))
 }
 
 /// Partitions used, and how long each stay lasts; the last one to the end.

@@ -12,17 +12,15 @@ use crate::comparison::{Comparison, Tolerance};
 use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "linger, drain, batches a request";
+const MECHANISM: &str = "linger, drain, batches per request";
 /// The load starts when metadata and connections are there.
 const START_MS: u64 = 400;
 /// Where keys are spread over partitions, the draws differ.
-const OTHER_DRAWS: Tolerance = Tolerance::Share(0.02, "keys are drawn by another generator");
-const KEY_LENGTHS: Tolerance = Tolerance::Share(0.001, "how long the drawn keys are");
-const ONE_MOMENT: Tolerance = Tolerance::Share(
-    0.03,
-    "draws; and records and answers that meet at one moment count a millisecond apart",
-);
-const A_CLOCK_TICK: Tolerance = Tolerance::Absolute(1.0, "which millisecond a batch meets");
+const OTHER_DRAWS: Tolerance = Tolerance::Share(0.02, "different random keys");
+const KEY_LENGTHS: Tolerance = Tolerance::Share(0.001, "random key lengths");
+const ONE_MOMENT: Tolerance =
+    Tolerance::Share(0.03, "different random keys and 1 ms clock resolution");
+const A_CLOCK_TICK: Tolerance = Tolerance::Absolute(1.0, "1 ms clock resolution");
 
 /// Every case of the probe.
 pub fn compare() -> Vec<Comparison> {
@@ -86,7 +84,11 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Comparison {
             "record-queue-time-max",
             figure("record-queue-time-max"),
             queue_max,
-            A_CLOCK_TICK,
+            if figure("record-queue-time-max") > 1.0 {
+                A_CLOCK_TICK
+            } else {
+                Tolerance::Exact
+            },
         )
 }
 

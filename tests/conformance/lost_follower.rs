@@ -8,7 +8,7 @@ use crate::comparison::{Comparison, Tolerance};
 use crate::golden;
 use crate::trace::{Trace, partition};
 
-const MECHANISM: &str = "a follower that dies and returns";
+const MECHANISM: &str = "follower crash and restart";
 const LOAD_STARTS_MS: u64 = 1_000;
 const RECORDS: u64 = 800;
 
@@ -55,6 +55,7 @@ fn compare_case(path: &str, setting: &str, real: &Value) -> Comparison {
         .fold(0.0, f64::max);
     let exact = Tolerance::Exact;
     let comparison = Comparison::new(path, MECHANISM)
+        .calibrated("The follower starts 2.9 s before the time at which the recorded one was back.")
         .number("lost", figure("lost").max(0.0), lost as f64, exact)
         .number(
             "duplicates",
@@ -73,7 +74,7 @@ fn compare_case(path: &str, setting: &str, real: &Value) -> Comparison {
             "acknowledged from the 5th to the 11th second",
             away,
             acknowledged_while_away(&trace),
-            Tolerance::Absolute(2.0, "a record at either end"),
+            Tolerance::Absolute(2.0, "one record at each end of the window"),
         );
     if setting == "acks-1" {
         return comparison;
@@ -82,7 +83,7 @@ fn compare_case(path: &str, setting: &str, real: &Value) -> Comparison {
         "longest latency, ms",
         figure("longest_latency_ms"),
         latency,
-        Tolerance::Share(0.06, "the moment at which the process is back"),
+        Tolerance::Share(0.06, "broker restart time"),
     )
 }
 

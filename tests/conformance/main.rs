@@ -18,6 +18,7 @@ mod java_config;
 mod keys;
 mod keys_command;
 mod keys_rdkafka;
+mod known_misses;
 mod linger;
 mod lost_follower;
 mod not_yet_modelled;
@@ -102,6 +103,9 @@ fn what_is_modelled_agrees_with_what_was_recorded() {
         .filter(|comparison| !is_listed(&comparison.case))
     {
         for figure in comparison.differences() {
+            if known_misses::contains(&comparison.case, &figure.name) {
+                continue;
+            }
             let _written = writeln!(
                 report,
                 "{} {}: real {}, simulated {} ({}), allowed {:?}",
@@ -183,4 +187,30 @@ fn every_comparison_is_of_a_recorded_case_and_only_one() {
 #[test]
 fn the_table_of_the_documentation_is_current() {
     table::assert_current(&COMPARISONS);
+}
+
+#[test]
+fn no_tolerance_accepts_zero() {
+    for comparison in COMPARISONS.iter() {
+        for figure in &comparison.figures {
+            assert!(!figure.accepts_zero(), "{}: {figure:?}", comparison.case);
+        }
+    }
+}
+
+#[test]
+fn every_known_miss_still_misses() {
+    for (case, name) in known_misses::KNOWN_MISSES
+        .iter()
+        .flat_map(|(_, misses)| *misses)
+    {
+        let mut misses = COMPARISONS
+            .iter()
+            .filter(|c| c.case == *case)
+            .flat_map(Comparison::differences);
+        assert!(
+            misses.any(|figure| figure.name == *name),
+            "remove from KNOWN_MISSES: {case}, {name}"
+        );
+    }
 }

@@ -14,18 +14,15 @@ use crate::comparison::{Comparison, Tolerance, median_and_spread};
 use crate::golden;
 use crate::trace::scenario;
 
-const MECHANISM: &str = "growing a topic";
+const MECHANISM: &str = "adding partitions";
 const KEYS: u32 = 60;
 /// How late the real load's clock starts, and its broker's and tool's own time.
 const MOVES: Tolerance = Tolerance::Absolute(
     0.2,
-    "the load's clock starts behind its metadata; the tool's time until the brokers know",
+    "initial metadata fetch and propagation of the topic change",
 );
 /// A client whose load begins at an unknown moment between two of its refreshes.
-const ANY_PHASE: Tolerance = Tolerance::Absolute(
-    1.0,
-    "the client is older than its load by an unrecorded part of its interval of 2 s",
-);
+const ANY_PHASE: Tolerance = Tolerance::Absolute(1.0, "unknown phase of the 2 s metadata refresh");
 
 /// Every case.
 pub fn compare() -> Vec<Comparison> {
@@ -122,7 +119,12 @@ fn compare_load(mut comparison: Comparison, real: &Value, client: Client) -> Com
         Client::Java { .. } => MOVES,
         Client::Rdkafka { .. } => ANY_PHASE,
     };
-    comparison = comparison.number("moved at, median, s", moved_at, simulated, tolerance);
+    comparison = comparison.number(
+        "median time to use new partitions, s",
+        moved_at,
+        simulated,
+        tolerance,
+    );
     comparison
 }
 

@@ -23,7 +23,7 @@ use serde_json::Value;
 use crate::comparison::Comparison;
 use crate::golden;
 
-const MECHANISM: &str = "librdkafka's configuration: refusals, warnings, effective values";
+const MECHANISM: &str = "librdkafka configuration: errors, warnings, effective values";
 const VERSION: RdkafkaVersion = RdkafkaVersion::new(2, 16, 0);
 /// What every case sets, unless it sets the address itself.
 const BASE: (&str, &str) = ("bootstrap.servers", "127.0.0.1:1");

@@ -17,12 +17,12 @@ use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::sim::view::{QueueView, RdkafkaFigure};
 use serde_json::Value;
 
-use crate::comparison::{Comparison, Tolerance, median_and_spread};
+use crate::comparison::{Comparison, Tolerance, median_and_spread, runs};
 use crate::golden;
 use crate::trace;
 use crate::trace::{PRODUCER, Trace, millis};
 
-const MECHANISM: &str = "librdkafka's queue, batches and timeouts";
+const MECHANISM: &str = "librdkafka queue, batching and timeouts";
 /// The recorded part begins when the topic is known and the connection stands.
 const START_MS: u64 = 2_000;
 /// Recorded medians of timed figures may be apart by this much, beside their own spread.
@@ -106,11 +106,6 @@ fn figure(trace: &Trace, metric: RdkafkaFigure) -> f64 {
     read.unwrap_or(f64::NAN)
 }
 
-fn runs(real: &Value) -> Vec<f64> {
-    let runs = real["runs"].as_array().into_iter().flatten();
-    runs.filter_map(Value::as_f64).collect()
-}
-
 fn of(real: &Value, name: &str) -> f64 {
     real[name].as_f64().unwrap_or(f64::NAN)
 }
@@ -118,7 +113,7 @@ fn of(real: &Value, name: &str) -> f64 {
 /// A timed figure beside the median of its recorded runs.
 fn timed(comparison: Comparison, name: &str, real: &Value, simulated: f64) -> Comparison {
     let (median, spread) = median_and_spread(runs(real));
-    let tolerance = Tolerance::Share(SHARE + spread, "the spread of the recorded runs, and 5 %");
+    let tolerance = Tolerance::Share(SHARE + spread, "recorded spread plus 5%");
     comparison.number(name, median, simulated, tolerance)
 }
 

@@ -48,7 +48,7 @@ pub fn compare() -> Vec<Comparison> {
 /// From a refusal to the next attempt, over many runs: retry by retry.
 fn compare_backoff(path: &str, real: &Value) -> Comparison {
     const RUNS: usize = 1_000;
-    let spread = Tolerance::Share(0.03, "draws of 1,000 runs");
+    let spread = Tolerance::Share(0.03, "random jitter over 1,000 runs");
     let mut waits: Vec<Vec<f64>> = vec![Vec::new(); 6];
     for seed in 0..RUNS as u64 {
         for (waits, wait) in waits.iter_mut().zip(backoffs(seed)) {
@@ -145,7 +145,7 @@ fn compare_split(path: &str, real: &Value) -> Comparison {
             trace.metric(M::BufferAvailableBytes),
         ),
     ];
-    let comparison = Comparison::new(path, "splitting of batches that are too large")
+    let comparison = Comparison::new(path, "splitting oversized batches")
         .list("log", &log, &log_of(&trace))
         .list("outcomes", &outcomes, &outcomes_of(&trace, false));
     totals

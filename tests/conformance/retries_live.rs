@@ -8,7 +8,7 @@ use crate::golden;
 use crate::retries::{log_of, scenario};
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "retries between a real client and a real broker";
+const MECHANISM: &str = "retries, end to end";
 const START_MS: u64 = 500;
 const RECORDS: u64 = 20;
 
@@ -50,13 +50,13 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
         .filter_map(Value::as_str)
         .collect();
     // How many records share a request differs by a millisecond here and there.
-    let nearest = recorded.iter().find(|log| **log == simulated);
-    let nearest = nearest.or(recorded.first()).copied().unwrap_or_default();
-    Some(Comparison::new(path, MECHANISM).text(
-        "the log, as in one of the runs",
-        nearest,
-        simulated,
-    ))
+    let expected = recorded.iter().find(|log| **log == simulated);
+    let expected = expected.or(recorded.first()).copied().unwrap_or_default();
+    let comparison = Comparison::new(path, MECHANISM).calibrated(
+        "Dropped responses assume a broker request time of 6 ms. The one simulated log must equal \
+         one of the recorded logs.",
+    );
+    Some(comparison.text("the log, as in one of the runs", expected, simulated))
 }
 
 fn simulate(acks: &str, idempotent: bool, in_flight: u32) -> Trace {
@@ -106,7 +106,7 @@ fn compare_idle_timeout(path: &str, real: &Value) -> Comparison {
         "from the request to its retry, ms",
         median,
         idle_timeout_ms(),
-        Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
+        Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
     )
 }
 

@@ -38,7 +38,7 @@ fn compare_case(path: &str, moved_leader: &str, real: &Value) -> Comparison {
     let outcomes: Vec<_> = list("outcomes").iter().map(outcome).collect();
     let simulated = forgive_a_millisecond(&outcomes, outcomes_of(&trace, false));
     let metric = |name: &str| real["metrics"][name].as_f64().unwrap_or(f64::NAN);
-    Comparison::new(path, "a leader that moves under load")
+    Comparison::new(path, "leader change under load")
         .list("log", &log, &log_of(&trace))
         .list("outcomes", &outcomes, &simulated)
         .text(

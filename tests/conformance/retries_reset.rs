@@ -14,12 +14,12 @@ use kdrill::sim::ids::BrokerIndex;
 use kdrill::sim::time::SimTime;
 use serde_json::Value;
 
-use crate::comparison::{Comparison, Tolerance, median_and_spread};
+use crate::comparison::{Comparison, Tolerance, median_and_spread, range, runs};
 use crate::golden;
 use crate::retries::{log_of, scenario};
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "retries between a real client and a real broker";
+const MECHANISM: &str = "retries, end to end";
 const START_MS: u64 = 500;
 const RECORDS: u64 = 20;
 /// The request, or response, that sets the reset off; the batch that warms up has number 0.
@@ -96,58 +96,50 @@ impl<'a> Reset<'a> {
         })
     }
 
-    /// Every log that was recorded, with as many requests, must be what the simulation says for some
-    /// time that the broker takes and some draw of the backoffs, and the last callback of that run
-    /// must come when it did.
+    /// Compares medians over the whole grid of unrecorded timings. A log has no median, so each
+    /// recorded log must be among the grid's outcomes, with the same number of requests.
     fn compare(&self, path: &str, real: &Value) -> Option<Comparison> {
         let simulated: Vec<_> = REQUEST_TIMES_MS
             .flat_map(|time| self.simulate(time))
             .collect();
-        let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-        let requests = list(&real["produce_requests"]["runs"]);
-        let settled = list(&real["last_settled_ms"]["runs"]);
-        let (_, spread) = median_and_spread(settled.iter().filter_map(Value::as_f64).collect());
-        let mut comparison = Comparison::new(path, MECHANISM);
-        let mut seen: Vec<String> = Vec::new();
-        for (run, log) in list(&real["logs"]).iter().enumerate() {
-            let log = log.as_str()?.to_string();
-            if seen.contains(&log) {
-                continue;
-            }
-            let (settled_ms, count) = (settled[run].as_f64()?, requests[run].as_u64()?);
-            let settled_ms = settled_ms - CLOCK_AHEAD_MS;
-            let distance = |one: &&Simulated| (one.settled_ms - settled_ms).abs();
-            let nearest = simulated
+        let median =
+            |of: fn(&Simulated) -> f64| median_and_spread(simulated.iter().map(of).collect()).0;
+        let requests = runs(&real["produce_requests"]);
+        let mut comparison = Comparison::new(path, MECHANISM).calibrated(
+            "Connection resets run on a grid of 88 timings (request time 1 to 11 ms, connection \
+             setup 0.2 to 12 ms, two seeds). Numbers are medians over the grid; a recorded log \
+             only has to occur somewhere in it. A 21 ms clock offset comes from the acks=0 runs.",
+        );
+        for (log, count) in real["logs"].as_array()?.iter().zip(&requests) {
+            let log = log.as_str()?;
+            let occurs = simulated
                 .iter()
-                .filter(|one| one.is_recorded(&log, count))
-                .min_by(|a, b| distance(a).total_cmp(&distance(b)))
-                .or(simulated.first())?;
-            let run = run + 1;
-            let counted = if nearest.requests.contains(&(count as usize)) {
-                count as f64
-            } else {
-                *nearest.requests.end() as f64
-            };
-            comparison = comparison
-                .text(format!("the log of run {run}"), &log, &nearest.log)
-                .number(
-                    format!("Produce requests of run {run}"),
-                    count as f64,
-                    counted,
-                    Tolerance::Exact,
-                );
-            // Without acknowledgements it is where the recorded clock is known from.
-            if self.acks != "0" {
-                comparison = comparison.number(
-                    format!("the last callback of run {run}, ms"),
-                    settled_ms,
-                    nearest.settled_ms,
-                    Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
-                );
-            }
-            seen.push(log);
+                .any(|run| run.is_recorded(log, *count as u64));
+            comparison = comparison.text(
+                format!("log `{log}` occurs with {count} requests"),
+                "true",
+                occurs.to_string(),
+            );
         }
-        Some(comparison)
+        let (low, high) = range(&requests);
+        let unread = f64::from(u8::from(self.in_flight > 1));
+        comparison = comparison.number(
+            "Produce requests",
+            median_and_spread(requests).0,
+            median(|run| *run.requests.end() as f64),
+            Tolerance::Range(low, high + unread, "recorded range plus any unread request"),
+        );
+        // The acks=0 runs calibrate the clock, so their times are not compared.
+        if self.acks == "0" {
+            return Some(comparison);
+        }
+        let (settled_ms, spread) = median_and_spread(runs(&real["last_settled_ms"]));
+        Some(comparison.number(
+            "last callback, ms",
+            settled_ms - CLOCK_AHEAD_MS,
+            median(|run| run.settled_ms),
+            Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
+        ))
     }
 
     /// By draw of the backoffs, and by what a new connection takes.

@@ -40,7 +40,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
         Comparison::new(path, mechanism).list("rows", &real, &simulated)
     };
     let in_batches = "record and batch sizes";
-    let on_the_wire = "produce requests and answers in bytes";
+    let on_the_wire = "Produce request and response sizes";
     match case {
         "timestamps" => Some(rows(in_batches, &spread)),
         "partitions-in-a-request" => Some(rows(on_the_wire, &request_and_answer)),
@@ -200,7 +200,7 @@ fn request_bytes(batches: &[u32]) -> u32 {
 
 fn compare_largest(path: &str, real: &Value) -> Comparison {
     let outcomes = real.as_object().expect("outcomes by name");
-    let start = Comparison::new(path, "the largest record, refusals of larger ones");
+    let start = Comparison::new(path, "record size limits");
     outcomes.iter().fold(start, |comparison, (name, real)| {
         let trace = send_one(real);
         let comparison = comparison.text(name, refusal(real), simulated_refusal(&trace));

@@ -52,8 +52,8 @@ fn codec_of(name: &str) -> Codec {
 /// How far a codec's sizes may be from the recorded ones.
 fn tolerance(codec: Codec) -> Tolerance {
     match codec.compression.codec {
-        CompressionType::Snappy => Tolerance::Share(0.015, "an earlier release of the library"),
-        CompressionType::Zstd => Tolerance::Share(0.002, "another release of the library"),
+        CompressionType::Snappy => Tolerance::Share(0.015, "different codec version"),
+        CompressionType::Zstd => Tolerance::Share(0.002, "different codec version"),
         _ => Tolerance::Exact,
     }
 }
@@ -89,7 +89,7 @@ fn build(codec: Codec, values: &[&[u8]], interval_us: u64) -> (usize, usize) {
 /// Rows of records in a batch, batches, bytes of all of them, the same without compression.
 fn compressed(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Comparison {
     let curve = Curve::of_sample(codec, &records_of(clicks), 0).expect("memory");
-    let start = Comparison::new(path, "bytes of compressed batches");
+    let start = Comparison::new(path, "compressed batch sizes");
     rows(real).iter().fold(start, |comparison, row| {
         let (depth, count) = (row[0] as usize, row[1] as usize);
         let batches = clicks.chunks_exact(depth).take(count);
@@ -116,7 +116,7 @@ fn compressed(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compa
                 format!("{depth} records, by the run's curve"),
                 row[2] as f64 / count as f64,
                 by_curve as f64,
-                Tolerance::Share(0.025, "another choice of batches from the sample"),
+                Tolerance::Share(0.025, "different batches of the sample"),
             )
     })
 }
@@ -131,13 +131,13 @@ fn filled(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compariso
     let real: Vec<_> = real.iter().map(|row| (row[0], row[1])).collect();
     let by_arithmetic = fill(codec, clicks, real.len());
     let by_the_engine = run(codec, real.len());
-    Comparison::new(path, "how the estimated ratio fills batches")
+    Comparison::new(path, "compression ratio estimation")
         .list("records", &records(&real), &records(&by_arithmetic))
         .number(
             "bytes",
             bytes(&real),
             bytes(&by_arithmetic),
-            Tolerance::Share(0.002, "timestamps of another moment"),
+            Tolerance::Share(0.002, "different record timestamps"),
         )
         .list(
             "records by the engine",
@@ -148,7 +148,7 @@ fn filled(path: &str, codec: Codec, clicks: &[&[u8]], real: &Value) -> Compariso
             "bytes by the engine",
             bytes(&real),
             bytes(&by_the_engine),
-            Tolerance::Share(0.02, "the curve of the whole sample"),
+            Tolerance::Share(0.02, "compression ratio averaged over the sample"),
         )
 }
 

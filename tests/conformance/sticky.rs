@@ -12,7 +12,7 @@ use crate::comparison::{Comparison, Tolerance, median_and_spread};
 use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "partition choice under load";
+const MECHANISM: &str = "partitioning under load";
 const START_MS: u64 = 200;
 const LOAD_MS: u64 = 10_000;
 
@@ -33,7 +33,7 @@ pub fn compare() -> Vec<Comparison> {
 
 /// How often each of all draws that matter chooses each partition, by the batches in their queues.
 fn compare_weights(path: &str, real: &Value) -> Comparison {
-    let mut comparison = Comparison::new(path, "weights of the adaptive choice");
+    let mut comparison = Comparison::new(path, "adaptive partitioning weights");
     for row in real["rows"].as_array().into_iter().flatten() {
         let numbers = |name: &str| -> Vec<u32> {
             let list = row[name].as_array().into_iter().flatten();
@@ -78,7 +78,7 @@ fn chosen_of_all_draws(queues: &[u32], available: usize) -> Vec<u32> {
 
 /// How many records stay at one partition, by the size of their values, when nothing is sent.
 fn compare_stays(path: &str, real: &Value) -> Comparison {
-    let mut comparison = Comparison::new(path, "stays of the sticky choice");
+    let mut comparison = Comparison::new(path, "sticky partition switching");
     for row in real["rows"].as_array().into_iter().flatten() {
         let bytes = row[0].as_u64().unwrap_or_default();
         let stays = row[1].as_array().into_iter().flatten();
@@ -175,16 +175,12 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
             format!("share of broker {}", broker + 1),
             median,
             of_broker(broker) as f64 / records as f64,
-            Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
+            Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
         );
     }
     let runs = real["batch-size-avg"]["runs"].as_array()?;
     let (median, spread) = median_and_spread(runs.iter().filter_map(Value::as_f64).collect());
-    let batch_size = if choice == "round-robin" {
-        Tolerance::Share(0.05, "the real one goes round in the order of a hash map")
-    } else {
-        Tolerance::Share(spread + 0.03, "the runs' own spread plus 3 %")
-    };
+    let batch_size = Tolerance::Share(spread + 0.03, "recorded spread plus 3%");
     Some(comparison.number("batch-size-avg", median, bytes as f64 / batches, batch_size))
 }
 

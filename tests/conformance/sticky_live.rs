@@ -11,7 +11,7 @@ use crate::comparison::{Comparison, Tolerance, median_and_spread};
 use crate::golden;
 use crate::trace::{Trace, millis, warm_up};
 
-const MECHANISM: &str = "partition choice between a real client and real brokers";
+const MECHANISM: &str = "partitioning, end to end";
 const START_MS: u64 = 500;
 const RECORDS: u64 = 30_000;
 const PARTITIONS: usize = 12;
@@ -41,9 +41,9 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
         let of_broker: u64 = simulated.iter().skip(broker).step_by(3).sum();
         // A broker that got nothing, or everything, in every run.
         let tolerance = if median == 0.0 || spread == 0.0 {
-            Tolerance::Absolute(5e-5, "shares are recorded with four digits")
+            Tolerance::Absolute(5e-5, "recorded to four decimal places")
         } else {
-            Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %")
+            Tolerance::Share(spread + 0.05, "recorded spread plus 5%")
         };
         comparison = comparison.number(
             format!("share of broker {}", broker + 1),
@@ -60,7 +60,7 @@ fn compare_case(path: &str, case: &str, real: &Value) -> Option<Comparison> {
             "longer to the far broker, ms",
             median,
             difference_ms(&acknowledged, gap_ms),
-            Tolerance::Share(spread + 0.05, "the runs' own spread plus 5 %"),
+            Tolerance::Share(spread + 0.05, "recorded spread plus 5%"),
         );
     }
     let runs = real["records_by_partition"]["runs"].as_array()?;

@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::comparison::Comparison;
 use crate::golden::{self, Golden};
 
-const MECHANISM: &str = "tools: what they print";
+const MECHANISM: &str = "Kafka tool output";
 const TOPICS: &str = r#"'{"version":1,"topics":[{"topic":"events"}]}'"#;
 const PLAN: &str =
     r#"'{"version":1,"partitions":[{"topic":"events","partition":0,"replicas":[2,3,1]}]}'"#;

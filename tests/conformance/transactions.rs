@@ -112,7 +112,7 @@ pub fn compare() -> Vec<Comparison> {
         let told = tell(recorded, "A init", ((client, version), 900_001, 1_000));
         let calls = told.calls();
         comparisons.push(Comparison::new(golden.path(&name), MECHANISM).list(
-            "what each call gave",
+            "call results",
             &recorded_calls(recorded),
             &calls,
         ));
@@ -327,7 +327,7 @@ impl Tale {
     /// Calls, logs and steps beside what was recorded.
     pub fn beside(&self, path: &str, recorded: &Value) -> Comparison {
         let mut comparison = Comparison::new(path, MECHANISM).list(
-            "what each call gave",
+            "call results",
             &recorded_calls(recorded),
             &self.calls(),
         );
@@ -340,16 +340,16 @@ impl Tale {
             comparison = comparison.list(&name, &real, &self.log(place));
         }
         let states = recorded_states(recorded);
-        comparison = comparison.list("steps of the coordinator", &states, &self.states());
+        comparison = comparison.list("coordinator states", &states, &self.states());
         let after = &recorded["abort_after_ms"];
         let after = after.as_f64().or(after["median"].as_f64());
         if let Some(real) = after {
             let tolerance = Tolerance::Absolute(
                 self.interval_ms as f64,
-                "where in its interval the coordinator's scan falls",
+                "unknown phase of the coordinator's timeout scan",
             );
             let simulated = self.abort_after_ms();
-            comparison = comparison.number("from start to abort, ms", real, simulated, tolerance);
+            comparison = comparison.number("time to abort, ms", real, simulated, tolerance);
         }
         comparison
     }

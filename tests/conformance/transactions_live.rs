@@ -14,15 +14,14 @@ use kdrill::sim::ids::{ConsumerIndex, ProducerIndex};
 use kdrill::sim::time::SimTime;
 use serde_json::Value;
 
-use crate::comparison::{Comparison, Tolerance, median_and_spread};
+use crate::comparison::{Comparison, Tolerance, median_and_spread, runs};
 use crate::golden;
 use crate::trace::Trace;
 use crate::transactions::{Tale, Told};
 
-const MECHANISM: &str = "transactions: late markers, dead coordinators, readers";
+const MECHANISM: &str = "transactions: delayed markers, coordinator failure, consumers";
 /// Broker 3, which leads neither topic.
 const COORDINATOR_PARTITION: u32 = 2;
-const MACHINE: &str = "the recording machine's own time";
 
 /// The client, and the transaction version of the cluster.
 type Dialect = (&'static str, u32);
@@ -200,17 +199,21 @@ fn back_to_back((path, recorded): (String, &Value), dialect: Dialect) -> Compari
         order.collect::<Vec<_>>().join(", ")
     };
     let comparison = Comparison::new(path, MECHANISM)
-        .text("from the slowest", order(&real), order(&simulated))
+        .calibrated("Back-to-back transactions use a 4 ms round trip, fitted to the commit time.")
+        .text("calls, slowest first", order(&real), order(&simulated))
         .text(
             "transactions",
             transactions.to_string(),
             committed(&tale.trace).to_string(),
         );
-    let figures = names.iter().zip(real).zip(simulated);
-    figures.fold(comparison, |comparison, ((name, real), simulated)| {
-        let tolerance = Tolerance::Absolute(50.0, MACHINE);
-        comparison.number(format!("{name}, ms"), real, simulated, tolerance)
-    })
+    let figures = names.iter().zip(keys).zip(real).zip(simulated);
+    figures.fold(
+        comparison,
+        |comparison, (((name, key), real), simulated)| {
+            let tolerance = central_range(&recorded[key]);
+            comparison.number(format!("{name}, ms"), real, simulated, tolerance)
+        },
+    )
 }
 
 /// When each call of the script returned, in milliseconds.
@@ -268,7 +271,7 @@ fn concurrent((path, recorded): (String, &Value), dialect: Dialect) -> Compariso
     let real = recorded["produce_ms"]["median"]
         .as_f64()
         .unwrap_or(f64::NAN);
-    let tolerance = Tolerance::Absolute(200.0, "where in its retries the markers meet the client");
+    let tolerance = Tolerance::Absolute(200.0, "unknown phase of the client's retries");
     tale.beside(&path, recorded).number(
         "the next transaction's first record, ms",
         real,
@@ -301,10 +304,7 @@ fn coordinator_killed((path, recorded): (String, &Value), dialect: Dialect) -> C
             _ => None,
         });
         let real = recorded["marker_after_kill_ms"][topic][0].as_f64();
-        let tolerance = Tolerance::Absolute(
-            700.0,
-            "when the last heartbeat was, and how fast the next one loads",
-        );
+        let tolerance = Tolerance::Absolute(700.0, "heartbeat phase and coordinator load time");
         let simulated = markers.next().unwrap_or(f64::NAN);
         let name = format!("from the kill to the marker in {topic}, ms");
         comparison = comparison.number(name, real.unwrap_or(f64::NAN), simulated, tolerance);
@@ -369,15 +369,15 @@ fn readers((path, recorded): (String, &Value), dialect: Dialect) -> Comparison {
                 position.map_or_else(|| "none".to_owned(), |position| position.to_string()),
             )
             .text(
-                format!("{isolation}: saw what was aborted"),
+                format!("{isolation}: read aborted records"),
                 recorded["saw_aborted"][isolation].to_string(),
                 saw_aborted.to_string(),
             )
             .number(
-                format!("{isolation}: seen after, ms"),
+                format!("{isolation} latency, ms"),
                 median,
                 median_and_spread(simulated[place].clone()).0,
-                Tolerance::Absolute(15.0, MACHINE),
+                central_range(&recorded[keys[place]]),
             );
     }
     comparison
@@ -389,4 +389,16 @@ fn seen(trace: &Trace, consumer: ConsumerIndex) -> Vec<f64> {
     let read = read.filter(|read| read.consumer == consumer);
     let each = read.flat_map(|read| (read.from_offset..read.to_offset).map(|_| millis(read.at)));
     each.collect()
+}
+
+/// The range of the recorded latencies, without the outliers of a JVM that is warming up.
+fn central_range(recorded: &Value) -> Tolerance {
+    let mut runs = runs(recorded);
+    runs.sort_by(f64::total_cmp);
+    let tail = runs.len() / 10;
+    Tolerance::Range(
+        runs[tail],
+        runs[runs.len() - 1 - tail],
+        "recorded 10th to 90th percentile",
+    )
 }

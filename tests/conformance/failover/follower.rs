@@ -5,7 +5,7 @@ use kdrill::sim::ids::BrokerIndex;
 use kdrill::sim::time::SimTime;
 use serde_json::Value;
 
-use super::{MECHANISM, SHORT_SESSION, beside, median};
+use super::{MECHANISM, SHORT_SESSION, beside};
 use crate::comparison::Comparison;
 use crate::trace::{Trace, millis};
 
@@ -33,7 +33,7 @@ pub fn compare(path: &str, kind: &str, real: &Value) -> Option<Comparison> {
     let stories: Vec<Story> = (0..PHASES)
         .map(|number| Story::of(brokers, (deed, cure), phase_ms * number))
         .collect();
-    let figure = |of: fn(&Story) -> f64| median(stories.iter().map(of).collect());
+    let figure = |of: fn(&Story) -> f64| stories.iter().map(of).collect::<Vec<_>>();
     let slack = match kind {
         "shutdown" => 70.0,
         // One run at defaults, within 30 to 45 s.
@@ -44,20 +44,20 @@ pub fn compare(path: &str, kind: &str, real: &Value) -> Option<Comparison> {
     let mut comparison = Comparison::new(path, MECHANISM);
     comparison = beside(
         comparison,
-        "ISR shrinks after, ms",
+        "time to ISR shrink, ms",
         &real["isr_shrinks_ms"],
         (figure(|s| s.shrinks_ms), slack),
     );
     comparison = beside(
         comparison,
-        "silence, ms",
+        "longest gap between acks, ms",
         &real["silence_ms"],
         (figure(|s| s.silence_ms), slack),
     );
     if cure.is_some() {
         comparison = beside(
             comparison,
-            "ISR whole again after, ms",
+            "time to full ISR, ms",
             &real["isr_whole_again_ms"],
             (figure(|s| s.returns_ms), 60.0),
         );

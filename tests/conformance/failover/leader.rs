@@ -9,6 +9,8 @@ use super::{MECHANISM, PHASES, SHORT_SESSION, beside, median};
 use crate::comparison::{Comparison, Tolerance};
 use crate::trace::{Trace, millis, partition};
 
+const ELECTION: &str = "leader election time";
+const NEW_LEADER: &str = "time to new leader, ms";
 const FAILS_AT_MS: u64 = 2_500;
 const LOAD_STARTS_AT: &str = "0.5s";
 const HEARTBEAT_MS: u64 = 500;
@@ -26,46 +28,50 @@ const WAITED_MS_MAX: u64 = 20_000;
 const RECORDS: u64 = 1_800;
 
 pub fn compare_time(path: &str, failure: &str, real: &Value) -> Comparison {
-    let real = real["new_leader_ms"]["median"].as_f64();
-    let real = real.unwrap_or(f64::NAN);
-    let times = (0..10).map(|n| without_leader_ms(SHORT_SESSION, failure, HEARTBEAT_MS * n / 10));
-    let tolerance = if failure == "shutdown" {
-        // The recording asks for metadata, and the command reaches its broker, in some of these.
-        Tolerance::Absolute(
-            50.0,
-            "signal, hooks and the metadata log's disk of the recording",
-        )
-    } else {
-        NEAREST
-    };
-    Comparison::new(path, "time without a leader").number(
-        "new leader after, ms",
-        real,
-        nearest(real, times),
-        tolerance,
-    )
+    let comparison = labelled(Comparison::new(path, ELECTION), failure);
+    let real = &real["new_leader_ms"];
+    let times = election_times(SHORT_SESSION, failure, HEARTBEAT_MS);
+    if failure == "shutdown" {
+        // A controlled shutdown does not wait for a session to expire.
+        return beside(comparison, NEW_LEADER, real, (times, 0.0));
+    }
+    let real = real["median"].as_f64().unwrap_or(f64::NAN);
+    comparison.number(NEW_LEADER, real, median(times), any_phase(HEARTBEAT_MS))
 }
 
 pub fn compare_at_defaults(path: &str, real: &Value) -> Comparison {
     let config = "config.broker.session.timeout.ms = 9000\n\
                   config.broker.heartbeat.interval.ms = 2000";
     let real = real["new_leader_ms"].as_f64().unwrap_or(f64::NAN);
-    let times = (0..10).map(|n| without_leader_ms(config, "crash", 200 * n));
-    Comparison::new(path, "time without a leader").number(
-        "new leader after, ms",
+    let times = election_times(config, "crash", 2_000);
+    labelled(Comparison::new(path, ELECTION), "crash").number(
+        NEW_LEADER,
         real,
-        nearest(real, times),
-        NEAREST,
+        median(times),
+        any_phase(2_000),
     )
 }
 
-const NEAREST: Tolerance = Tolerance::Share(0.05, "the nearest of ten phases of a heartbeat");
+/// The failure falls anywhere in a heartbeat interval, so within half of one from the median.
+fn any_phase(heartbeat_ms: u64) -> Tolerance {
+    Tolerance::Absolute(heartbeat_ms as f64 / 2.0, "half a heartbeat interval")
+}
 
-/// The moment within a heartbeat's interval is not recorded: of several the one that agrees best.
-fn nearest(real: f64, simulated: impl Iterator<Item = f64>) -> f64 {
-    let apart = |ms: &f64| (ms - real).abs();
-    let nearest = simulated.min_by(|one, other| apart(one).total_cmp(&apart(other)));
-    nearest.unwrap_or(f64::NAN)
+/// The time to a new leader, for ten failure times spread over one heartbeat interval.
+fn election_times(config: &str, failure: &str, heartbeat_ms: u64) -> Vec<f64> {
+    (0..10)
+        .map(|n| without_leader_ms(config, failure, heartbeat_ms * n / 10))
+        .collect()
+}
+
+fn labelled(comparison: Comparison, failure: &str) -> Comparison {
+    if failure == "shutdown" {
+        return comparison;
+    }
+    comparison.calibrated(
+        "A killed broker's sockets stay open for 20 ms (50 ms on the active controller), chosen \
+         to match the recorded losses and requests in flight.",
+    )
 }
 
 fn phases() -> impl Iterator<Item = u64> {
@@ -102,8 +108,8 @@ pub fn compare_records(
     let audits: Vec<Audit> = phases()
         .map(|phase| Audit::of(&run(SHORT_SESSION, failure, phase, config)))
         .collect();
-    let figure = |of: fn(&Audit) -> f64| median(audits.iter().map(of).collect());
-    let mut comparison = Comparison::new(path, MECHANISM);
+    let figure = |of: fn(&Audit) -> f64| audits.iter().map(of).collect::<Vec<_>>();
+    let mut comparison = labelled(Comparison::new(path, MECHANISM), failure);
     // Replication takes 100 ms: so many records are on their way to the followers.
     let on_the_way = 20.0;
     let may_lose = setting == "acks-0" || setting == "acks-1";
@@ -143,7 +149,7 @@ pub fn compare_records(
     let silence_slack = if failure == "shutdown" { 350.0 } else { 700.0 };
     Some(beside(
         comparison,
-        "silence, ms",
+        "longest gap between acks, ms",
         &real["silence_ms"],
         (figure(|a| a.silence_ms), silence_slack),
     ))

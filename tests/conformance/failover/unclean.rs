@@ -29,7 +29,7 @@ pub fn compare(path: &str, case: &str, real: &Value) -> Comparison {
             stored as f64,
             Tolerance::Exact,
         )
-        .list("what calls brought", &recorded, &calls(&trace, &real_calls))
+        .list("call results", &recorded, &calls(&trace, &real_calls))
         .text(
             "the leader's epoch in the end",
             real["last_batches"][3]["leader_epoch"].to_string(),
@@ -48,10 +48,10 @@ pub fn compare(path: &str, case: &str, real: &Value) -> Comparison {
     };
     match real["leader_again_ms"].as_f64() {
         Some(ms) => comparison.number(
-            "another leader after, ms",
+            "time to new leader, ms",
             ms,
             leader_again_ms(&trace),
-            Tolerance::Absolute(440.0, "one run: a heartbeat's interval less a check's"),
+            Tolerance::Absolute(440.0, "heartbeat interval minus session check interval"),
         ),
         None => comparison,
     }
