@@ -207,7 +207,7 @@ fn a_command_in_a_paused_run_is_seen_at_once() {
         .at(1.0)
         .type_in(" :broker kill 2")
         .press(&[ENTER])
-        .shows("2 of 3 run");
+        .shows("2 of 3 up");
 }
 
 #[test]

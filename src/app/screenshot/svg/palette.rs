@@ -8,7 +8,7 @@ use crate::tui::theme::ThemeName;
 /// What the picture stands on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Background {
-    /// Light text on dark ground.
+    /// Light text on a dark background.
     #[default]
     Dark,
     /// Dark text on white.
