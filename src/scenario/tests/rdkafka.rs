@@ -184,7 +184,7 @@ fn what_librdkafka_silently_changes_is_noted() {
     for part in [
         "uses client.rack only for consumers",
         "do not stick",
-        "reads 16",
+        "parses 16",
     ] {
         assert!(noted.contains(part), "{noted}");
     }
