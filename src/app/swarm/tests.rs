@@ -48,7 +48,7 @@ records = 6
 value = { bytes = 10 }
 [[consumer]]
 group = "billing"
-topics = ["events"]
+topic = "events"
 config.auto.offset.reset = "earliest"
 config.isolation.level = "read_committed"
 "#;
