@@ -1,4 +1,4 @@
-//! Public reports with numbers, reproduced: the ids are those of the collection of cases.
+//! Reproductions of public incident reports, listed in `docs/public-reports.md`.
 
 mod blocking;
 mod delivery;

@@ -1,4 +1,4 @@
-//! Public reports with numbers, reproduced: the ids are those of the collection of cases.
+//! Public reports about blocking in `send()`.
 
 use crate::support::{run_to, run_to_end, seconds, written};
 use kdrill::insight::judge::Outcome;
@@ -39,8 +39,11 @@ fn world(duration: &str, partitions: u32, rest: &str) -> String {
     )
 }
 
-/// C09: records of 1 KB to many partitions while brokers stop acknowledging.
-fn c09(rate: u32, append_rate: &str, duration: &str) -> String {
+// === The buffer pool runs out
+// https://github.com/dpkp/kafka-python/issues/985
+
+/// Records of 1 KB to many partitions while brokers stop acknowledging.
+fn empty_pool_case(rate: u32, append_rate: &str, duration: &str) -> String {
     let rest = format!(
         r#"
         [[producer]]
@@ -59,9 +62,9 @@ fn c09(rate: u32, append_rate: &str, duration: &str) -> String {
 }
 
 #[test]
-fn c09_the_first_exception_comes_max_block_ms_after_that_call_blocked() {
+fn the_first_exception_comes_max_block_ms_after_that_call_blocked() {
     let rest = "\n[[timeline]]\nat = \"1s\"\ndo = \"link cut app *\"\n";
-    let text = c09(100_000, "1GiB/s", "70s") + rest;
+    let text = empty_pool_case(100_000, "1GiB/s", "70s") + rest;
     let session = run_to(written(&text), SimTime::from_seconds(70));
     let producer = session.simulation().producer(APP);
     assert!(producer.buffer.batches <= 2048);
@@ -75,13 +78,13 @@ fn c09_the_first_exception_comes_max_block_ms_after_that_call_blocked() {
 }
 
 #[test]
-fn c09_the_pool_is_empty_after_its_size_over_the_difference_of_rates() {
+fn the_pool_is_empty_after_its_size_over_the_difference_of_rates() {
     // 10,000 in, 5,000 of 1,022 bytes out. A batch takes 16 of them, and the pool 2,048 batches.
-    let text = c09(10_000, "1703333B/s", "20s");
+    let text = empty_pool_case(10_000, "1703333B/s", "20s");
     let session = run_to(written(&text), SimTime::from_seconds(20));
     let exhausted = happenings(&session)
         .into_iter()
-        .find(|(_, sentence)| sentence.contains("full"));
+        .find(|(_, sentence)| sentence.contains("buffer.memory exhausted"));
     let expected = 2048.0 * 16.0 / 5_000.0;
     let (at, _) = exhausted.expect("the pool is full within 20 s");
     assert!(
@@ -90,9 +93,12 @@ fn c09_the_pool_is_empty_after_its_size_over_the_difference_of_rates() {
     );
 }
 
-/// C24 (a): every record awaited under a linger of 5 s.
+// === Each awaited record waits for `linger.ms`
+// https://github.com/confluentinc/confluent-kafka-dotnet/issues/1334
+
+/// Every record awaited under a linger of 5 s.
 #[test]
-fn c24_a_lone_awaited_record_takes_one_linger() {
+fn sync_send_a_lone_awaited_record_takes_one_linger() {
     let rest = r#"
         [[producer]]
         name = "app"
@@ -113,7 +119,7 @@ fn c24_a_lone_awaited_record_takes_one_linger() {
 }
 
 #[test]
-fn c24_not_awaited_they_are_done_after_one_linger() {
+fn sync_send_not_awaited_they_are_done_after_one_linger() {
     let rest = r#"
         [[producer]]
         name = "app"
@@ -131,8 +137,11 @@ fn c24_not_awaited_they_are_done_after_one_linger() {
     );
 }
 
-/// C27: three records for a missing topic, three rounds, one thread.
-fn c27(max_block_ms: u32, version: &str) -> f64 {
+// === `max.block.ms` applies to each record and attempt
+// https://github.com/logstash-plugins/logstash-integration-kafka/issues/85
+
+/// Three records for a missing topic, three rounds, one thread.
+fn missing_topic_case(max_block_ms: u32, version: &str) -> f64 {
     let rest = format!(
         r#"
         [cluster.config]
@@ -160,14 +169,17 @@ fn c27(max_block_ms: u32, version: &str) -> f64 {
 }
 
 #[test]
-fn c27_max_block_ms_is_paid_for_each_record_in_each_round() {
-    assert!((c27(60_000, "2.5") - 540.0).abs() < 5.4);
-    assert!((c27(15_000, "2.5") - 135.0).abs() < 1.35);
+fn max_block_ms_is_paid_for_each_record_in_each_round() {
+    assert!((missing_topic_case(60_000, "2.5") - 540.0).abs() < 5.4);
+    assert!((missing_topic_case(15_000, "2.5") - 135.0).abs() < 1.35);
 }
 
-/// C55: the size check of the client looks at the serialised record, whatever compression does.
+// === A record is too large despite compression
+// https://github.com/RedHatInsights/notifications-backend/pull/2263
+
+/// The size check of the client looks at the serialised record, whatever compression does.
 #[test]
-fn c55_three_of_four_sizes_are_refused_at_once_with_both_figures() {
+fn three_of_four_sizes_are_refused_at_once_with_both_figures() {
     let load = |bytes: u32| {
         format!(
             r#"

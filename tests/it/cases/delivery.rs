@@ -1,5 +1,4 @@
-//! Public reports about acks, failing leaders and in-sync replicas, reproduced: the ids are those of
-//! the collection of cases.
+//! Public reports about acks, leader failures and in-sync replicas.
 
 use crate::support::{run_to, run_to_end, seconds, written};
 use kdrill::insight::ledger::Tally;
@@ -52,10 +51,11 @@ fn told(text: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
     (output.facts, acknowledged.collect())
 }
 
-// === C31: messages that wait for a retry find the new leader
+// === Retries wait for a dead leader
+// https://github.com/confluentinc/librdkafka/issues/1432
 
 /// A leader dies at 20 s; the next one is elected about 5 s later.
-fn c31(client: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
+fn dead_leader_case(client: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
     let text = format!(
         r#"
         config.broker.session.timeout.ms = 5000
@@ -79,14 +79,14 @@ fn c31(client: &str) -> (Vec<Stamped>, Vec<Acknowledged>) {
 }
 
 #[test]
-fn c31_nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
+fn nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
     let clients = [
         "client = \"librdkafka\"\nconfig.acks = -1\nconfig.message.timeout.ms = 300000",
         "client = \"librdkafka\"\nconfig.acks = -1\nconfig.message.timeout.ms = 360000",
         "config.delivery.timeout.ms = 300000",
     ];
     for client in clients {
-        let (facts, acknowledged) = c31(client);
+        let (facts, acknowledged) = dead_leader_case(client);
         let failed = |stamped: &&Stamped| matches!(stamped.fact, Fact::BatchFailed { .. });
         assert_eq!(facts.iter().find(failed), None, "{client}");
         let records: u64 = acknowledged.iter().map(|b| u64::from(b.records)).sum();
@@ -107,10 +107,11 @@ fn c31_nothing_fails_and_the_wait_is_election_refresh_and_backoff() {
     }
 }
 
-// === C32: timed-out requests are sent again
+// === Timed-out requests cause duplicates
+// https://github.com/confluentinc/librdkafka/issues/1958
 
 /// librdkafka with batches of 1,075 messages; three answers are lost.
-fn c32(config: &str) -> Session {
+fn lost_responses_case(config: &str) -> Session {
     let swallow = "responses swallow 1 --count 1";
     let text = format!(
         r#"
@@ -139,30 +140,31 @@ fn c32(config: &str) -> Session {
 }
 
 #[test]
-fn c32_duplicates_are_the_records_whose_answer_was_lost() {
-    let session = c32("config.retries = 2");
+fn duplicates_are_the_records_whose_answer_was_lost() {
+    let session = lost_responses_case("config.retries = 2");
     let tally = tally(&session);
     assert_eq!((tally.duplicated, tally.reordered), (3 * 1_075, 0));
     assert_eq!(tally.acknowledged_present, 200_000);
 }
 
 #[test]
-fn c32_idempotence_removes_them() {
-    let tally = tally(&c32("config.enable.idempotence = true"));
+fn lost_responses_idempotence_removes_them() {
+    let tally = tally(&lost_responses_case("config.enable.idempotence = true"));
     assert_eq!((tally.duplicated, tally.acknowledged_present), (0, 200_000));
 }
 
 #[test]
-fn c32_without_retries_the_records_fail_and_are_in_the_log() {
-    let tally = tally(&c32("config.retries = 0"));
+fn without_retries_the_records_fail_and_are_in_the_log() {
+    let tally = tally(&lost_responses_case("config.retries = 0"));
     assert_eq!((tally.duplicated, tally.failed_present), (0, 3 * 1_075));
 }
 
-// === C33: an orderly shutdown loses what acks=1 promised
+// === `acks=1` loses records in a controlled shutdown
+// https://github.com/confluentinc/confluent-kafka-dotnet/issues/267
 
 /// Four records a second, each awaited; the leader is shut down in order. The follower is up to
 /// `lag_ms` behind: a fetch, its answer, and the half of the next one.
-fn c33(acks: &str, lag_ms: u32) -> Session {
+fn shutdown_case(acks: &str, lag_ms: u32) -> Session {
     let rtt_us = lag_ms * 2_000 / 3;
     let text = format!(
         r#"
@@ -191,11 +193,11 @@ fn c33(acks: &str, lag_ms: u32) -> Session {
 }
 
 #[test]
-fn c33_acks_1_loses_what_the_follower_was_behind() {
+fn shutdown_acks_1_loses_what_the_follower_was_behind() {
     let mut most = 0;
     for run in 0..50_u32 {
         let lag_ms = 2 + run * 10;
-        let session = c33("1", lag_ms);
+        let session = shutdown_case("1", lag_ms);
         let lost = tally(&session).acknowledged_lost;
         let within_lag = u64::from(4 * lag_ms / 1_000) + 1;
         assert!(lost <= within_lag.min(2), "{lag_ms} ms: {lost}");
@@ -207,17 +209,18 @@ fn c33_acks_1_loses_what_the_follower_was_behind() {
 }
 
 #[test]
-fn c33_acks_all_loses_nothing() {
+fn shutdown_acks_all_loses_nothing() {
     for run in 0..50_u32 {
-        let session = c33("all", 2 + run * 10);
+        let session = shutdown_case("all", 2 + run * 10);
         assert_eq!(tally(&session).acknowledged_lost, 0, "{run}");
     }
 }
 
-// === C34: who truncates how much
+// === Truncation after an unclean election
+// https://github.com/apache/kafka/pull/9533
 
 /// Logs that end at 10, 5 and 2: broker 1 leads, broker 3 has 5, broker 2 has 2 and is elected.
-fn c34(client: &str, min_isr: u32, unclean: bool) -> Session {
+fn unclean_case(client: &str, min_isr: u32, unclean: bool) -> Session {
     let produce = |number: u32, at_ms: u32| {
         format!("[[producer.script]]\nat = \"{at_ms}ms\"\ndo = 'produce events value=r{number}'\n")
     };
@@ -277,31 +280,32 @@ fn cut(session: &Session) -> Vec<(BrokerIndex, u64)> {
 const ACKS_1: &str = "config.acks = \"1\"\nconfig.enable.idempotence = false";
 
 #[test]
-fn c34_who_was_ahead_cuts_back_to_the_new_leader() {
-    let session = c34(ACKS_1, 1, true);
+fn unclean_who_was_ahead_cuts_back_to_the_new_leader() {
+    let session = unclean_case(ACKS_1, 1, true);
     assert_eq!(cut(&session), [(BrokerIndex(0), 8), (BrokerIndex(2), 3)]);
     assert_eq!(view(&session).log_end_offset, 2);
     assert_eq!(view(&session).isr.len(), 3);
 }
 
 #[test]
-fn c34_acknowledged_records_are_lost_whatever_acks_says_and_fewer_with_min_isr_2() {
-    assert_eq!(tally(&c34(ACKS_1, 1, true)).acknowledged_lost, 8);
-    assert_eq!(tally(&c34("", 1, true)).acknowledged_lost, 8);
-    assert_eq!(tally(&c34("", 2, true)).acknowledged_lost, 3);
+fn acknowledged_records_are_lost_whatever_acks_says_and_fewer_with_min_isr_2() {
+    assert_eq!(tally(&unclean_case(ACKS_1, 1, true)).acknowledged_lost, 8);
+    assert_eq!(tally(&unclean_case("", 1, true)).acknowledged_lost, 8);
+    assert_eq!(tally(&unclean_case("", 2, true)).acknowledged_lost, 3);
 }
 
 #[test]
-fn c34_without_unclean_elections_the_partition_waits_and_nothing_is_lost() {
-    let session = c34(ACKS_1, 1, false);
+fn without_unclean_elections_the_partition_waits_and_nothing_is_lost() {
+    let session = unclean_case(ACKS_1, 1, false);
     assert_eq!(tally(&session).acknowledged_lost, 0);
     assert_eq!(view(&session).leader, Some(BrokerIndex(0)));
 }
 
-// === C35: the last replica standing
+// === The last in-sync replica loses its log tail
+// https://cwiki.apache.org/confluence/display/KAFKA/KIP-966%3A+Eligible+Leader+Replicas
 
 /// Broker 1 leaves, broker 2 leaves, broker 3 crashes with the end of its log; it is back first.
-fn c35(kafka: &str) -> (Session, Vec<Stamped>) {
+fn last_replica_case(kafka: &str) -> (Session, Vec<Stamped>) {
     let faults = [
         at(12.0, "broker stop 1"),
         at(16.0, "broker stop 2"),
@@ -338,15 +342,15 @@ fn c35(kafka: &str) -> (Session, Vec<Stamped>) {
 }
 
 #[test]
-fn c35_before_eligible_replicas_the_last_one_leads_without_its_tail() {
-    let (session, facts) = c35("4.0");
+fn before_eligible_replicas_the_last_one_leads_without_its_tail() {
+    let (session, facts) = last_replica_case("4.0");
     assert_eq!(tally(&session).acknowledged_lost, 200);
     assert!(is_refused_meanwhile(&facts));
 }
 
 #[test]
-fn c35_an_eligible_replica_leads_and_nothing_is_lost() {
-    let (session, facts) = c35("4.3");
+fn an_eligible_replica_leads_and_nothing_is_lost() {
+    let (session, facts) = last_replica_case("4.3");
     assert_eq!(tally(&session).acknowledged_lost, 0);
     assert_eq!(view(&session).leader, Some(BrokerIndex(1)));
     assert!(is_refused_meanwhile(&facts));
@@ -361,10 +365,11 @@ fn is_refused_meanwhile(facts: &[Stamped]) -> bool {
     })
 }
 
-// === C36: four attempts, 102 ms apart
+// === `NOT_ENOUGH_REPLICAS` retries
+// https://github.com/Yolean/kubernetes-kafka/pull/134
 
 /// One record for a topic that needs three replicas and has two.
-fn c36(client: &str) -> (Vec<u64>, PartitionView) {
+fn not_enough_replicas_case(client: &str) -> (Vec<u64>, PartitionView) {
     let text = format!(
         r#"
         link = {{ rtt = "2ms", bandwidth = "10Gbit/s" }}
@@ -401,8 +406,9 @@ fn c36(client: &str) -> (Vec<u64>, PartitionView) {
 }
 
 #[test]
-fn c36_three_retries_a_backoff_and_a_round_trip_apart_before_3_7() {
-    let (steps, partition) = c36("version = \"3.0\"\nconfig.enable.idempotence = false");
+fn three_retries_a_backoff_and_a_round_trip_apart_before_3_7() {
+    let (steps, partition) =
+        not_enough_replicas_case("version = \"3.0\"\nconfig.enable.idempotence = false");
     assert_eq!(steps.len(), 3, "{steps:?}");
     assert!(
         steps.iter().all(|step| step.abs_diff(102) <= 2),
@@ -413,8 +419,8 @@ fn c36_three_retries_a_backoff_and_a_round_trip_apart_before_3_7() {
 }
 
 #[test]
-fn c36_the_backoff_doubles_since_3_7() {
-    let (steps, _) = c36("");
+fn not_enough_replicas_the_backoff_doubles_since_3_7() {
+    let (steps, _) = not_enough_replicas_case("");
     assert_eq!(steps.len(), 3, "{steps:?}");
     for (step, backoff) in steps.iter().zip([100.0, 200.0, 400.0]) {
         let wait = *step as f64 - 2.0;

@@ -1,5 +1,4 @@
-//! Public reports about growing and compacted topics, reproduced: the ids are those of the
-//! collection of cases.
+//! Public reports about added partitions and compaction.
 
 use std::sync::Arc;
 
@@ -13,15 +12,16 @@ use kdrill::sim::{Output, Simulation};
 
 const EVENTS: TopicIndex = TopicIndex(0);
 
-// === C21: growing a keyed topic moves keys
+// === Adding partitions moves keys and breaks their order
+// https://stackoverflow.com/questions/39608714
 
 /// Every key is sent once before the topic grows and once after its producer knows.
-fn c21(from: u32, to: u32) -> Session {
+fn grown_topic_case(from: u32, to: u32) -> Session {
     run_to_end(written(&format!(
         r#"# How many keys move?
         [scenario]
         format = 1
-        title = "C21"
+        title = "grown topic"
         duration = "10s"
         [cluster]
         brokers = 3
@@ -55,16 +55,16 @@ fn share_moved(session: &Session) -> f64 {
 }
 
 #[test]
-fn c21_half_of_all_keys_move_from_4_to_8_three_quarters_from_3_to_4_and_83_percent_from_10_to_12() {
+fn half_of_all_keys_move_from_4_to_8_three_quarters_from_3_to_4_and_83_percent_from_10_to_12() {
     for (from, to, expected) in [(4, 8, 0.5), (3, 4, 0.75), (10, 12, 0.83)] {
-        let moved = share_moved(&c21(from, to));
+        let moved = share_moved(&grown_topic_case(from, to));
         assert!((moved - expected).abs() < 0.01, "{from} to {to}: {moved}");
     }
 }
 
 #[test]
-fn c21_a_key_that_moves_from_4_to_8_moves_by_4() {
-    let session = c21(4, 8);
+fn grown_topic_a_key_that_moves_from_4_to_8_moves_by_4() {
+    let session = grown_topic_case(4, 8);
     let mut moved = 0;
     for n in 1..=KEYS {
         let key = format!("user-{n}");
@@ -85,12 +85,12 @@ fn c21_a_key_that_moves_from_4_to_8_moves_by_4() {
 
 /// Old partitions have a backlog of a minute when the producer begins to write to new ones, which
 /// another member reads at once; a minute later the backlog is read.
-fn c21_read(rate_of_old: &str) -> Session {
+fn run_lagging_consumer(rate_of_old: &str) -> Session {
     run_to_end(written(&format!(
         r#"# Whose events are overtaken?
         [scenario]
         format = 1
-        title = "C21"
+        title = "grown topic"
         duration = "140s"
         [cluster]
         brokers = 3
@@ -150,8 +150,8 @@ fn overtaken(session: &Session) -> u64 {
 }
 
 #[test]
-fn c21_keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_lag_of_a_minute() {
-    let session = c21_read("rate = 1");
+fn keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_lag_of_a_minute() {
+    let session = run_lagging_consumer("rate = 1");
     let (expected, found) = (written_on_both_sides(&session), overtaken(&session));
     assert!(expected > 4_000, "{expected}");
     let off = found as f64 / expected as f64 - 1.0;
@@ -159,21 +159,22 @@ fn c21_keys_with_events_in_the_minutes_before_and_after_are_overtaken_behind_a_l
 }
 
 #[test]
-fn c21_without_a_lag_no_key_is_overtaken() {
-    let session = c21_read("");
+fn grown_topic_without_a_lag_no_key_is_overtaken() {
+    let session = run_lagging_consumer("");
     assert!(written_on_both_sides(&session) > 4_000);
     assert_eq!(overtaken(&session), 0);
 }
 
-// === C20: a consumer that starts new partitions at 'latest'
+// === A consumer starts new partitions at `latest`
+// https://github.com/IBM/sarama/issues/1739
 
 /// The topic doubles at the tenth second; the producer knows a minute later, and the consumer six.
-fn c20(reset: &str, (producer_ms, consumer_ms): (u32, u32)) -> Arc<Scenario> {
+fn new_partitions_case(reset: &str, (producer_ms, consumer_ms): (u32, u32)) -> Arc<Scenario> {
     written(&format!(
         r#"# What is never read?
         [scenario]
         format = 1
-        title = "C20"
+        title = "new partitions"
         duration = "400s"
         [cluster]
         brokers = 3
@@ -240,37 +241,38 @@ fn discovery(scenario: &Scenario) -> Discovery {
 const MINUTE_AND_SIX: (u32, u32) = (63_000, 370_000);
 
 #[test]
-fn c20_a_consumer_at_latest_never_reads_240_000_records_all_of_them_in_new_partitions() {
-    let found = discovery(&c20("latest", MINUTE_AND_SIX));
+fn a_consumer_at_latest_never_reads_240_000_records_all_of_them_in_new_partitions() {
+    let found = discovery(&new_partitions_case("latest", MINUTE_AND_SIX));
     let off = found.skipped_new as f64 / 240_000.0 - 1.0;
     assert!(off.abs() < 0.01, "{}", found.skipped_new);
     assert_eq!(found.skipped_old, 0);
 }
 
 #[test]
-fn c20_a_consumer_at_earliest_loses_none_and_finds_a_lag_of_240_000() {
-    let found = discovery(&c20("earliest", MINUTE_AND_SIX));
+fn a_consumer_at_earliest_loses_none_and_finds_a_lag_of_240_000() {
+    let found = discovery(&new_partitions_case("earliest", MINUTE_AND_SIX));
     let off = found.written_new as f64 / 240_000.0 - 1.0;
     assert!(off.abs() < 0.01, "{}", found.written_new);
     assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
 }
 
 #[test]
-fn c20_a_consumer_that_discovers_new_partitions_first_loses_none() {
-    let found = discovery(&c20("latest", (363_000, 70_000)));
+fn a_consumer_that_discovers_new_partitions_first_loses_none() {
+    let found = discovery(&new_partitions_case("latest", (363_000, 70_000)));
     assert_eq!((found.skipped_old, found.skipped_new), (0, 0));
 }
 
-// === C56: compaction never touches the active segment
+// === Compaction skips the active segment
+// https://inoio.de/blog/2024/03/05/kafka-compaction-tuning/
 
 /// A tenth of everything in the report: segments of 107,374,182 bytes, 10,000 keys, records of
 /// 957 bytes on disk, and a stop 38.6 MB into the third segment.
-fn c56(segment_bytes: u64) -> Session {
+fn compaction_case(segment_bytes: u64) -> Session {
     run_to_end(written(&format!(
         r#"# What is left after compaction?
         [scenario]
         format = 1
-        title = "C56"
+        title = "compaction"
         duration = "35s"
         [cluster]
         brokers = 1
@@ -294,8 +296,8 @@ fn c56(segment_bytes: u64) -> Session {
 }
 
 #[test]
-fn c56_a_compacted_log_keeps_the_keys_of_closed_segments_and_all_of_the_active_one() {
-    let session = c56(107_374_182);
+fn a_compacted_log_keeps_the_keys_of_closed_segments_and_all_of_the_active_one() {
+    let session = compaction_case(107_374_182);
     let simulation = session.simulation();
     let partition = simulation.partition(simulation.partitions().next().expect("there is one"));
     assert_eq!(partition.log_end_offset, 264_700);
@@ -306,8 +308,8 @@ fn c56_a_compacted_log_keeps_the_keys_of_closed_segments_and_all_of_the_active_o
 }
 
 #[test]
-fn c56_smaller_segments_leave_less_untouched() {
-    let session = c56(10_485_760);
+fn compaction_smaller_segments_leave_less_untouched() {
+    let session = compaction_case(10_485_760);
     let simulation = session.simulation();
     let partition = simulation.partition(simulation.partitions().next().expect("there is one"));
     assert!(

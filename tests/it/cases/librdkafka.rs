@@ -1,5 +1,4 @@
-//! Public reports about librdkafka's queue, partitioners and `flush()`, reproduced with the client
-//! of 2.16: the ids are those of the collection of cases.
+//! Public reports about librdkafka's queue, partitioners and `flush()`.
 
 use crate::support::{run_to, seconds, written};
 use kdrill::session::Session;
@@ -76,10 +75,11 @@ fn assert_about(actual: f64, expected: f64, tolerance: f64) {
     assert!(off <= tolerance, "{actual}, expected {expected}");
 }
 
-// === C03: reports that nobody collects
+// === Unpolled delivery reports fill the queue
+// https://github.com/confluentinc/librdkafka/issues/2247
 
 /// A tenth of the report's queue, 209,715 KiB, filled with 48,000 messages/s of 2,557 bytes.
-fn c03(poll: &str) -> Session {
+fn unpolled_case(poll: &str) -> Session {
     let config = "config.queue.buffering.max.messages = 10000000\n\
         config.queue.buffering.max.kbytes = 209715\n\
         config.batch.num.messages = 1\n\
@@ -92,8 +92,8 @@ fn c03(poll: &str) -> Session {
 }
 
 #[test]
-fn c03_without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_full() {
-    let mut session = c03("\"never\"");
+fn without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_full() {
+    let mut session = unpolled_case("\"never\"");
     for moment in [0.25, 0.5, 0.75, 1.0, 1.25, 1.5] {
         go_on(&mut session, moment);
         let queue = queue(&session);
@@ -109,8 +109,8 @@ fn c03_without_poll_all_that_was_ever_produced_occupies_the_queue_until_it_is_fu
 }
 
 #[test]
-fn c03_with_poll_there_is_room() {
-    let mut session = c03("\"100ms\"");
+fn unpolled_with_poll_there_is_room() {
+    let mut session = unpolled_case("\"100ms\"");
     for step in 3..=20 {
         go_on(&mut session, f64::from(step) * 0.1 + 0.05);
         let queue = queue(&session);
@@ -119,11 +119,12 @@ fn c03_with_poll_there_is_room() {
     }
 }
 
-// === C05: as many under way as the queue holds
+// === Outstanding messages stay at the queue limit
+// https://github.com/redpanda-data/redpanda/issues/608
 
 /// A tenth of the report: the broker takes 22,800 messages/s of 1,024 bytes, and the application
 /// sends whatever the queue takes.
-fn c05(messages_max: u32) {
+fn queue_cap_case(messages_max: u32) {
     let config = format!("config.queue.buffering.max.messages = {messages_max}");
     let load =
         "rate = \"max\"\nvalue = { bytes = 1024 }\non-refused = \"retry\"\npoll = { every = 1 }";
@@ -148,20 +149,21 @@ fn c05(messages_max: u32) {
 }
 
 #[test]
-fn c05_produced_minus_delivered_is_the_limit_at_every_look() {
-    c05(10_000);
+fn produced_minus_delivered_is_the_limit_at_every_look() {
+    queue_cap_case(10_000);
 }
 
 #[test]
-fn c05_a_queue_of_twice_the_size_is_full_as_well_and_not_faster() {
-    c05(20_000);
+fn a_queue_of_twice_the_size_is_full_as_well_and_not_faster() {
+    queue_cap_case(20_000);
 }
 
-// === C06: the limit of messages comes first
+// === The message limit is reached at 2% of the byte limit
+// https://github.com/confluentinc/librdkafka/issues/4018
 
 /// A hundredth of the report: 100,000 messages and 819.2 MB, 155 bytes a message, nobody there.
 #[test]
-fn c06_the_count_is_reached_when_two_percent_of_the_bytes_are() {
+fn the_count_is_reached_when_two_percent_of_the_bytes_are() {
     let config = "config.queue.buffering.max.messages = 100000\n\
         config.queue.buffering.max.kbytes = 800000";
     let load = "rate = 50000\nvalue = { bytes = 155 }";
@@ -180,7 +182,8 @@ fn c06_the_count_is_reached_when_two_percent_of_the_bytes_are() {
     assert!(text.contains("queue.buffering.max.messages"), "{text}");
 }
 
-// === C08: one slow broker takes the whole queue
+// === One slow broker takes the whole queue
+// https://github.com/confluentinc/librdkafka/issues/2677
 
 /// Messages for each partition that are not written, of keys that go round over all five.
 fn unwritten(session: &Session) -> Vec<u64> {
@@ -195,7 +198,7 @@ fn unwritten(session: &Session) -> Vec<u64> {
 /// Broker 1 to 4 take anything, broker 5 takes 200 messages/s. CRC32 puts `rack-1` to `rack-5` on
 /// all five partitions. Time-outs are out of the way: the report is about the queue.
 #[test]
-fn c08_the_slow_partition_owns_the_queue_and_sets_the_rate() {
+fn the_slow_partition_owns_the_queue_and_sets_the_rate() {
     let config = "config.socket.timeout.ms = 300000\nconfig.request.timeout.ms = 300000";
     let load = "rate = 10000\nvalue = { bytes = 1024 }\n\
         key = { cycle = 5, format = \"rack-{n}\" }\n\
@@ -224,10 +227,11 @@ fn c08_the_slow_partition_owns_the_queue_and_sets_the_rate() {
     assert!(queue(&session).messages > 99_000);
 }
 
-// === C16: an empty key
+// === An empty key is pinned or spread
+// https://github.com/confluentinc/librdkafka/issues/4510
 
 /// 12,000 messages to twelve partitions, each drawn for itself where one is drawn.
-fn c16(partitioner: &str, key: &str) -> Vec<u64> {
+fn empty_key_case(partitioner: &str, key: &str) -> Vec<u64> {
     let config =
         format!("config.partitioner = \"{partitioner}\"\nconfig.sticky.partitioning.linger.ms = 0");
     let load = format!("rate = 12000\nrecords = 12000\nvalue = {{ bytes = 100 }}\nkey = {key}");
@@ -241,26 +245,27 @@ fn c16(partitioner: &str, key: &str) -> Vec<u64> {
 }
 
 #[test]
-fn c16_an_empty_key_is_pinned_by_murmur2_random() {
-    assert_eq!(c16("murmur2_random", "[\"\"]")[9], 12_000);
+fn empty_key_an_empty_key_is_pinned_by_murmur2_random() {
+    assert_eq!(empty_key_case("murmur2_random", "[\"\"]")[9], 12_000);
 }
 
 #[test]
-fn c16_an_empty_key_is_none_to_consistent_random_and_null_is_none_to_both() {
+fn an_empty_key_is_none_to_consistent_random_and_null_is_none_to_both() {
     let spread = [
-        c16("consistent_random", "[\"\"]"),
-        c16("consistent_random", "\"none\""),
-        c16("murmur2_random", "\"none\""),
+        empty_key_case("consistent_random", "[\"\"]"),
+        empty_key_case("consistent_random", "\"none\""),
+        empty_key_case("murmur2_random", "\"none\""),
     ];
     for records in spread.iter().flatten() {
         assert!((850..=1150).contains(records), "{spread:?}");
     }
 }
 
-// === C25: flush() and linger
+// === `flush()` under a long linger
+// https://github.com/confluentinc/confluent-kafka-dotnet/issues/1670
 
 /// One message at 30 s under a linger of 20 s, the partition's connection being there before.
-fn c25(flush: &str, moment: f64) -> Session {
+fn long_linger_case(flush: &str, moment: f64) -> Session {
     let script = format!(
         r#"
         [[producer]]
@@ -283,16 +288,16 @@ fn c25(flush: &str, moment: f64) -> Session {
 }
 
 #[test]
-fn c25_flush_does_not_wait_for_linger() {
+fn long_linger_flush_does_not_wait_for_linger() {
     let flush = "[[producer.script]]\nat = \"30.001s\"\ndo = 'flush'\n";
-    let session = c25(flush, 30.011);
+    let session = long_linger_case(flush, 30.011);
     assert_eq!(queue(&session).messages, 0);
     assert_eq!(session.simulation().producer(APP).totals.records_acked, 2);
 }
 
 #[test]
-fn c25_without_flush_the_message_waits_for_linger() {
-    assert_eq!(queue(&c25("", 49.9)).waiting, 1);
-    let queue = queue(&c25("", 50.1));
+fn long_linger_without_flush_the_message_waits_for_linger() {
+    assert_eq!(queue(&long_linger_case("", 49.9)).waiting, 1);
+    let queue = queue(&long_linger_case("", 50.1));
     assert_eq!((queue.waiting, queue.reported), (0, 1));
 }

@@ -1,5 +1,4 @@
-//! Public reports about retries, sequences, sizes, compression and quotas, reproduced: the ids are
-//! those of the collection of cases.
+//! Public reports about retries, sequences, sizes, compression and quotas.
 
 use crate::support::{assert_kept, run_to_end, written};
 use kdrill::kafka::quota::QuotaSensor;
@@ -53,13 +52,14 @@ fn figure(metric: &str, bounds: &str) -> String {
     format!("[[expect]]\nmetric = \"{metric}\"\n{bounds}\n")
 }
 
-// === C39: A is sent again, B overtakes
+// === A later batch overtakes a retry
+// https://github.com/IBM/sarama/issues/2619
 
 /// 33 records, of which the first request is refused once, and 7 right behind them.
 ///
 /// A greeting opens the connection: on partition 0 with idempotence, because a leader takes the
 /// first batch of a producer that it does not know whatever its sequence.
-fn c39(client: &str, config: &str, (greeted, order): (u32, &[String])) {
+fn overtaken_case(client: &str, config: &str, (greeted, order): (u32, &[String])) {
     let send = |at: f64, records: std::ops::Range<u32>| {
         records.map(move |n| (at, format!("produce events key=r{n} partition=0")))
     };
@@ -99,35 +99,36 @@ fn records(range: std::ops::Range<u32>) -> Vec<String> {
 }
 
 #[test]
-fn c39_with_several_requests_in_flight_and_no_idempotence_33_to_39_get_offsets_0_to_6() {
+fn with_several_requests_in_flight_and_no_idempotence_33_to_39_get_offsets_0_to_6() {
     let order = [records(33..40), records(0..33)].concat();
-    c39("java", "config.enable.idempotence = false", (1, &order));
-    c39("librdkafka", "", (1, &order));
+    overtaken_case("java", "config.enable.idempotence = false", (1, &order));
+    overtaken_case("librdkafka", "", (1, &order));
 }
 
 #[test]
-fn c39_with_one_request_in_flight_order_is_kept() {
+fn overtaken_with_one_request_in_flight_order_is_kept() {
     let one = "config.\"max.in.flight.requests.per.connection\" = 1";
     let java = format!("config.enable.idempotence = false\n{one}");
-    c39("java", &java, (1, &records(0..40)));
-    c39("librdkafka", one, (1, &records(0..40)));
+    overtaken_case("java", &java, (1, &records(0..40)));
+    overtaken_case("librdkafka", one, (1, &records(0..40)));
 }
 
 #[test]
-fn c39_with_idempotence_order_is_kept() {
-    c39("java", "", (0, &records(0..40)));
-    c39(
+fn overtaken_with_idempotence_order_is_kept() {
+    overtaken_case("java", "", (0, &records(0..40)));
+    overtaken_case(
         "librdkafka",
         "config.enable.idempotence = true",
         (0, &records(0..40)),
     );
 }
 
-// === C42: the middle message expires
+// === A message expires in the middle of a sequence
+// https://github.com/confluentinc/confluent-kafka-dotnet/issues/704
 
 /// Message 1 is acknowledged, 2 is sent at 2 s, 3 and 4 at 5 s; the broker cannot be reached from
 /// 2 s to 8 s.
-fn c42(message_timeout_ms: u32, expectations: &str) {
+fn expired_message_case(message_timeout_ms: u32, expectations: &str) {
     let calls = [
         (0.0, "produce events key=m1".to_string()),
         (2.1, "produce events key=m2".to_string()),
@@ -160,24 +161,25 @@ fn c42(message_timeout_ms: u32, expectations: &str) {
 }
 
 #[test]
-fn c42_a_message_that_expires_bumps_the_epoch_of_todays_librdkafka_and_others_go_on() {
+fn a_message_that_expires_bumps_the_epoch_of_todays_librdkafka_and_others_go_on() {
     let expectations = format!(
         "[[expect]]\nevent = \"_MSG_TIMED_OUT\"\nproducer = \"app\"\n{}{}",
         figure("producer.app.kdrill-records-acked", "above = 1"),
         figure("producer.app.eos.producer_epoch", "above = 0"),
     );
-    c42(5_000, &expectations);
+    expired_message_case(5_000, &expectations);
 }
 
 #[test]
-fn c42_with_a_longer_timeout_all_are_stored_once_and_in_order() {
-    c42(30_000, &log(&["m1", "m2", "m3", "m4", "m5"]));
+fn with_a_longer_timeout_all_are_stored_once_and_in_order() {
+    expired_message_case(30_000, &log(&["m1", "m2", "m3", "m4", "m5"]));
 }
 
-// === C43: idle beyond the broker's memory
+// === The broker expires an idle producer's state
+// https://github.com/redpanda-data/redpanda/issues/22670
 
 /// Two records, a pause, two more; brokers forget producers after 600 s.
-fn c43(pause_s: f64, expectations: &str) {
+fn idle_producer_case(pause_s: f64, expectations: &str) {
     let second = 1.0 + pause_s;
     let calls = [
         (1.0, "produce events key=a".to_string()),
@@ -205,19 +207,19 @@ fn c43(pause_s: f64, expectations: &str) {
 }
 
 #[test]
-fn c43_a_pause_below_the_expiry_changes_nothing() {
-    c43(590.0, "");
+fn idle_producer_a_pause_below_the_expiry_changes_nothing() {
+    idle_producer_case(590.0, "");
 }
 
 #[test]
-fn c43_a_forgotten_producer_goes_on_as_if_nothing_had_been() {
+fn a_forgotten_producer_goes_on_as_if_nothing_had_been() {
     let forgotten = "[[expect]]\nevent = \"producer-forgotten\"\nfirst-at = \"601s\"\n\
                      within = \"2s\"";
-    c43(610.0, forgotten);
+    idle_producer_case(610.0, forgotten);
 }
 
 #[test]
-fn c43_repetitions_of_a_forgotten_producer_are_stored_twice() {
+fn repetitions_of_a_forgotten_producer_are_stored_twice() {
     // The answer is lost, and the retry comes after the broker has forgotten.
     let calls = [
         (0.0, "produce events key=a".to_string()),
@@ -249,10 +251,11 @@ fn c43_repetitions_of_a_forgotten_producer_are_stored_twice() {
     run(3_000, &["a", "b", "b"]);
 }
 
-// === C44: what acks=1 acknowledged and nobody replicated
+// === `acks=1` loses unreplicated records
+// https://www.mail-archive.com/dev@kafka.apache.org/msg78372.html
 
 /// `k` records, acknowledged or not, while the follower cannot be reached; then the leader dies.
-fn c44(acks: &str, k: u32, expectations: &str) {
+fn unreplicated_case(acks: &str, k: u32, expectations: &str) {
     let calls: Vec<_> = [(0.0, "produce events key=before".to_string())]
         .into_iter()
         .chain((0..k).map(|n| (2.0, format!("produce events key=r{n}"))))
@@ -282,24 +285,25 @@ fn c44(acks: &str, k: u32, expectations: &str) {
 }
 
 #[test]
-fn c44_without_idempotence_as_many_acknowledged_records_are_missing_as_were_not_replicated() {
+fn without_idempotence_as_many_acknowledged_records_are_missing_as_were_not_replicated() {
     for k in [1, 5] {
         let lost = figure("ledger.records-lost-acknowledged", &format!("equals = {k}"));
-        c44("1", k, &(lost + &log(&["before", "after"])));
+        unreplicated_case("1", k, &(lost + &log(&["before", "after"])));
     }
 }
 
 #[test]
-fn c44_with_acks_all_none_is_missing() {
+fn unreplicated_with_acks_all_none_is_missing() {
     let all = ["before", "r0", "r1", "r2", "r3", "r4", "after"];
     let nothing = "[[expect]]\nno = [\"acknowledged-loss\"]\n";
-    c44("all", 5, &(log(&all) + nothing));
+    unreplicated_case("all", 5, &(log(&all) + nothing));
 }
 
-// === C55: sizes
+// === A record is too large despite compression
+// https://github.com/RedHatInsights/notifications-backend/pull/2263
 
 /// One record of each size, one a second; `shrinks` is what a value says of its compression.
-fn c55((config, shrinks): (&str, &str), expectations: &str) {
+fn too_large_case((config, shrinks): (&str, &str), expectations: &str) {
     let load = |bytes: u32| {
         format!(
             "[[producer.load]]\ntopic = \"events\"\nrate = 1\nrecords = 1\n\
@@ -314,12 +318,12 @@ fn c55((config, shrinks): (&str, &str), expectations: &str) {
 }
 
 #[test]
-fn c55_a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
+fn a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
     let refused = "[[expect]]\nevent = \"RecordTooLargeException\"\nproducer = \"app\"\n\
                    count = { exactly = 3 }\n";
     let none = "[[expect]]\nevent = \"record-refused\"\ncount = { exactly = 0 }\n";
     let stored = figure("topic.events.kdrill-records-in", "equals = 1");
-    c55(
+    too_large_case(
         ("config.max.request.size = 5000000", ""),
         &format!("{refused}{none}{stored}"),
     );
@@ -329,37 +333,37 @@ fn c55_a_higher_limit_of_the_client_alone_leaves_the_refusal_to_the_broker() {
 const SHRINKING: &str = "config.max.request.size = 5000000\nconfig.compression.type = \"zstd\"";
 
 #[test]
-fn c55_with_a_higher_limit_of_the_client_what_shrinks_to_a_tenth_passes_the_broker() {
+fn with_a_higher_limit_of_the_client_what_shrinks_to_a_tenth_passes_the_broker() {
     let stored = figure("topic.events.kdrill-records-in", "equals = 4");
     let bytes = figure("topic.events.kdrill-bytes-in", "between = [770000, 775000]");
-    c55(
+    too_large_case(
         (SHRINKING, ", compresses-to = 0.1"),
         &format!("{stored}{bytes}"),
     );
 }
 
 #[test]
-fn c55_what_shrinks_to_half_is_still_too_large_for_the_broker() {
+fn what_shrinks_to_half_is_still_too_large_for_the_broker() {
     let stored = figure("topic.events.kdrill-records-in", "equals = 3");
     let failed = "[[expect]]\nevent = \"RecordTooLargeException\"\ncount = { exactly = 1 }\n";
-    c55(
+    too_large_case(
         (SHRINKING, ", compresses-to = 0.5"),
         &format!("{stored}{failed}"),
     );
 }
 
 #[test]
-fn c55_librdkafka_refuses_by_the_same_sum_in_its_own_words() {
+fn librdkafka_refuses_by_the_same_sum_in_its_own_words() {
     let refused = "[[expect]]\nevent = \"MSG_SIZE_TOO_LARGE\"\nproducer = \"app\"\n\
                    count = { exactly = 4 }\n";
     // Key, value and 36 bytes are compared with message.max.bytes, a million: even the smallest.
     let stored = figure("topic.events.kdrill-records-in", "equals = 0");
     let client = "client = \"librdkafka\"";
-    c55((client, ""), &format!("{refused}{stored}"));
+    too_large_case((client, ""), &format!("{refused}{stored}"));
 }
 
 #[test]
-fn c55_what_was_compressed_by_the_application_passes_within_the_original_limit() {
+fn what_was_compressed_by_the_application_passes_within_the_original_limit() {
     let rest = format!(
         "[[producer]]\nname = \"app\"\n[[producer.load]]\ntopic = \"events\"\nrate = 1\n\
          records = 1\nvalue = {{ bytes = 402105 }}\n{}",
@@ -368,7 +372,8 @@ fn c55_what_was_compressed_by_the_application_passes_within_the_original_limit()
     kept(("5s", "brokers = 1"), "partitions = 1", &rest);
 }
 
-// === C57: compression pays with batch depth
+// === Compression depends on records per batch
+// https://dev.to/eeldor/kafkas-real-compression-problem-is-batch-depth-515k
 
 /// Click events, a thousand a second, whose keys spread them over all partitions.
 fn clicks(name: &str, partitions: u32, linger_ms: u32) -> String {
@@ -391,10 +396,10 @@ fn clicks(name: &str, partitions: u32, linger_ms: u32) -> String {
     )
 }
 
-/// The collection's model of a payload gains hardly anything from the second record; click events
+/// A modelled payload gains hardly anything from the second record; click events
 /// gain a third.
 #[test]
-fn c57_what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
+fn what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
     let ratio = |name: &str, bounds: &str| {
         let metric = format!("producer.{name}.compression-rate-avg");
         figure(&metric, &format!("at = \"10s\"\n{bounds}"))
@@ -416,10 +421,11 @@ fn c57_what_compression_saves_hangs_on_how_many_records_a_batch_holds() {
     );
 }
 
-// === C58: a byte-rate quota
+// === A byte-rate quota throttles a producer
+// https://docs.axonops.com/data-platforms/kafka/architecture/client-connections/throttling
 
 #[test]
-fn c58_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
+fn writes_of_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
     // A broker's window is ten seconds and the one that runs: half of them.
     let mut sensor = QuotaSensor::new(11, 1);
     for second in 0..10 {
@@ -430,7 +436,7 @@ fn c58_15_against_10_mb_a_second_are_throttled_for_half_a_window() {
 }
 
 #[test]
-fn c58_the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
+fn the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
     let load = |rate: u32| {
         format!(
             "[[producer.load]]\ntopic = \"events\"\nrate = {rate}\nvalue = {{ bytes = 10000 }}\n"
@@ -470,7 +476,7 @@ fn c58_the_long_run_is_the_quota_and_whoever_stays_below_is_never_throttled() {
 }
 
 #[test]
-fn c58_the_clients_queue_grows_by_the_difference() {
+fn quota_the_clients_queue_grows_by_the_difference() {
     // 500 MB of messages are there after 100 s, in which the quota took 1,000 of 1,500 MB.
     let rest = r#"
         [[quota]]

@@ -1,5 +1,4 @@
-//! Public reports about the choice of a partition, reproduced with the Java client: the ids are
-//! those of the collection of cases.
+//! Public reports about partitioning in the Java client.
 
 use std::collections::BTreeMap;
 
@@ -73,10 +72,11 @@ fn shares(session: &Session) -> Vec<f64> {
         .collect()
 }
 
-// === C08: one slow broker takes the whole queue
+// === One slow broker takes the whole queue
+// https://github.com/confluentinc/librdkafka/issues/2677
 
 /// Broker 5 takes 200 records/s of 1,024 bytes.
-fn c08(config: &str) -> Session {
+fn slow_broker_case(config: &str) -> Session {
     let slow = "append-rate = \"208KB/s\"";
     let load = app(config, 10_000, 1_000_000, 1024);
     run_to(
@@ -86,8 +86,8 @@ fn c08(config: &str) -> Session {
 }
 
 #[test]
-fn c08_even_input_falls_to_five_times_what_the_slow_partition_takes() {
-    let session = c08(ROUND_ROBIN);
+fn even_input_falls_to_five_times_what_the_slow_partition_takes() {
+    let session = slow_broker_case(ROUND_ROBIN);
     let views = session.simulation().partition_views();
     let queued: u64 = views.iter().map(|view| view.queued_bytes).sum();
     assert!(views[4].queued_bytes * 100 > queued * 95);
@@ -100,14 +100,15 @@ fn c08_even_input_falls_to_five_times_what_the_slow_partition_takes() {
 }
 
 #[test]
-fn c08_the_adaptive_choice_avoids_it() {
-    let session = c08("");
+fn slow_broker_the_adaptive_choice_avoids_it() {
+    let session = slow_broker_case("");
     let view = session.simulation().producer(APP);
     assert!(view.totals.records_sent > 599_000);
     assert!(view.buffer.written_bytes < 1 << 20);
 }
 
-// === C11: the benchmark of KIP-794
+// === KIP-794 benchmark: one broker is 20 ms slower
+// https://github.com/apache/kafka/pull/12049
 
 /// What a client's records waited, each counted with its batch.
 struct Waits {
@@ -140,7 +141,7 @@ impl Waits {
 
 /// 122,880 records of 512 bytes at 2,048/s beside a broker that takes 20 ms a request: waits, and
 /// the share of the records that arrived within 60 s.
-fn c11(config: &str) -> (Waits, f64) {
+fn kip_794_case(config: &str) -> (Waits, f64) {
     let load = app(config, 2048, 122_880, 512);
     let text = world("4.3", &["request-time = \"20ms\"", "", ""], 3, &load);
     let mut simulation = Simulation::new(written(&text).config.clone());
@@ -177,16 +178,17 @@ fn c11(config: &str) -> (Waits, f64) {
     (waits, in_time as f64 / 122_880.0)
 }
 
-/// The report's own fifth line, a third for the slow broker without adaptive choice, is of a draft:
+/// The reported third for the slow broker without adaptive partitioning comes from a draft:
 /// the released client leaves a partition with a full batch only. A 4.3.1 client on a virtual clock
 /// sends 47.9 %, 40.3 % and 39.5 % there (by bytes, adaptive, available); here it is 48.4, 39.9, 40.1.
 #[test]
-fn c11_old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
-    let (old, old_arrived) = c11("version = \"3.2\"");
-    let (by_bytes, by_bytes_arrived) = c11(&format!("config.linger.ms = 0\n{NOT_ADAPTIVE}"));
-    let (adaptive, adaptive_arrived) = c11("config.linger.ms = 0");
+fn old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
+    let (old, old_arrived) = kip_794_case("version = \"3.2\"");
+    let (by_bytes, by_bytes_arrived) =
+        kip_794_case(&format!("config.linger.ms = 0\n{NOT_ADAPTIVE}"));
+    let (adaptive, adaptive_arrived) = kip_794_case("config.linger.ms = 0");
     let timeout = "config.linger.ms = 0\nconfig.partitioner.availability.timeout.ms = 5";
-    let (available, available_arrived) = c11(timeout);
+    let (available, available_arrived) = kip_794_case(timeout);
     assert!(old_arrived < 0.9, "{old_arrived}");
     for arrived in [by_bytes_arrived, adaptive_arrived, available_arrived] {
         assert!(0.99 < arrived, "{arrived}");
@@ -202,10 +204,11 @@ fn c11_old_is_far_worse_than_by_bytes_and_adaptive_is_best() {
     assert!(p999[0] >= p999[1], "{p999:?}");
 }
 
-// === C13: 45, 5, 48 and 2 percent
+// === Sticky partitioning skews to 45/5/48/2%
+// https://insightshub.app/blog/kafka-sticky-partitioner-bug
 
 /// Two brokers of four take ten times as long as the others.
-fn c13(config: &str, rate: u32) -> Session {
+fn sticky_skew_case(config: &str, rate: u32) -> Session {
     let (slow, fast) = ("request-time = \"10ms\"", "request-time = \"1ms\"");
     let load = app(config, rate, 1_000_000, 512);
     run_to(
@@ -215,8 +218,8 @@ fn c13(config: &str, rate: u32) -> Session {
 }
 
 #[test]
-fn c13_clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_the_slow() {
-    let session = c13("version = \"3.2\"", 3_000);
+fn clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_the_slow() {
+    let session = sticky_skew_case("version = \"3.2\"", 3_000);
     let requests: Vec<_> = (0..4)
         .map(|broker| {
             session
@@ -239,16 +242,17 @@ fn c13_clients_before_3_3_send_as_many_batches_everywhere_and_most_records_to_th
 }
 
 #[test]
-fn c13_an_upgrade_evens_it_out() {
-    for share in shares(&c13(NOT_ADAPTIVE, 5_000)) {
+fn sticky_skew_an_upgrade_evens_it_out() {
+    for share in shares(&sticky_skew_case(NOT_ADAPTIVE, 5_000)) {
         assert!((share - 0.25).abs() < 0.02, "{share}");
     }
 }
 
-// === C16: an empty key
+// === An empty key is pinned or spread
+// https://github.com/confluentinc/librdkafka/issues/4510
 
 #[test]
-fn c16_an_empty_key_is_pinned_to_partition_nine_of_twelve() {
+fn an_empty_key_is_pinned_to_partition_nine_of_twelve() {
     let load = app("", 12_000, 12_000, 100) + "key = [\"\"]\n";
     let session = run_to(
         written(&world("4.3", &["", "", ""], 12, &load)),
@@ -257,10 +261,11 @@ fn c16_an_empty_key_is_pinned_to_partition_nine_of_twelve() {
     assert_eq!(records(&session)[9], 12_000);
 }
 
-// === C18: rack-aware partitioning
+// === Rack-aware partitioning
+// https://github.com/apache/kafka/pull/19850
 
 /// Two brokers in each of two racks, twelve partitions.
-fn c18(rest: &str) -> String {
+fn rack_aware_case(rest: &str) -> String {
     let racks = [
         "rack = \"rack0\"",
         "rack = \"rack0\"",
@@ -280,21 +285,27 @@ fn aware(rack: &str) -> String {
 }
 
 #[test]
-fn c18_keyless_records_stay_in_the_rack_and_fall_back_where_it_is_unknown() {
+fn keyless_records_stay_in_the_rack_and_fall_back_where_it_is_unknown() {
     let tiny = |rack| app(&aware(rack), 10_000, 100_000, 1);
-    let at_home = records(&run_to(written(&c18(&tiny("rack0"))), seconds(12.0)));
+    let at_home = records(&run_to(
+        written(&rack_aware_case(&tiny("rack0"))),
+        seconds(12.0),
+    ));
     assert_eq!(at_home.iter().sum::<u64>(), 100_000);
     for (partition, records) in at_home.iter().enumerate() {
         assert_eq!(*records > 0, is_led_in_rack0(partition), "{at_home:?}");
     }
-    let unknown = records(&run_to(written(&c18(&tiny("rack9"))), seconds(12.0)));
+    let unknown = records(&run_to(
+        written(&rack_aware_case(&tiny("rack9"))),
+        seconds(12.0),
+    ));
     assert!(unknown.iter().all(|&records| records > 0), "{unknown:?}");
 }
 
 #[test]
-fn c18_within_the_rack_shares_are_even() {
+fn rack_aware_within_the_rack_shares_are_even() {
     let load = app(&aware("rack0"), 10_000, 300_000, 1_000);
-    let shares = shares(&run_to(written(&c18(&load)), seconds(35.0)));
+    let shares = shares(&run_to(written(&rack_aware_case(&load)), seconds(35.0)));
     for (_, share) in shares
         .iter()
         .enumerate()
@@ -305,10 +316,10 @@ fn c18_within_the_rack_shares_are_even() {
 }
 
 #[test]
-fn c18_without_its_leaders_all_others_are_used_from_the_next_metadata_on() {
+fn without_its_leaders_all_others_are_used_from_the_next_metadata_on() {
     let kill = |id| format!("[[timeline]]\nat = \"5s\"\ndo = \"broker kill {id}\"\n");
     let load = app(&aware("rack0"), 5_000, 1_000_000, 100);
-    let text = c18(&(load + &kill(1) + &kill(2)));
+    let text = rack_aware_case(&(load + &kill(1) + &kill(2)));
     let records = records(&run_to(written(&text), seconds(40.0)));
     let away = records
         .iter()
@@ -321,21 +332,21 @@ fn c18_without_its_leaders_all_others_are_used_from_the_next_metadata_on() {
 }
 
 #[test]
-fn c18_keyed_records_do_not_mind() {
+fn rack_aware_keyed_records_do_not_mind() {
     let keyed = |config: &str| {
         let load = app(config, 10_000, 50_000, 100) + "key = { uniform = 5000 }\n";
-        records(&run_to(written(&c18(&load)), seconds(8.0)))
+        records(&run_to(written(&rack_aware_case(&load)), seconds(8.0)))
     };
     assert_eq!(keyed(&aware("rack0")), keyed(""));
 }
 
 #[test]
-fn c18_nine_clients_against_three_are_three_times_the_load() {
+fn nine_clients_against_three_are_three_times_the_load() {
     let clients = |rack: &str, count: u32| {
         app(&aware(rack), 1_000, 20_000, 500)
             .replace("\"app\"", &format!("\"{rack}\"\n        count = {count}"))
     };
-    let text = c18(&(clients("rack0", 9) + &clients("rack1", 3)));
+    let text = rack_aware_case(&(clients("rack0", 9) + &clients("rack1", 3)));
     let records = records(&run_to(written(&text), seconds(25.0)));
     let of_rack0 = records
         .iter()
@@ -346,10 +357,11 @@ fn c18_nine_clients_against_three_are_three_times_the_load() {
     assert!((ratio - 3.0).abs() < 0.3, "{ratio}");
 }
 
-// === C25: flush() and linger
+// === `flush()` under a long linger
+// https://github.com/confluentinc/confluent-kafka-dotnet/issues/1670
 
 #[test]
-fn c25_flush_of_the_java_client_does_not_wait_for_linger() {
+fn flush_of_the_java_client_does_not_wait_for_linger() {
     let script = |flush: &str| {
         format!(
             r#"

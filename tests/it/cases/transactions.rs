@@ -1,5 +1,4 @@
-//! Public reports about transactions, markers and readers, reproduced: the ids are those of the
-//! collection of cases.
+//! Public reports about transactions, markers and consumers.
 
 use std::fmt::Write as _;
 use std::ops::RangeInclusive;
@@ -104,8 +103,11 @@ fn facts(text: &str) -> Vec<Fact> {
         .collect()
 }
 
+// === Commit markers take offsets
+// https://github.com/risingwavelabs/risingwave/issues/24717
+
 #[test]
-fn c45_every_transaction_takes_one_more_offset_in_every_partition_that_it_touches() {
+fn every_transaction_takes_one_more_offset_in_every_partition_that_it_touches() {
     let end = |rest: &str| {
         let session = run_to_end(written(&world((20, 1), rest)));
         partition(&session, 0).log_end_offset
@@ -118,14 +120,14 @@ fn c45_every_transaction_takes_one_more_offset_in_every_partition_that_it_touche
 }
 
 #[test]
-fn c45_a_reader_that_skips_the_marker_has_no_lag() {
+fn markers_a_reader_that_skips_the_marker_has_no_lag() {
     let rest = load("hundred", (100, 100)) + &reader("new", "read_committed");
     let session = run_to_end(written(&world((20, 1), &rest)));
     assert_eq!(lag(&session, 0), Some(0));
 }
 
 #[test]
-fn c45_a_transaction_in_three_partitions_ends_in_three_markers() {
+fn a_transaction_in_three_partitions_ends_in_three_markers() {
     let calls = [
         (0.0, "init_transactions"),
         (1.0, "begin_transaction"),
@@ -141,6 +143,9 @@ fn c45_a_transaction_in_three_partitions_ends_in_three_markers() {
     assert_eq!(markers.count(), 3);
 }
 
+// === A partition holds only aborted records
+// https://github.com/spring-projects/spring-kafka/issues/2590
+
 /// One record that is aborted at 2 s, and one that is committed at 6 s.
 const ABORTED: [(f64, &str); 7] = [
     (0.0, "init_transactions"),
@@ -153,7 +158,7 @@ const ABORTED: [(f64, &str); 7] = [
 ];
 
 #[test]
-fn c46_of_an_aborted_record_a_committed_reader_gets_nothing_and_moves_on() {
+fn of_an_aborted_record_a_committed_reader_gets_nothing_and_moves_on() {
     let rest = script("app", "fares", &ABORTED) + &reader("timelines", "read_committed");
     let text = world((10, 1), &rest);
     let session = run_to(written(&text), seconds(4.5));
@@ -171,8 +176,11 @@ fn c46_of_an_aborted_record_a_committed_reader_gets_nothing_and_moves_on() {
     assert_eq!(lag(&session, 0), Some(0));
 }
 
+// === Lag during an open transaction
+// https://github.com/softwaremill/klag-exporter/issues/104
+
 /// 199 records and their marker; then 1,463 records in a transaction that is open until 15 s.
-fn c47(moment: f64) -> Session {
+fn open_transaction_case(moment: f64) -> Session {
     let rest = r#"[[producer]]
         name = "first"
         config.transactional.id = "first"
@@ -207,8 +215,8 @@ fn c47(moment: f64) -> Session {
 }
 
 #[test]
-fn c47_while_a_transaction_is_open_the_lag_to_the_high_watermark_is_all_of_it() {
-    let session = c47(14.0);
+fn while_a_transaction_is_open_the_lag_to_the_high_watermark_is_all_of_it() {
+    let session = open_transaction_case(14.0);
     let view = partition(&session, 0);
     assert_eq!(view.last_stable_offset, 200);
     let open = view.high_watermark - 200;
@@ -219,16 +227,19 @@ fn c47_while_a_transaction_is_open_the_lag_to_the_high_watermark_is_all_of_it() 
 }
 
 #[test]
-fn c47_once_it_is_committed_there_is_no_lag_for_anybody() {
-    let session = c47(30.0);
+fn once_it_is_committed_there_is_no_lag_for_anybody() {
+    let session = open_transaction_case(30.0);
     let view = partition(&session, 0);
     assert_eq!(view.last_stable_offset, view.high_watermark);
     assert_eq!((lag(&session, 0), lag(&session, 1)), (Some(0), Some(0)));
 }
 
+// === `CONCURRENT_TRANSACTIONS` backoff limits throughput
+// https://github.com/apache/kafka/pull/3377
+
 /// Transactions a second of a client of version 1 that does nothing else, with brokers that take
 /// 5 ms for a request.
-fn c49(client: &str, backoff_ms: u32, each: u32) -> f64 {
+fn back_to_back_case(client: &str, backoff_ms: u32, each: u32) -> f64 {
     let text = world(
         (21, 1),
         &format!(
@@ -259,9 +270,9 @@ fn c49(client: &str, backoff_ms: u32, each: u32) -> f64 {
 }
 
 #[test]
-fn c49_the_pause_before_another_try_bounds_transactions_in_a_row() {
+fn the_pause_before_another_try_bounds_transactions_in_a_row() {
     // The first partition of a transaction is asked for again after 20 ms at most (KAFKA-5477).
-    let [slow, quick] = [100, 1].map(|backoff_ms| c49(JAVA, backoff_ms, 1));
+    let [slow, quick] = [100, 1].map(|backoff_ms| back_to_back_case(JAVA, backoff_ms, 1));
     assert!(
         (30.0..=50.0).contains(&slow),
         "{slow} transactions a second"
@@ -273,8 +284,8 @@ fn c49_the_pause_before_another_try_bounds_transactions_in_a_row() {
 }
 
 #[test]
-fn c49_librdkafka_asks_again_after_20_ms_whatever_its_backoff() {
-    let [slow, quick] = [100, 1].map(|backoff_ms| c49(LIBRDKAFKA, backoff_ms, 1));
+fn librdkafka_asks_again_after_20_ms_whatever_its_backoff() {
+    let [slow, quick] = [100, 1].map(|backoff_ms| back_to_back_case(LIBRDKAFKA, backoff_ms, 1));
     assert!((slow - quick).abs() < 1.0, "{slow} and {quick} a second");
     assert!(
         (15.0..=50.0).contains(&slow),
@@ -283,17 +294,20 @@ fn c49_librdkafka_asks_again_after_20_ms_whatever_its_backoff() {
 }
 
 #[test]
-fn c49_with_a_thousand_records_each_the_pause_is_less_than_a_millisecond_a_record() {
-    let records_per_second = c49(JAVA, 100, 1_000) * 1_000.0;
+fn with_a_thousand_records_each_the_pause_is_less_than_a_millisecond_a_record() {
+    let records_per_second = back_to_back_case(JAVA, 100, 1_000) * 1_000.0;
     assert!(
         records_per_second > 1_000.0,
         "{records_per_second} records a second"
     );
 }
 
+// === Two services share a `transactional.id`
+// https://github.com/xtdb/xtdb/issues/5446
+
 /// Two instances of a service for a minute, each of which builds another client a second after it
 /// was fenced.
-fn c50(client: &str, ids: [&str; 2]) -> Vec<Fact> {
+fn shared_id_case(client: &str, ids: [&str; 2]) -> Vec<Fact> {
     let instance = |name: &str, start: &str, id: &str| {
         format!(
             r#"[[producer]]
@@ -318,11 +332,11 @@ const JAVA: &str = "version = \"3.9\"";
 const LIBRDKAFKA: &str = "client = \"librdkafka\"";
 
 #[test]
-fn c50_two_services_with_one_id_shut_each_other_out_about_once_a_second() {
+fn two_services_with_one_id_shut_each_other_out_about_once_a_second() {
     // librdkafka asks for an epoch again 500 ms after the open transaction of the other one was in
     // its way: a turn takes 1.5 s.
     for (client, turns) in [(JAVA, 50..=62), (LIBRDKAFKA, 38..=42)] {
-        let facts = c50(client, ["fares", "fares"]);
+        let facts = shared_id_case(client, ["fares", "fares"]);
         they_take_turns(&facts, &turns);
     }
 }
@@ -353,9 +367,9 @@ fn they_take_turns(facts: &[Fact], turns: &RangeInclusive<usize>) {
 }
 
 #[test]
-fn c50_with_an_id_each_nobody_is_fenced() {
+fn shared_id_with_an_id_each_nobody_is_fenced() {
     for client in [JAVA, LIBRDKAFKA] {
-        let facts = c50(client, ["fares-a", "fares-b"]);
+        let facts = shared_id_case(client, ["fares-a", "fares-b"]);
         let inits = facts
             .iter()
             .filter(|fact| matches!(fact, Fact::ProducerIdAssigned { .. }));
@@ -368,8 +382,8 @@ fn c50_with_an_id_each_nobody_is_fenced() {
 }
 
 #[test]
-fn c50_who_is_shut_out_of_librdkafka_hears_that_it_is_fenced() {
-    let facts = c50(LIBRDKAFKA, ["fares", "fares"]);
+fn who_is_shut_out_of_librdkafka_hears_that_it_is_fenced() {
+    let facts = shared_id_case(LIBRDKAFKA, ["fares", "fares"]);
     let mut fenced = 0;
     for fact in &facts {
         if let Fact::ClientFailed { exception, .. } = fact {
@@ -380,9 +394,12 @@ fn c50_who_is_shut_out_of_librdkafka_hears_that_it_is_fenced() {
     assert!((37..=41).contains(&fenced), "{fenced} times in a minute");
 }
 
+// === A `transactional.id` expires
+// https://github.com/micronaut-projects/micronaut-kafka/issues/542
+
 /// A transaction after so many seconds without one, where ids are forgotten after 70 minutes (a
 /// 144th of seven days); then another one by the same client, or by a new one.
-fn c51(idle: u32, replaced: &str) -> Vec<Option<String>> {
+fn idle_id_case(idle: u32, replaced: &str) -> Vec<Option<String>> {
     let after = f64::from(idle);
     let mut calls = vec![
         (0.0, "init_transactions"),
@@ -419,14 +436,14 @@ fn c51(idle: u32, replaced: &str) -> Vec<Option<String>> {
 }
 
 #[test]
-fn c51_an_id_that_was_idle_a_little_less_than_the_limit_goes_on() {
-    assert_eq!(c51(4_100, "keep"), [None, None]);
+fn an_id_that_was_idle_a_little_less_than_the_limit_goes_on() {
+    assert_eq!(idle_id_case(4_100, "keep"), [None, None]);
 }
 
 #[test]
-fn c51_a_client_whose_id_is_forgotten_never_gets_well_and_another_one_does() {
+fn a_client_whose_id_is_forgotten_never_gets_well_and_another_one_does() {
     // The next look for forgotten ids comes within ten minutes.
-    let [kept, replaced] = ["keep", "replace"].map(|client| c51(4_900, client));
+    let [kept, replaced] = ["keep", "replace"].map(|client| idle_id_case(4_900, client));
     assert!(kept.iter().all(Option::is_some), "{kept:?}");
     assert!(
         replaced[0].is_some() && replaced[1].is_none(),
