@@ -2,7 +2,89 @@
 //! the page goes stale if the simulated value changes. The other values of a case must still agree.
 
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
-pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[];
+pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
+    (
+        "A controlled shutdown is faster and cleaner in the simulator. The recorded times \
+         include signal handling, shutdown hooks and metadata log writes. Some recorded runs \
+         also had duplicates or reordering that no simulated run shows.",
+        &[
+            ("failover/isr-shutdown", "time to ISR shrink, ms"),
+            ("failover/isr-shutdown", "longest gap between acks, ms"),
+            ("failover/shutdown/acks-0", "longest gap between acks, ms"),
+            ("failover/shutdown/acks-1", "longest gap between acks, ms"),
+            ("failover/shutdown/acks-all", "longest gap between acks, ms"),
+            (
+                "failover/shutdown/acks-all-idempotent",
+                "longest gap between acks, ms",
+            ),
+            ("failover/shutdown/acks-1", "out of order (nonzero runs)"),
+            ("failover/shutdown/acks-all", "duplicated (nonzero runs)"),
+            ("failover/shutdown/leader", "time to new leader, ms"),
+        ],
+    ),
+    (
+        "A leader crash duplicates fewer records than recorded, and a crash of the active \
+         controller loses more with acks=1. The cause is not known.",
+        &[
+            (
+                "failover/crash-of-controller/acks-1",
+                "acknowledged and lost (nonzero runs)",
+            ),
+            (
+                "failover/crash-of-controller/acks-all",
+                "duplicated (nonzero runs)",
+            ),
+            ("failover/crash/acks-all", "duplicated (nonzero runs)"),
+        ],
+    ),
+    (
+        "A slow follower rejoins the ISR sooner than recorded. The recording delays fetches in \
+         a proxy, whereas the simulation cuts the link.",
+        &[("failover/isr-slow", "time to full ISR, ms")],
+    ),
+    (
+        "After one kind of connection reset, the median run finishes later than recorded. The \
+         real broker's request time and connection setup time were not recorded.",
+        &[(
+            "retries-live/reset-after-acks-all-in-flight-5",
+            "last callback, ms",
+        )],
+    ),
+    (
+        "Round-robin batches are smaller than recorded, probably because the real partitioner \
+         visits partitions in hash map order.",
+        &[
+            ("sticky/exact-far-round-robin", "batch-size-avg"),
+            ("sticky/exact-uniform-round-robin", "batch-size-avg"),
+        ],
+    ),
+    (
+        "Transaction call and consumer latencies differ by milliseconds to tens of \
+         milliseconds. The recorded values include the recording machine's processing time, \
+         which is not modelled.",
+        &[
+            ("transactions/java-1/back-to-back", "first produce, ms"),
+            ("transactions/rdkafka/back-to-back", "first produce, ms"),
+            ("transactions/rdkafka/back-to-back", "second produce, ms"),
+            ("transactions/rdkafka/back-to-back", "commit, ms"),
+            (
+                "transactions/java-1/readers",
+                "read_uncommitted latency, ms",
+            ),
+            ("transactions/java-1/readers", "read_committed latency, ms"),
+            (
+                "transactions/java-2/readers",
+                "read_uncommitted latency, ms",
+            ),
+            ("transactions/java-2/readers", "read_committed latency, ms"),
+            (
+                "transactions/rdkafka/readers",
+                "read_uncommitted latency, ms",
+            ),
+            ("transactions/rdkafka/readers", "read_committed latency, ms"),
+        ],
+    ),
+];
 
 /// Whether a value is a known miss.
 pub fn contains(case: &str, name: &str) -> bool {

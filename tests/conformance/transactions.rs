@@ -344,9 +344,11 @@ impl Tale {
         let after = &recorded["abort_after_ms"];
         let after = after.as_f64().or(after["median"].as_f64());
         if let Some(real) = after {
-            let tolerance = Tolerance::Absolute(
-                self.interval_ms as f64,
-                "unknown phase of the coordinator's timeout scan",
+            // The first scan after the timeout aborts the transaction.
+            let tolerance = Tolerance::Range(
+                TIMEOUT_MS as f64,
+                (TIMEOUT_MS + self.interval_ms) as f64,
+                "transaction timeout plus up to one scan interval",
             );
             let simulated = self.abort_after_ms();
             comparison = comparison.number("time to abort, ms", real, simulated, tolerance);
