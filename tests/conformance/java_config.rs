@@ -326,7 +326,7 @@ fn compare_log(
         .iter()
         .filter(|note| note.kind == NoteKind::Changed)
         .map(|note| note.text.clone())
-        .filter(|text| !text.starts_with("the client lingers for at most"))
+        .filter(|text| !text.starts_with("the client caps linger.ms at"))
         .collect();
     comparison.list("log lines", &real, &simulated)
 }
@@ -337,19 +337,19 @@ fn in_our_words(line: &str, values: &Texts) -> String {
     if let Some((_, cause)) = line.split_once("Idempotence will be disabled because ") {
         let (key, value) = cause.split_once(" is set to ").unwrap_or_default();
         let value = value.split([',', '.']).next().unwrap_or_default();
-        return format!("idempotence is off because {key} is {value}");
+        return format!("idempotence is disabled because {key} is {value}");
     }
     if line.contains("Disabling exponential reconnect backoff") {
         let wait_ms = &values["reconnect.backoff.ms"];
         return format!(
-            "reconnect.backoff.max.ms is not set and follows: the wait is constantly {wait_ms} ms, \
+            "reconnect.backoff.max.ms is unset, so the backoff is a constant {wait_ms} ms, \
              without jitter"
         );
     }
     if let [_, first_ms, max_key, max_ms, ..] = quoted[..] {
         return format!(
-            "{first_ms} ms is larger than {max_key} ({max_ms} ms): the wait is constantly \
-             {max_ms} ms, without jitter"
+            "{first_ms} ms exceeds {max_key}, so a constant \
+             {max_ms} ms is used, without jitter"
         );
     }
     let (_, said) = line.split_once("] ").unwrap_or_default();

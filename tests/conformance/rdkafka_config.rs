@@ -315,8 +315,8 @@ fn in_our_words(line: &str) -> String {
     let quoted: Vec<&str> = line.split('`').skip(1).step_by(2).collect();
     let words: Vec<&str> = line.split(' ').collect();
     if line.starts_with("No `bootstrap.servers` configured") {
-        return "bootstrap.servers: no addresses: the client would never connect; the simulated \
-                one does"
+        return "bootstrap.servers: no bootstrap servers: a real client would never connect, \
+                but the simulated one does"
             .to_string();
     }
     if let [key, max_key, ..] = quoted[..]
@@ -328,7 +328,7 @@ fn in_our_words(line: &str) -> String {
             .filter_map(|rest| rest.split([' ', '.']).next())
             .collect();
         return format!(
-            "{key}: {} ms is larger than {max_key} ({} ms), which is the wait",
+            "{key}: {} ms exceeds {max_key}, so the backoff is {} ms",
             numbers[0], numbers[1]
         );
     }
