@@ -12,6 +12,7 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 
+use crate::app::swarm::exemptions_help;
 use crate::command::units;
 use crate::sim::time::SimSpan;
 
@@ -39,6 +40,10 @@ pub fn command() -> clap::Command {
         .help("The format of the key list; detected by default");
     Cli::command()
         .mut_subcommand("keys", |keys| keys.arg(input_format))
+        .mut_subcommand("swarm", |swarm| {
+            let summary = swarm.get_after_help().cloned().unwrap_or_default();
+            swarm.after_long_help(format!("{summary}\n\n{}", exemptions_help()))
+        })
         .mut_subcommand("new", |new| NewOptions::augment_args(blank("new", new)))
         .mut_subcommand("lint", |lint| {
             LintOptions::augment_args(blank("lint", lint))

@@ -490,3 +490,11 @@ fn a_rehearsal_answers_with_won_lost_or_wrong_usage() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("line 1: "));
     assert!(!debrief.exists(), "whole or not at all");
 }
+
+#[test]
+fn swarm_help_lists_invariants_and_exemptions() {
+    let output = Folder::new(&[]).kdrill(&["swarm", "--help"]);
+    let help = String::from_utf8(output.stdout).unwrap();
+    assert!(help.contains("Invariants:"), "{help}");
+    assert!(help.contains("Exemptions"), "{help}");
+}

@@ -332,10 +332,7 @@ fn the_load_pane_says_how_many_partitions_it_leaves_out() {
         };
         assert!(!shown(1_000).contains("not shown"), "{}", shown(1_000));
         let text = shown(2_500);
-        assert!(
-            text.contains("1,500 more partitions not shown"),
-            "{text}"
-        );
+        assert!(text.contains("1,500 more partitions not shown"), "{text}");
     }
 }
 

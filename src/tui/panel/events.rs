@@ -40,36 +40,33 @@ impl<'a> Events<'a> {
             .map(LineEdit::text)
             .unwrap_or_default();
         let kinds = area.width >= if scene.is_expanded() { 100 } else { 140 };
-        let rows = log.rows();
         let words = |entry: &Row<'_>| {
             let said = entry.event.text(scene.config());
             (entry.event.kind(), text::visible(&said).into_owned())
         };
-        let is_secret = scene.is_secret();
-        let passes = |entry: &&Row<'_>| {
+        let passes = |entry: &Row<'_>| {
             !scene.hides_row(entry)
                 && scene.shows(Pane::Events, || {
                     let (kind, said) = words(entry);
                     format!("{kind} {said}")
                 })
         };
-        let matching = if filter.is_empty() && !is_secret {
-            rows.len()
+        let matching = if filter.is_empty() && !scene.is_secret() {
+            log.rows_newest_first().count()
         } else {
-            rows.iter().filter(passes).count()
+            log.rows_newest_first().filter(passes).count()
         };
         let up = scene
             .model
             .scroll_of(Pane::Events, list(matching, area.height));
-        let mut lines: Vec<Line<'static>> = rows
-            .iter()
-            .rev()
+        let mut lines: Vec<Line<'static>> = log
+            .rows_newest_first()
             .filter(passes)
             .skip(usize::from(up))
             .take(usize::from(area.height))
             .map(|entry| {
-                let (kind, said) = words(entry);
-                line(theme, entry, if kinds { kind } else { "" }, &said)
+                let (kind, said) = words(&entry);
+                line(theme, &entry, if kinds { kind } else { "" }, &said)
             })
             .collect();
         lines.reverse();
