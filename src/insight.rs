@@ -58,14 +58,18 @@ const FLOWS_AT_ONCE: usize = 128;
 pub use expect::judge::{Judgement, Outcome};
 
 use events::log::EventLog;
+use events::row::Event;
 use expect::expectation::Expectation;
 use expect::judge::Judge;
+use expect::spec::Spec;
 use ledger::{Account, Audit, Ledger};
+use metrics::MetricId;
 use metrics::latency::Latency;
 use metrics::metric::{Metric, OwnFigure};
 use metrics::reading::Reading;
-use metrics::sampler::{Sampler, SeriesId, TooManySeries};
+use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
 use metrics::series::Series;
+use metrics::transactions::Transactions;
 use record_trace::batch_history::Diary;
 use warning::{Checkup, Evidence, Warnings};
 
@@ -75,6 +79,7 @@ pub struct Insight {
     config: Arc<Config>,
     sampler: Sampler,
     latency: Latency,
+    transactions: Transactions,
     ledger: Ledger,
     /// What happened to records that are remembered one by one.
     diary: Diary,
@@ -101,10 +106,19 @@ impl Insight {
         for occurrence in simulation.occurrences() {
             self.log.push_occurrence(occurrence.clone());
         }
+        let events = simulation
+            .occurrences()
+            .iter()
+            .map(|(at, it)| (*at, Event::Occurrence(it)));
+        self.judge.observe(&events, &self.config);
     }
 
     /// Nothing concluded yet.
     pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
+        Self::from_specs(config, &Spec::all(expectations))
+    }
+
+    pub(crate) fn from_specs(config: &Arc<Config>, expectations: &Arc<[Spec]>) -> Self {
         let mut sampler = Sampler::new(config);
         let judge = Judge::new(expectations, &mut sampler, config);
         let producers = config.producers.len();
@@ -112,6 +126,7 @@ impl Insight {
             config: Arc::clone(config),
             sampler,
             latency: Latency::new(producers),
+            transactions: Transactions::default(),
             ledger: Ledger::new(config),
             diary: Diary::new(config),
             audit: Audit::NothingSeen,
@@ -160,9 +175,11 @@ impl Insight {
         self.ledger.count();
         for stamped in &output.facts {
             self.log.push(stamped);
+            self.transactions.observe(stamped);
             self.count_error(&stamped.fact);
         }
-        self.judge.observe(&output.facts, &self.config);
+        let events = output.facts.iter().map(|it| (it.at, Event::Fact(&it.fact)));
+        self.judge.observe(&events, &self.config);
     }
 
     /// Looks at the engine. The session calls this at every multiple of the sample time, once.
@@ -174,12 +191,15 @@ impl Insight {
             let shown = self.partitions.iter().map(PartitionView::name);
             self.sampler.show(shown, now, &self.config);
         }
-        self.sampler.sample(Reading {
+        self.latency.roll(now);
+        self.sampler.sample(&Reading {
             simulation,
             producers: &self.producers,
             partitions: &self.partitions,
             groups: &self.groups,
             consumers: &self.consumers,
+            latency: &self.latency,
+            transactions: &self.transactions,
             ledger: &self.ledger,
         });
         self.evidence.sample(simulation, &self.producers);
@@ -203,6 +223,20 @@ impl Insight {
         self.sampler.ask(metric, start, &self.config)
     }
 
+    /// [`Insight::ask`] for any metric.
+    pub(crate) fn track(
+        &mut self,
+        metric: MetricId,
+        start: SimTime,
+    ) -> Result<SeriesId, TooManySeries> {
+        self.sampler.track(metric, start, &self.config)
+    }
+
+    /// Samples the metrics of a condition from the start.
+    pub(crate) fn watch(&mut self, metrics: &[MetricId]) -> Vec<Watched> {
+        self.sampler.watch(metrics, &self.config)
+    }
+
     /// Bytes that a clone of this does not share with it, roughly.
     pub fn bytes_copied(&self) -> usize {
         self.sampler.bytes_copied() + self.log.entries().len() * size_of::<event_log::Entry>()
@@ -217,15 +251,25 @@ impl Insight {
 
     /// The last sample of a figure; of one that is not sampled, what can be read of it now.
     pub fn latest(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
-        let reading = Reading {
+        self.value(metric.into(), simulation)
+    }
+
+    /// [`Insight::latest`] for any metric.
+    pub(crate) fn value(&self, metric: MetricId, simulation: &Simulation) -> Option<f64> {
+        self.sampler.latest(metric, &self.reading(simulation))
+    }
+
+    pub(crate) fn reading<'a>(&'a self, simulation: &'a Simulation) -> Reading<'a> {
+        Reading {
             simulation,
             producers: &self.producers,
             partitions: &self.partitions,
             groups: &self.groups,
             consumers: &self.consumers,
+            latency: &self.latency,
+            transactions: &self.transactions,
             ledger: &self.ledger,
-        };
-        self.sampler.latest(metric, reading)
+        }
     }
 
     /// The series of a metric of a producer's client, if it is sampled.
@@ -302,6 +346,11 @@ impl Insight {
     /// The expectations and how they stand.
     pub fn judgements(&self) -> &[Judgement] {
         self.judge.judgements()
+    }
+
+    /// The diff of the expectation with this index, if it is a failed `log` expectation.
+    pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
+        self.judge.log_diff(index)
     }
 
     /// Records of a producer that brought its application an exception, by class.

@@ -1,4 +1,4 @@
-//! The one front door: engine, insight, journal of commands and snapshots.
+//! A run: the engine, insight, the command journal and snapshots.
 //!
 //! Screen, headless runs, recordings and tests drive the same [`Session`]. Its methods are of
 //! three kinds: getters, [`Session::advance_to`] and its kin that let simulated time pass, and
@@ -25,6 +25,8 @@ use crate::command::{self, CommandProblem, Names, completed, redact};
 use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
+use crate::insight::events::row::Event;
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
 use crate::insight::metrics::sampler;
 use crate::insight::metrics::sampler::TooManySeries;
@@ -91,6 +93,8 @@ pub struct Session {
     known: Known,
     /// Figures that panes asked for, so that they are still sampled after going back.
     asked: Vec<Metric>,
+    /// Requested metrics, which are sampled again after a rewind.
+    tracked: Vec<MetricId>,
     is_finished: bool,
     /// Reused for what the engine says.
     output: Output,
@@ -111,9 +115,10 @@ impl Session {
     pub fn open(scenario: Loaded, memory: Memory) -> Self {
         let scenario = Arc::new(scenario);
         let config = Arc::clone(&scenario.config);
-        let mut insight = Insight::new(&config, &Arc::from(scenario.expectations.as_slice()));
+        let mut insight = Insight::from_specs(&config, &scenario.specs);
         let plan = scenario.plan.as_ref();
-        let rehearsal = plan.map(|plan| Rehearsal::new(plan, &mut insight, &config));
+        let rehearsal =
+            plan.map(|plan| Rehearsal::open(plan, &scenario.predicates, &mut insight, &config));
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
@@ -128,6 +133,7 @@ impl Session {
             snapshots: Snapshots::new(memory),
             known: Known::default(),
             asked: Vec::new(),
+            tracked: Vec::new(),
             is_finished: false,
             output: Output::default(),
             scenario,
@@ -324,7 +330,7 @@ impl Session {
         let at = self.now();
         if self.is_over() {
             let problem = CommandProblem::new("the run is over", 0..line.trim_end().len());
-            return Err(problem.hint("go back in time and give it there: `,`, `[` or `goto -10s`"));
+            return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
         }
         let discarded = self
             .typed
@@ -353,9 +359,14 @@ impl Session {
 
     /// Samples `metric` from now on, if it is not yet. The run does not notice.
     pub fn ask(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
-        let id = self.insight.ask(metric, self.next_sample)?;
-        if !self.asked.contains(&metric) {
-            self.asked.push(metric);
+        self.track(metric.into())
+    }
+
+    /// [`Session::ask`] for any metric.
+    pub(crate) fn track(&mut self, metric: MetricId) -> Result<sampler::SeriesId, TooManySeries> {
+        let id = self.insight.track(metric, self.next_sample)?;
+        if !self.tracked.contains(&metric) {
+            self.tracked.push(metric);
         }
         Ok(id)
     }
@@ -403,6 +414,10 @@ impl Session {
         self.follow_topics();
         self.insight
             .follow_config(&self.simulation, self.next_sample);
+        for &metric in &self.tracked {
+            // A restored snapshot may predate the request, which was within the limit.
+            let _id = self.insight.track(metric, self.next_sample);
+        }
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.follow_config(self.simulation.shared_config());
         }
@@ -456,6 +471,9 @@ impl Session {
         self.insight.observe_occurrences(&self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe(&self.output);
+            for (_, occurrence) in self.simulation.occurrences() {
+                rehearsal.observe_event(Event::Occurrence(occurrence));
+            }
         }
         if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();

@@ -1,11 +1,11 @@
-//! What can be said without running anything: the library's table of contents, a scenario's text,
-//! what is wrong with files.
+//! Subcommands that run no simulation: `list`, `show`, `metrics` and `check`.
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use crate::insight::metrics::listing;
 use crate::os::output::{Destination, WriteError};
-use crate::scenario::{Verdict, check as check_files, library};
+use crate::scenario::{Overrides, Verdict, check as check_files, library, select};
 use crate::text::strings::escaped;
 
 use super::headless::{Exit, paint_for, print_error};
@@ -30,12 +30,24 @@ pub fn show(name: &str) -> Exit {
         Err(missing) => {
             let hint = match missing.nearest {
                 Some(nearest) => format!("did you mean `{nearest}`?"),
-                None => "`kdrill list` shows all scenarios of the library".to_owned(),
+                None => "`kdrill list` lists the built-in scenarios".to_owned(),
             };
             print_error(&format!(
-                "error: the library has no scenario '{}'\n\n{hint}",
+                "error: unknown built-in scenario `{}`\n\n{hint}",
                 escaped(name)
             ));
+            Exit::Usage
+        }
+    }
+}
+
+/// Prints the metric paths of a scenario, or every metric if none is given.
+pub fn metrics(scenario: Option<&Path>) -> Exit {
+    match scenario.map(|path| select::open_one(path, &Overrides::default())) {
+        None => print(&listing(None)),
+        Some(Ok(scenario)) => print(&listing(Some(&scenario.config))),
+        Some(Err(error)) => {
+            print_error(&error);
             Exit::Usage
         }
     }

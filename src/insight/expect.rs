@@ -2,3 +2,4 @@
 
 pub mod expectation;
 pub mod judge;
+pub(crate) mod spec;

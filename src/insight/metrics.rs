@@ -1,9 +1,22 @@
 //! Metric definitions, paths, sampling and series.
+//!
+//! `registry` defines every metric. A `MetricId` is one definition applied to one `Subject`; paths,
+//! sampling, expectations and exports all work on that. [`metric::Metric`] is its released subset.
 
 pub mod inventory;
 pub mod latency;
+mod listing;
 pub mod metric;
 pub mod path;
+pub(crate) mod pattern;
 pub mod reading;
+pub(crate) mod registry;
 pub mod sampler;
 pub mod series;
+pub(crate) mod subject;
+pub(crate) mod transactions;
+
+pub(crate) use listing::listing;
+#[cfg(test)]
+pub(crate) use listing::reference;
+pub(crate) use registry::MetricId;

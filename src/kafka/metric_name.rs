@@ -1,11 +1,11 @@
 //! The names of the Java clients' own metrics.
 //!
 //! Invariants: names are those of JMX; the order is that of the documentation, and
-//! `ALL[metric as usize]` is `metric`, so that a plain array can hold one figure each.
+//! `ALL[metric as usize]` is `metric`, so that a plain array can hold one metric each.
 //!
 //! Simplification: the metrics of authentication are left out.
 
-/// What a figure counts.
+/// What a metric counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MetricUnit {
     /// Bytes.
@@ -33,7 +33,7 @@ pub enum MetricUnit {
 }
 
 impl MetricUnit {
-    /// The unit as it stands behind a figure; empty where there is none.
+    /// The unit as it stands behind a metric; empty where there is none.
     pub const fn symbol(self) -> &'static str {
         match self {
             Self::Bytes => "B",
@@ -50,7 +50,7 @@ impl MetricUnit {
     }
 }
 
-/// How a figure comes about.
+/// How a metric comes about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MetricKind {
     /// The mean over the window.
@@ -96,12 +96,12 @@ macro_rules! metrics {
                 Self::ALL.iter().copied().find(|metric| metric.name() == name)
             }
 
-            /// How the figure comes about.
+            /// How the metric comes about.
             pub const fn kind(self) -> MetricKind {
                 match self { $(Self::$variant => MetricKind::$kind,)+ }
             }
 
-            /// What the figure counts.
+            /// What the metric counts.
             pub const fn unit(self) -> MetricUnit {
                 match self { $(Self::$variant => MetricUnit::$unit,)+ }
             }
@@ -120,11 +120,11 @@ metrics! {
     /// Source: `SenderMetricsRegistry`, `KafkaProducerMetrics`, `BufferPool`, `Selector`.
     ProducerMetric {
     RecordSendRate "record-send-rate" Rate RecordsPerSecond
-        "Records put into requests per second; a retried record counts again."
+        "Records sent per second; a retried record counts again."
     RecordSendTotal "record-send-total" Total Records
-        "Records put into requests; a retried record counts again."
+        "Records sent; a retried record counts again."
     RecordsPerRequestAvg "records-per-request-avg" Avg Records
-        "Records in a request, on average; a ready node that yielded nothing counts as 0."
+        "Records in a request, on average; a ready node with no batches counts as 0."
     BatchSizeAvg "batch-size-avg" Avg Bytes
         "Bytes of a closed batch with its header, compressed, on average."
     BatchSizeMax "batch-size-max" Max Bytes
@@ -132,55 +132,55 @@ metrics! {
     RecordSizeAvg "record-size-avg" Avg Bytes
         "The estimated size of a batch's largest record, averaged over batches."
     RecordSizeMax "record-size-max" Max Bytes
-        "The estimated size of the largest record, about 15 bytes above the truth."
+        "The estimated size of the largest record, about 15 bytes above its actual size."
     CompressionRateAvg "compression-rate-avg" Avg Ratio
-        "Compressed by uncompressed bytes of a batch; 1 without compression."
+        "Compressed size of a batch divided by its uncompressed size; 1 without compression."
     RecordQueueTimeAvg "record-queue-time-avg" Avg Milliseconds
-        "Time from a batch's creation to its request; a retried batch counts its whole age."
+        "Time from a batch's creation until it is sent; a retried batch counts its whole age."
     RecordQueueTimeMax "record-queue-time-max" Max Milliseconds
-        "The longest time from a batch's creation to its request."
+        "The longest time from a batch's creation until it is sent."
     RequestLatencyAvg "request-latency-avg" Avg Milliseconds
-        "Time from a Produce request to its answer; timeouts and disconnects do not count."
+        "Time from a Produce request to its response; timeouts and disconnects do not count."
     RequestLatencyMax "request-latency-max" Max Milliseconds
-        "The longest time from a Produce request to its answer."
+        "The longest time from a Produce request to its response."
     ProduceThrottleTimeAvg "produce-throttle-time-avg" Avg Milliseconds
-        "The throttle time in a broker's answers, zeros included, on average."
+        "The throttle time in a broker's responses, zeros included, on average."
     ProduceThrottleTimeMax "produce-throttle-time-max" Max Milliseconds
-        "The longest throttle time in a broker's answer."
+        "The longest throttle time in a broker's response."
     RecordRetryRate "record-retry-rate" Rate RecordsPerSecond
-        "Records queued to be sent again, per second."
+        "Records retried, per second."
     RecordRetryTotal "record-retry-total" Total Records
-        "Records queued to be sent again."
+        "Records retried."
     RecordErrorRate "record-error-rate" Rate RecordsPerSecond
         "Records that failed, per second: in their batch or in send() itself."
     RecordErrorTotal "record-error-total" Total Records
         "Records that failed: in their batch or in send() itself."
     BatchSplitRate "batch-split-rate" Rate PerSecond
-        "Batches split because a broker found them too large, per second."
+        "Batches split after a broker rejected them as too large, per second."
     BatchSplitTotal "batch-split-total" Total Count
-        "Batches split because a broker found them too large."
+        "Batches split after a broker rejected them as too large."
     RequestsInFlight "requests-in-flight" Gauge Count
-        "Requests of every kind that wait for an answer, over all nodes."
+        "Requests of any type awaiting a response, over all nodes."
     MetadataAge "metadata-age" Gauge Seconds
-        "Time since the last full update of metadata."
+        "Time since the last full metadata update."
     BufferTotalBytes "buffer-total-bytes" Gauge Bytes
-        "The size of the pool, which is buffer.memory."
+        "Size of the buffer pool (buffer.memory)."
     BufferAvailableBytes "buffer-available-bytes" Gauge Bytes
-        "Bytes of the pool that no batch holds."
+        "Buffer memory not allocated to a batch."
     WaitingThreads "waiting-threads" Gauge Count
-        "Application threads that wait for memory in send()."
+        "Application threads blocked in send() waiting for buffer memory."
     BufferpoolWaitRatio "bufferpool-wait-ratio" Ratio Ratio
         "The share of time that threads waited for memory, recorded when each wait ends."
     BufferpoolWaitTimeNsTotal "bufferpool-wait-time-ns-total" Total Nanoseconds
         "Time that threads waited for memory."
     BufferExhaustedRate "buffer-exhausted-rate" Rate RecordsPerSecond
-        "Records refused because no memory came free in time, per second."
+        "Records refused because no buffer memory was available within max.block.ms, per second."
     BufferExhaustedTotal "buffer-exhausted-total" Total Records
-        "Records refused because no memory came free in time."
+        "Records refused because no buffer memory was available within max.block.ms."
     FlushTimeNsTotal "flush-time-ns-total" Total Nanoseconds
         "Time spent in flush()."
     MetadataWaitTimeNsTotal "metadata-wait-time-ns-total" Total Nanoseconds
-        "Time that send() waited for metadata, where it came in the end."
+        "Time that send() waited for metadata, excluding waits that timed out."
     TxnInitTimeNsTotal "txn-init-time-ns-total" Total Nanoseconds
         "Time spent in successful calls of initTransactions()."
     TxnBeginTimeNsTotal "txn-begin-time-ns-total" Total Nanoseconds
@@ -216,33 +216,33 @@ metrics! {
     IncomingByteTotal "incoming-byte-total" Total Bytes
         "Bytes received from all nodes, frames included."
     RequestRate "request-rate" Rate PerSecond
-        "Requests of every kind fully sent, per second."
+        "Requests of any type fully sent, per second."
     RequestTotal "request-total" Total Count
-        "Requests of every kind fully sent."
+        "Requests of any type fully sent."
     ResponseRate "response-rate" Rate PerSecond
-        "Answers of every kind received, per second."
+        "Responses of any type received, per second."
     ResponseTotal "response-total" Total Count
-        "Answers of every kind received."
+        "Responses of any type received."
     RequestSizeAvg "request-size-avg" Avg Bytes
         "Bytes of a request with its frame, on average."
     RequestSizeMax "request-size-max" Max Bytes
         "Bytes of the largest request with its frame."
     SelectRate "select-rate" Rate PerSecond
-        "How often the sender thread looked for something to do, per second."
+        "Selector polls by the sender thread, per second."
     SelectTotal "select-total" Total Count
-        "How often the sender thread looked for something to do."
+        "Selector polls by the sender thread."
     IoWaitTimeNsAvg "io-wait-time-ns-avg" Avg Nanoseconds
         "Time that the sender thread waited for a ready socket, on average."
     IoWaitRatio "io-wait-ratio" Ratio Ratio
-        "The share of time that the sender thread waited."
+        "The share of time that the sender thread waited for I/O."
     IoWaitTimeNsTotal "io-wait-time-ns-total" Total Nanoseconds
-        "Time that the sender thread waited."
+        "Time that the sender thread waited for I/O."
     IoTimeNsAvg "io-time-ns-avg" Avg Nanoseconds
         "Time of one round of reads and writes, on average."
     IoRatio "io-ratio" Ratio Ratio
-        "The share of time that the sender thread read and wrote."
+        "The share of time that the sender thread spent on I/O."
     IoTimeNsTotal "io-time-ns-total" Total Nanoseconds
-        "Time that the sender thread read and wrote."
+        "Time that the sender thread spent on I/O."
     }
 }
 
@@ -254,19 +254,19 @@ metrics! {
     /// Source: `SenderMetricsRegistry`.
     ProducerTopicMetric {
     RecordSendRate "record-send-rate" Rate RecordsPerSecond
-        "Records put into requests per second; a retried record counts again."
+        "Records sent per second; a retried record counts again."
     RecordSendTotal "record-send-total" Total Records
-        "Records put into requests; a retried record counts again."
+        "Records sent; a retried record counts again."
     ByteRate "byte-rate" Rate BytesPerSecond
-        "Bytes of closed batches put into requests per second, retries included."
+        "Bytes of batches sent per second, retries included."
     ByteTotal "byte-total" Total Bytes
-        "Bytes of closed batches put into requests, retries included."
+        "Bytes of batches sent, retries included."
     CompressionRate "compression-rate" Avg Ratio
-        "Compressed by uncompressed bytes of a batch; 1 without compression."
+        "Compressed size of a batch divided by its uncompressed size; 1 without compression."
     RecordRetryRate "record-retry-rate" Rate RecordsPerSecond
-        "Records queued to be sent again, per second."
+        "Records retried, per second."
     RecordRetryTotal "record-retry-total" Total Records
-        "Records queued to be sent again."
+        "Records retried."
     RecordErrorRate "record-error-rate" Rate RecordsPerSecond
         "Records of failed batches per second."
     RecordErrorTotal "record-error-total" Total Records
@@ -280,9 +280,9 @@ metrics! {
     /// Source: `Selector`, `SenderMetricsRegistry`.
     ProducerNodeMetric {
     RequestRate "request-rate" Rate PerSecond
-        "Requests of every kind fully sent to this node, per second."
+        "Requests of any type fully sent to this node, per second."
     RequestTotal "request-total" Total Count
-        "Requests of every kind fully sent to this node."
+        "Requests of any type fully sent to this node."
     RequestSizeAvg "request-size-avg" Avg Bytes
         "Bytes of a request to this node with its frame, on average."
     RequestSizeMax "request-size-max" Max Bytes
@@ -292,17 +292,17 @@ metrics! {
     OutgoingByteTotal "outgoing-byte-total" Total Bytes
         "Bytes sent to this node."
     ResponseRate "response-rate" Rate PerSecond
-        "Answers of every kind received from this node, per second."
+        "Responses of any type received from this node, per second."
     ResponseTotal "response-total" Total Count
-        "Answers of every kind received from this node."
+        "Responses of any type received from this node."
     IncomingByteRate "incoming-byte-rate" Rate BytesPerSecond
         "Bytes received from this node per second."
     IncomingByteTotal "incoming-byte-total" Total Bytes
         "Bytes received from this node."
     RequestLatencyAvg "request-latency-avg" Avg Milliseconds
-        "Time from a Produce request to this node to its answer, on average."
+        "Time from a Produce request to this node to its response, on average."
     RequestLatencyMax "request-latency-max" Max Milliseconds
-        "The longest time from a Produce request to this node to its answer."
+        "The longest time from a Produce request to this node to its response."
     }
 }
 
@@ -314,7 +314,7 @@ metrics! {
     /// `KafkaConsumerMetrics`.
     ConsumerMetric {
     RecordsLagMax "records-lag-max" Max Records
-        "The most records that poll() left unread in a partition it read from."
+        "Maximum lag of the consumer's position in any fetched partition."
     RecordsConsumedRate "records-consumed-rate" Rate RecordsPerSecond
         "Records that poll() returned, per second."
     RecordsConsumedTotal "records-consumed-total" Total Records
@@ -324,29 +324,29 @@ metrics! {
     BytesConsumedTotal "bytes-consumed-total" Total Bytes
         "Bytes of the records that poll() returned."
     RecordsPerRequestAvg "records-per-request-avg" Avg Records
-        "Records in a Fetch answer, on average."
+        "Records in a Fetch response, on average."
     FetchSizeAvg "fetch-size-avg" Avg Bytes
-        "Bytes of records in a Fetch answer, on average."
+        "Bytes of records in a Fetch response, on average."
     FetchSizeMax "fetch-size-max" Max Bytes
-        "The most bytes of records in a Fetch answer."
+        "Maximum bytes of records in a Fetch response."
     FetchRate "fetch-rate" Rate PerSecond
-        "Fetch answers per second."
+        "Fetch responses per second."
     FetchTotal "fetch-total" Total Count
-        "Fetch answers."
+        "Fetch responses."
     FetchLatencyAvg "fetch-latency-avg" Avg Milliseconds
-        "Time from a Fetch request to its answer, waiting for records included, on average."
+        "Time from a Fetch request to its response, waiting for records included, on average."
     FetchLatencyMax "fetch-latency-max" Max Milliseconds
-        "The longest time from a Fetch request to its answer."
+        "The longest time from a Fetch request to its response."
     AssignedPartitions "assigned-partitions" Gauge Count
-        "Partitions that the member reads."
+        "Partitions assigned to the consumer."
     CommitRate "commit-rate" Rate PerSecond
         "Offset commits per second."
     CommitTotal "commit-total" Total Count
         "Offset commits."
     CommitLatencyAvg "commit-latency-avg" Avg Milliseconds
-        "Time from an offset commit to its answer, on average."
+        "Time from an offset commit to its response, on average."
     CommitLatencyMax "commit-latency-max" Max Milliseconds
-        "The longest time from an offset commit to its answer."
+        "The longest time from an offset commit to its response."
     HeartbeatRate "heartbeat-rate" Rate PerSecond
         "Heartbeats per second."
     HeartbeatTotal "heartbeat-total" Total Count
@@ -356,15 +356,15 @@ metrics! {
     JoinTotal "join-total" Total Count
         "Times that the member joined its group."
     JoinTimeAvg "join-time-avg" Avg Milliseconds
-        "How long joining took, on average."
+        "Average time to join the group."
     JoinTimeMax "join-time-max" Max Milliseconds
-        "How long joining took at most."
+        "Maximum time to join the group."
     RebalanceTotal "rebalance-total" Total Count
         "Rebalances that the member took part in."
     RebalanceLatencyAvg "rebalance-latency-avg" Avg Milliseconds
-        "How long a rebalance took the member, on average."
+        "Average rebalance duration."
     RebalanceLatencyMax "rebalance-latency-max" Max Milliseconds
-        "How long a rebalance took the member at most."
+        "Maximum rebalance duration."
     LastHeartbeatSecondsAgo "last-heartbeat-seconds-ago" Gauge Seconds
         "Time since the last heartbeat was sent."
     LastPollSecondsAgo "last-poll-seconds-ago" Gauge Seconds
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn names_say_what_kind_of_figure_they_stand_for() {
+    fn names_say_what_kind_of_metric_they_stand_for() {
         for metric in ProducerMetric::all() {
             let suffix = match metric.kind() {
                 MetricKind::Avg => "-avg",

@@ -3,7 +3,7 @@
 //! Invariants: names are the paths of the statistics JSON from the object on that they belong to
 //! (the client, one of `brokers`, of `topics`, of a topic's `partitions`).
 //!
-//! Simplifications: figures that are constant here or describe memory are left out (`simple_cnt`,
+//! Simplifications: metrics that are constant here or describe memory are left out (`simple_cnt`,
 //! `metadata_cache_cnt`, `buf_grow`, `zbuf_grow`, `rxpartial`), and those of consumers.
 //!
 //! Source: `STATISTICS.md`, `rd_kafka_stats_emit_all`.
@@ -11,7 +11,7 @@
 use super::metric_name::MetricUnit;
 
 /// Declares one group: variant, name, unit, help.
-macro_rules! figures {
+macro_rules! metrics {
     ($(#[$meta:meta])* $group:ident { $($variant:ident $name:literal $unit:ident $help:literal)+ }
         windows { $($window:ident $window_name:literal $window_unit:ident $window_help:literal)* }
     ) => {
@@ -23,7 +23,7 @@ macro_rules! figures {
         }
 
         impl $group {
-            /// Every figure of the group, a window with every field.
+            /// Every metric of the group, a window with every field.
             pub fn all() -> impl Iterator<Item = Self> {
                 let windows: &[fn(WindowField) -> Self] = &[$(Self::$window,)*];
                 let fields = windows
@@ -53,12 +53,12 @@ macro_rules! figures {
                 }
             }
 
-            /// The figure of this path.
+            /// The metric of this path.
             pub fn from_name(name: &str) -> Option<Self> {
-                Self::all().find(|figure| figure.name() == name)
+                Self::all().find(|metric| metric.name() == name)
             }
 
-            /// What the figure counts.
+            /// What the metric counts.
             pub const fn unit(self) -> MetricUnit {
                 match self {
                     $(Self::$variant => MetricUnit::$unit,)+
@@ -78,7 +78,7 @@ macro_rules! figures {
     };
 }
 
-/// One figure of a window.
+/// One metric of a window.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum WindowField {
     /// The smallest value, 0 for none.
@@ -125,13 +125,13 @@ impl WindowField {
     ];
 }
 
-figures! {
-    /// A figure of the whole client.
+metrics! {
+    /// A metric of the whole client.
     RdkafkaMetric {
     MsgCnt "msg_cnt" Records
-        "Messages queued, in flight, or reported and not yet polled."
+        "Messages queued, in flight, or with a delivery report waiting for poll()."
     MsgSize "msg_size" Bytes
-        "Bytes of the values of those messages."
+        "Value bytes of the messages in `msg_cnt`."
     MsgMax "msg_max" Records
         "queue.buffering.max.messages; 0 is no limit."
     MsgSizeMax "msg_size_max" Bytes
@@ -143,60 +143,60 @@ figures! {
     TxBytes "tx_bytes" Bytes
         "Bytes written to all brokers."
     Rx "rx" Count
-        "Answers read from all brokers."
+        "Responses read from all brokers."
     RxBytes "rx_bytes" Bytes
         "Bytes read from all brokers."
     Txmsgs "txmsgs" Records
-        "Messages put into requests; a retried message counts again."
+        "Messages sent; a retried message counts again."
     TxmsgBytes "txmsg_bytes" Bytes
-        "Bytes of their keys and values."
+        "Key and value bytes sent."
     Age "age" Microseconds
-        "Time since the client was made."
+        "Time since the client was created."
     EosIdempStateage "eos.idemp_stateage" Milliseconds
-        "Time since the producer id is in its state."
+        "Time since the last idempotence state change."
     EosProducerId "eos.producer_id" Count
         "The producer id, -1 before it is assigned."
     EosProducerEpoch "eos.producer_epoch" Count
-        "Its epoch, -1 before it is assigned."
+        "The producer epoch, -1 before it is assigned."
     EosEpochCnt "eos.epoch_cnt" Count
-        "How often an id or an epoch was assigned."
+        "Producer id or epoch assignments."
     FatalCnt "fatal.cnt" Count
         "Fatal errors."
     }
     windows {}
 }
 
-figures! {
-    /// A figure of one of `brokers`.
+metrics! {
+    /// A metric of one of `brokers`.
     RdkafkaBrokerMetric {
     Stateage "stateage" Microseconds
-        "Time since the connection is in its state."
+        "Time since the last connection state change."
     OutbufCnt "outbuf_cnt" Count
-        "Requests that are not written yet."
+        "Requests waiting to be sent."
     OutbufMsgCnt "outbuf_msg_cnt" Records
-        "Messages in them."
+        "Messages in requests waiting to be sent."
     WaitrespCnt "waitresp_cnt" Count
         "Requests in flight."
     WaitrespMsgCnt "waitresp_msg_cnt" Records
-        "Messages in them."
+        "Messages in flight."
     Tx "tx" Count
         "Requests written."
     Txbytes "txbytes" Bytes
         "Bytes written."
     Txretries "txretries" Count
-        "Requests written again: none, since a retry is a message's."
+        "Request retries; always 0, because messages are retried instead."
     Txidle "txidle" Microseconds
         "Time since a request was written, -1 before the first."
     ReqTimeouts "req_timeouts" Count
-        "Requests whose time was over."
+        "Requests that timed out."
     Rx "rx" Count
-        "Answers read."
+        "Responses read."
     Rxbytes "rxbytes" Bytes
         "Bytes read."
     Rxcorriderrs "rxcorriderrs" Count
-        "Answers to requests that were given up."
+        "Responses with an unknown correlation id, usually after a timeout."
     Rxidle "rxidle" Microseconds
-        "Time since an answer was read, -1 before the first."
+        "Time since a response was read, -1 before the first."
     ReqProduce "req.Produce" Count
         "Produce requests written."
     ReqMetadata "req.Metadata" Count
@@ -206,31 +206,31 @@ figures! {
     ReqInitProducerId "req.InitProducerId" Count
         "InitProducerId requests written."
     Wakeups "wakeups" Count
-        "How often the broker's thread looked for something to do."
+        "Broker thread wakeups."
     Connects "connects" Count
-        "Attempts to connect."
+        "Connection attempts."
     Disconnects "disconnects" Count
-        "Connections that ended or could not be made."
+        "Disconnects and failed connection attempts."
     }
     windows {
     IntLatency "int_latency" Microseconds
-        "Time from produce() into a request, a value a message."
+        "Time in the producer queue, per message."
     OutbufLatency "outbuf_latency" Microseconds
-        "Time from there onto the wire, a value a request."
+        "Time in the output queue, per request."
     Rtt "rtt" Microseconds
-        "Time from there to the answer, a value a request of any kind."
+        "Round-trip time, per request of any type."
     Throttle "throttle" Milliseconds
-        "Throttle time in a broker's answers, a value an answer that has one."
+        "Broker throttle time, per response that reports it."
     }
 }
 
-figures! {
-    /// A figure of one of `topics`.
+metrics! {
+    /// A metric of one of `topics`.
     RdkafkaTopicMetric {
     Age "age" Milliseconds
         "Time since the topic was first used."
     MetadataAge "metadata_age" Milliseconds
-        "Time since metadata told of it."
+        "Age of the topic's metadata."
     }
     windows {
     Batchsize "batchsize" Bytes
@@ -240,31 +240,31 @@ figures! {
     }
 }
 
-figures! {
-    /// A figure of one of a topic's `partitions`.
+metrics! {
+    /// A metric of one of a topic's `partitions`.
     RdkafkaPartitionMetric {
     LeaderEpoch "leader_epoch" Count
         "The leader's epoch, as the client knows it."
     MsgqCnt "msgq_cnt" Records
-        "Messages that its broker's thread has not taken over."
+        "Messages in the partition queue, not yet moved to the broker thread."
     MsgqBytes "msgq_bytes" Bytes
-        "Bytes of their keys and values."
+        "Key and value bytes in the partition queue."
     XmitMsgqCnt "xmit_msgq_cnt" Records
-        "Always 0, as in the client."
+        "Always 0, as in librdkafka."
     XmitMsgqBytes "xmit_msgq_bytes" Bytes
-        "Always 0, as in the client."
+        "Always 0, as in librdkafka."
     Msgs "msgs" Records
-        "Messages ever queued for it."
+        "Total messages queued for the partition."
     Txmsgs "txmsgs" Records
-        "Messages put into requests."
+        "Messages sent."
     Txbytes "txbytes" Bytes
-        "Bytes of their keys and values."
+        "Key and value bytes sent."
     MsgsInflight "msgs_inflight" Records
-        "Messages in requests that are not answered."
+        "Messages in flight."
     NextAckSeq "next_ack_seq" Count
-        "The sequence that is to be acknowledged next."
+        "Next sequence number expected to be acknowledged."
     NextErrSeq "next_err_seq" Count
-        "The sequence of which an error would come next."
+        "Next sequence number expected in an error."
     AckedMsgid "acked_msgid" Count
         "Number of the last acknowledged message, from 1; 0 for none."
     }
@@ -276,7 +276,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_path_leads_back_to_its_figure() {
+    fn every_path_leads_back_to_its_metric() {
         for metric in RdkafkaMetric::all() {
             assert_eq!(RdkafkaMetric::from_name(metric.name()), Some(metric));
         }

@@ -20,13 +20,14 @@ mod watch;
 use std::sync::Arc;
 
 use crate::insight::Insight;
+use crate::insight::events::row::Event;
 use crate::insight::why::{Chain, Question, why};
 use crate::sim::config::Config;
 use crate::sim::fact::Flow;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Output, Simulation};
 
-use plan::{Plan, Requirement, StepRule, Trigger};
+use plan::{Plan, Predicates, Requirement, StepRule, Sustained, Trigger};
 use typed::{Deed, DeedKind, HintId};
 use watch::Watch;
 
@@ -156,27 +157,34 @@ pub struct Rehearsal {
 impl Rehearsal {
     /// Nothing happened yet. Asks for the figures that its conditions look at.
     pub fn new(plan: &Arc<Plan>, insight: &mut Insight, config: &Arc<Config>) -> Self {
+        Self::open(plan, &Predicates::default(), insight, config)
+    }
+
+    pub(crate) fn open(
+        plan: &Arc<Plan>,
+        predicates: &Predicates,
+        insight: &mut Insight,
+        config: &Arc<Config>,
+    ) -> Self {
+        let mut watch = |it: &Sustained| Watch::new(predicates.get(&it.condition), insight, config);
         let alerts = plan.alerts.iter();
-        let alerts = alerts.map(|rule| {
-            let watch = Watch::new(&rule.sustained, insight, config);
-            (watch, AlertState::Inactive)
-        });
+        let alerts = alerts.map(|rule| (watch(&rule.sustained), AlertState::Inactive));
         let alerts = alerts.collect();
         let steps = plan.steps.iter();
         let steps = steps.map(|step| {
             let trigger = match &step.when {
-                Trigger::When(sustained) => Some(Watch::new(sustained, insight, config)),
+                Trigger::When(sustained) => Some(watch(sustained)),
                 Trigger::At(_) => None,
             };
             let requirement = match &step.require {
-                Some(Requirement::State(sustained)) => Some(Watch::new(sustained, insight, config)),
+                Some(Requirement::State(sustained)) => Some(watch(sustained)),
                 _ => None,
             };
             (trigger, requirement, StepState::default())
         });
         let steps = steps.collect();
         let goals = plan.victory.iter();
-        let goals = goals.map(|goal| Watch::new(&goal.sustained, insight, config));
+        let goals = goals.map(|goal| watch(&goal.sustained));
         let goals = goals.collect();
         Self {
             plan: Arc::clone(plan),
@@ -211,24 +219,19 @@ impl Rehearsal {
             });
             self.late += late.sum::<u64>();
         }
-        let plan = Arc::clone(&self.plan);
         for stamped in &output.facts {
-            for ((watch, _), rule) in self.alerts.iter_mut().zip(&plan.alerts) {
-                watch.observe(&rule.sustained, stamped, &self.config);
-            }
-            for ((trigger, requirement, _), rule) in self.steps.iter_mut().zip(&plan.steps) {
-                if let (Some(watch), Trigger::When(sustained)) = (trigger, &rule.when) {
-                    watch.observe(sustained, stamped, &self.config);
-                }
-                if let (Some(watch), Some(Requirement::State(sustained))) =
-                    (requirement, &rule.require)
-                {
-                    watch.observe(sustained, stamped, &self.config);
-                }
-            }
-            for (watch, goal) in self.goals.iter_mut().zip(&plan.victory) {
-                watch.observe(&goal.sustained, stamped, &self.config);
-            }
+            self.observe_event(Event::Fact(&stamped.fact));
+        }
+    }
+
+    pub(crate) fn observe_event(&mut self, event: Event<'_>) {
+        let alerts = self.alerts.iter_mut().map(|(watch, _)| watch);
+        let steps = self
+            .steps
+            .iter_mut()
+            .flat_map(|(when, require, _)| [when, require]);
+        for watch in alerts.chain(steps.flatten()).chain(&mut self.goals) {
+            watch.observe(event, &self.config);
         }
     }
 
@@ -250,8 +253,8 @@ impl Rehearsal {
         for (state, rule) in self.steps.iter_mut().zip(&plan.steps) {
             sample_step(state, rule, (insight, &firing), (&new, now));
         }
-        for (watch, goal) in self.goals.iter_mut().zip(&plan.victory) {
-            watch.sample(&goal.sustained, insight, (now, &firing));
+        for watch in &mut self.goals {
+            watch.sample(insight, (now, &firing));
         }
         if self.verdict == Verdict::UnderWay {
             let gave_up = new.iter().find(|deed| deed.kind == DeedKind::GaveUp);
@@ -416,11 +419,11 @@ impl Rehearsal {
         for (place, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
         {
             // An alert looks at figures and events, not at other alerts.
-            watch.sample(&rule.sustained, insight, (now, &[]));
+            watch.sample(insight, (now, &[]));
             let fires = watch.holds(rule.sustained.hold, now);
             *state = match (*state, watch.since()) {
-                (AlertState::Firing { since }, Some(_)) => AlertState::Firing { since },
-                (AlertState::Firing { .. }, None) => {
+                (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
+                (AlertState::Firing { .. }, _) => {
                     let mut pages = self.pages.iter_mut().rev();
                     if let Some(page) = pages.find(|page| page.alert == place) {
                         page.resolved = Some(now);
@@ -489,13 +492,8 @@ fn sample_step(
     (insight, firing): (&Insight, &[bool]),
     (deeds, now): (&[&Deed], SimTime),
 ) {
-    if let (Some(watch), Trigger::When(sustained)) = (trigger.as_mut(), &rule.when) {
-        watch.sample(sustained, insight, (now, firing));
-    }
-    if let (Some(watch), Some(Requirement::State(sustained))) =
-        (requirement.as_mut(), &rule.require)
-    {
-        watch.sample(sustained, insight, (now, firing));
+    for watch in trigger.iter_mut().chain(requirement.as_mut()) {
+        watch.sample(insight, (now, firing));
     }
     let before = state.opened;
     if state.opened.is_none() {

@@ -1,6 +1,10 @@
 //! The specification that a scenario lowers to: alerts, steps, what has to be reached.
 
+use std::collections::BTreeMap;
+
 use crate::insight::expect::expectation::{Bound, EventCheck};
+use crate::insight::expect::spec::{Across, Options};
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
@@ -69,6 +73,76 @@ pub enum Condition {
     Event(EventCheck),
     /// An alert fires, by its place in the plan.
     Alert(usize),
+}
+
+/// The extension point for [`Condition`], which is exhaustive and never changes.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Predicate {
+    Metric {
+        metrics: Vec<MetricId>,
+        across: Across,
+        bound: Bound,
+        growth: Option<SimSpan>,
+    },
+    Event(EventCheck, Options),
+    Alert(usize),
+}
+
+/// The conditions of a plan that [`Condition`] cannot express. In the plan, each is represented by
+/// an alert index that no alert has, so without this table it never holds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Predicates(BTreeMap<usize, Predicate>);
+
+impl Predicates {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The condition that represents `predicate` in a plan.
+    pub(crate) fn insert(&mut self, predicate: Predicate) -> Condition {
+        let released = match predicate {
+            Predicate::Metric {
+                ref metrics,
+                bound,
+                growth,
+                ..
+            } => match metrics[..] {
+                [only] => only.released().map(|metric| Condition::Figure {
+                    metric,
+                    bound,
+                    growth,
+                }),
+                _ => None,
+            },
+            Predicate::Event(ref check, ref options) => {
+                (*options == Options::default()).then(|| Condition::Event(check.clone()))
+            }
+            Predicate::Alert(index) => Some(Condition::Alert(index)),
+        };
+        released.unwrap_or_else(|| {
+            let key = usize::MAX - self.0.len();
+            self.0.insert(key, predicate);
+            Condition::Alert(key)
+        })
+    }
+
+    /// The inverse of [`Predicates::insert`].
+    pub(crate) fn get(&self, condition: &Condition) -> Predicate {
+        match *condition {
+            Condition::Figure {
+                metric,
+                bound,
+                growth,
+            } => Predicate::Metric {
+                metrics: vec![metric.into()],
+                across: Across::All,
+                bound,
+                growth,
+            },
+            Condition::Event(ref check) => Predicate::Event(check.clone(), Options::default()),
+            Condition::Alert(key) => self.0.get(&key).cloned().unwrap_or(Predicate::Alert(key)),
+        }
+    }
 }
 
 /// A condition that must hold for some time without a break.

@@ -1,118 +1,136 @@
-//! A condition while time passes: since when it holds without a break.
+//! Tracks since when a condition has held without interruption.
 //!
-//! Invariant: what a watch knows depends on facts and samples only, not on how a run was sliced.
+//! Invariant: a watch depends only on events and samples, not on how a run was sliced.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::expect::expectation::EventCheck;
+use crate::insight::events::row::Event;
 use crate::insight::expect::judge;
-use crate::insight::metrics::metric::Metric;
-use crate::insight::metrics::sampler::SeriesId;
+use crate::insight::expect::spec::Across;
+use crate::insight::metrics::sampler::Watched;
 use crate::sim::config::Config;
-use crate::sim::fact::Stamped;
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::plan::{Condition, Sustained};
+use super::plan::Predicate;
 
-/// Samples that a growth looks back at most: ten minutes of the usual ones.
+/// The most samples that `increase-over` covers: ten minutes at the default interval.
 const LOOKBACK_SAMPLES_MAX: u64 = 6_000;
 
-/// One condition while time passes.
 #[derive(Clone, Debug)]
 pub(super) struct Watch {
-    /// The series that it looks at; `None` for events and alerts, or when no more may be asked for.
-    series: Option<SeriesId>,
-    /// Values of the figure, oldest first, where its growth counts.
-    values: VecDeque<f64>,
-    values_max: usize,
-    /// How often the event happened.
+    predicate: Arc<Predicate>,
+    /// One for each value that a metric condition compares with its bound.
+    tracks: Vec<Track>,
+    /// Samples that `increase-over` covers; 0 without it.
+    lookback: usize,
     events: u64,
-    /// Since when it holds.
     since: Option<SimTime>,
-    /// The last figure, or the number of events.
+    seen: Option<f64>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Track {
+    metrics: Vec<Watched>,
+    /// Samples for `increase-over`, oldest first.
+    history: VecDeque<f64>,
+    since: Option<SimTime>,
     seen: Option<f64>,
 }
 
 impl Watch {
-    /// Asks for what the condition looks at.
-    pub(super) fn new(sustained: &Sustained, insight: &mut Insight, config: &Config) -> Self {
-        let (metric, growth): (Option<Metric>, _) = match &sustained.condition {
-            Condition::Figure { metric, growth, .. } => (Some(*metric), *growth),
-            Condition::Event(_) | Condition::Alert(_) => (None, None),
-        };
-        let samples = growth.map_or(0, |span| {
-            (span.as_nanos() / config.sample.as_nanos().max(1)).clamp(1, LOOKBACK_SAMPLES_MAX)
-        });
+    /// Starts sampling the metrics that the condition needs.
+    pub(super) fn new(predicate: Predicate, insight: &mut Insight, config: &Config) -> Self {
+        let (mut tracks, mut lookback) = (Vec::new(), 0);
+        if let Predicate::Metric {
+            metrics,
+            across,
+            growth,
+            ..
+        } = &predicate
+        {
+            tracks.extend(across.groups(&insight.watch(metrics)).map(|group| Track {
+                metrics: group.to_vec(),
+                ..Track::default()
+            }));
+            lookback = growth.map_or(0, |span| {
+                (span.as_nanos() / config.sample.as_nanos().max(1)).clamp(1, LOOKBACK_SAMPLES_MAX)
+            });
+        }
         Self {
-            series: metric.and_then(|metric| insight.ask(metric, SimTime::ZERO).ok()),
-            values: VecDeque::new(),
-            values_max: samples as usize,
+            predicate: Arc::new(predicate),
+            tracks,
+            lookback: lookback as usize,
             events: 0,
             since: None,
             seen: None,
         }
     }
 
-    /// Takes a fact.
-    pub(super) fn observe(&mut self, sustained: &Sustained, stamped: &Stamped, config: &Config) {
-        if let Condition::Event(check) = &sustained.condition
-            && judge::is_event(check, &stamped.fact, config)
-        {
-            self.events += 1;
+    pub(super) fn observe(&mut self, event: Event<'_>, config: &Config) {
+        if let Predicate::Event(check, options) = &*self.predicate {
+            self.events += u64::from(judge::matches(check, options, event, config));
         }
     }
 
-    /// Looks at `now`. `firing` says which alerts fire.
-    pub(super) fn sample(
-        &mut self,
-        sustained: &Sustained,
-        insight: &Insight,
-        (now, firing): (SimTime, &[bool]),
-    ) {
-        let holds = match &sustained.condition {
-            Condition::Figure { bound, .. } => {
-                self.seen = self.figure(insight);
-                self.seen.is_some_and(|value| bound.holds(value))
+    /// Evaluates the condition at `now`. `firing` has the state of each alert.
+    pub(super) fn sample(&mut self, insight: &Insight, (now, firing): (SimTime, &[bool])) {
+        let holds = match &*self.predicate {
+            Predicate::Metric { across, bound, .. } => {
+                for track in &mut self.tracks {
+                    let values = track
+                        .metrics
+                        .iter()
+                        .map(|&it| insight.sampler().watched(it));
+                    let value = across.combine(values);
+                    track.seen = value.map(|value| track.increase(value, self.lookback));
+                    let holds = track.seen.is_some_and(|value| bound.holds(value));
+                    track.since = holds.then(|| track.since.unwrap_or(now));
+                }
+                // As in Prometheus, `for` applies to each series separately.
+                let start = |track: &&Track| track.since.unwrap_or(SimTime::NEVER);
+                let deciding = match across {
+                    Across::Any => self.tracks.iter().min_by_key(start),
+                    _ => self.tracks.iter().max_by_key(start),
+                };
+                (self.since, self.seen) = deciding.map_or((None, None), |it| (it.since, it.seen));
+                return;
             }
-            Condition::Event(check) => {
+            Predicate::Event(check, _) => {
                 self.seen = Some(self.events as f64);
-                is_often_enough(check, self.events)
+                (check.at_least..=check.at_most.unwrap_or(u64::MAX)).contains(&self.events)
             }
-            Condition::Alert(place) => firing.get(*place).copied().unwrap_or(false),
+            Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
         self.since = holds.then(|| self.since.unwrap_or(now));
     }
 
-    /// The figure, or its growth.
-    fn figure(&mut self, insight: &Insight) -> Option<f64> {
-        let value = insight.sampler().value(self.series?)?;
-        if self.values_max == 0 {
-            return Some(value);
-        }
-        self.values.push_back(value);
-        while self.values_max + 1 < self.values.len() {
-            self.values.pop_front();
-        }
-        self.values.front().map(|first| value - first)
-    }
-
-    /// Since when it holds without a break.
     pub(super) fn since(&self) -> Option<SimTime> {
         self.since
     }
 
-    /// Whether it has held for as long as it must, at `now`.
+    /// Whether the condition has held for `hold` at `now`.
     pub(super) fn holds(&self, hold: SimSpan, now: SimTime) -> bool {
         self.since.is_some_and(|since| hold <= now.since(since))
     }
 
-    /// The last figure, or the number of events.
+    /// The last value, or the number of events.
     pub(super) fn seen(&self) -> Option<f64> {
         self.seen
     }
 }
 
-fn is_often_enough(check: &EventCheck, events: u64) -> bool {
-    check.at_least <= events && check.at_most.is_none_or(|most| events <= most)
+impl Track {
+    /// The increase over `lookback` samples, or the value itself if that is 0.
+    fn increase(&mut self, value: f64, lookback: usize) -> f64 {
+        if lookback == 0 {
+            return value;
+        }
+        if lookback < self.history.len() {
+            self.history.pop_front();
+        }
+        self.history.push_back(value);
+        value - self.history[0]
+    }
 }

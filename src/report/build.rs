@@ -17,10 +17,10 @@ use crate::insight::events::message::sentence;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
 use crate::insight::metrics::latency::Stage;
-use crate::insight::metrics::metric::{Metric, ProducerFigure};
-use crate::insight::metrics::path;
-use crate::insight::metrics::sampler::client_metrics;
+use crate::insight::metrics::registry::Scope;
+use crate::insight::metrics::sampler::reported;
 use crate::insight::metrics::series::Bucket;
+use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
 use crate::sim::ids::{
@@ -133,22 +133,20 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
     let sampler = insight.sampler();
     let config = session.simulation().config();
     let prefix = format!("producer.{}.", names::producer(config, producer));
-    let mut metrics: BTreeMap<String, MetricSummary> = client_metrics(config, producer)
+    let mut metrics: BTreeMap<String, MetricSummary> = reported(config, producer)
         .into_iter()
         .map(|metric| {
-            let last = now(session, metric);
-            let summary = summary(sampler.summed(metric), last);
-            let path = path::show(metric, config);
+            let last = metric.read(&insight.reading(session.simulation()));
+            let summary = summary(sampler.total(metric), last);
+            let path = metric.path(config);
             let name = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
             (name.to_owned(), summary)
         })
         .collect();
-    for (metric, series) in sampler.all() {
-        if let Metric::Producer(owner, ProducerFigure::Own(figure)) = metric
-            && owner == producer
-        {
+    for metric in Scope::Producer.metrics(Subject::Producer(producer)) {
+        if let Some(series) = sampler.series_of(metric) {
             let summary = summary(Some(series.total()), series.last());
-            metrics.insert(figure.name().to_owned(), summary);
+            metrics.insert(metric.definition().name.to_owned(), summary);
         }
     }
     let errors = insight.errors(producer).iter();
@@ -169,18 +167,6 @@ fn of_producer(session: &Session, producer: ProducerIndex) -> ProducerSummary {
             .map(|(class, count)| (class.name().to_owned(), *count))
             .collect(),
         latency_ms: latencies.collect(),
-    }
-}
-
-/// A metric of a client, as it would report it now.
-fn now(session: &Session, metric: Metric) -> Option<f64> {
-    let simulation = session.simulation();
-    match metric {
-        Metric::Producer(producer, ProducerFigure::Client(metric)) => {
-            simulation.producer_metric(producer, metric)
-        }
-        Metric::Rdkafka(producer, figure) => simulation.rdkafka_figure(producer, figure),
-        _ => None,
     }
 }
 
@@ -282,14 +268,18 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
 fn expectations(session: &Session) -> Vec<Expected> {
     let judgements = session.insight().judgements().iter();
     judgements
-        .map(|judgement| Expected {
+        .enumerate()
+        .map(|(index, judgement)| Expected {
             name: judgement.name.clone(),
             held: match judgement.outcome {
                 Outcome::Held => Some(true),
                 Outcome::Failed => Some(false),
                 Outcome::Pending | Outcome::Inconclusive => None,
             },
-            observed: judgement.observed.clone(),
+            observed: match session.insight().log_diff(index) {
+                Some(diff) => format!("{}\n{diff}", judgement.observed),
+                None => judgement.observed.clone(),
+            },
         })
         .collect()
 }
@@ -335,8 +325,8 @@ fn happenings(session: &Session) -> Vec<Happening> {
 fn series(session: &Session) -> Vec<SeriesRow> {
     let config = session.simulation().config();
     let mut rows = Vec::new();
-    for (metric, series) in session.insight().sampler().all() {
-        let path = path::show(metric, config);
+    for (metric, series) in session.insight().sampler().tracked() {
+        let path = metric.path(config);
         let exposed = exposition::exposed(metric, config);
         for (start, bucket) in series.timed().filter(|(_, bucket)| !bucket.is_empty()) {
             // The last bucket may not be full.

@@ -50,9 +50,11 @@ fn status(expected: &Expected) -> TestCaseStatus {
         None => NonSuccessKind::Error,
     };
     let mut status = TestCaseStatus::non_success(kind);
-    status
-        .set_message(expected.observed.as_str())
-        .set_type(expected.word());
+    let (summary, diff) = expected.summary_and_diff();
+    status.set_message(summary).set_type(expected.word());
+    if !diff.is_empty() {
+        status.set_description(diff);
+    }
     status
 }
 

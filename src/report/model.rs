@@ -359,11 +359,18 @@ pub struct Expected {
     pub name: String,
     /// Whether it held; `None` where the run ended before that could be said.
     pub held: Option<bool>,
-    /// What was seen, in words.
+    /// The observed value. For a failed `log` expectation, further lines hold a diff.
     pub observed: String,
 }
 
 impl Expected {
+    /// The first line of `observed`, and the diff, which may be empty.
+    pub(super) fn summary_and_diff(&self) -> (&str, &str) {
+        self.observed
+            .split_once('\n')
+            .unwrap_or((&self.observed, ""))
+    }
+
     /// One word for people.
     pub const fn word(&self) -> &'static str {
         match self.held {

@@ -1,11 +1,11 @@
 //! `/metrics` for Prometheus, while a run goes on.
 //!
 //! Invariants: the run only copies numbers, and never waits for a client; text is made by the
-//! thread that answers; scrapes are answered with the last figures for as long as the
+//! thread that answers; scrapes are answered with the last values for as long as the
 //! [`Exporter`] lives.
 
-mod figures;
 mod http;
+mod scrape;
 
 use std::fmt;
 use std::io::{self, ErrorKind};
@@ -14,28 +14,28 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use crate::session::Session;
 
-use figures::Figures;
 use http::Server;
+use scrape::Scrape;
 
 /// Answers scrapes until it is dropped.
 #[derive(Debug)]
 pub struct Exporter {
     server: Server,
-    latest: Arc<Mutex<Option<Arc<Figures>>>>,
+    latest: Arc<Mutex<Option<Arc<Scrape>>>>,
 }
 
 impl Exporter {
-    /// Listens at `address`; port 0 takes a free one. There are no figures before the first
+    /// Listens at `address`; port 0 takes a free one. There are no metrics before the first
     /// [`Exporter::publish`].
     pub fn bind(address: SocketAddr) -> Result<Self, BindError> {
-        let latest: Arc<Mutex<Option<Arc<Figures>>>> = Arc::default();
+        let latest: Arc<Mutex<Option<Arc<Scrape>>>> = Arc::default();
         let shared = Arc::clone(&latest);
         let page = move || {
-            let figures = shared
+            let scrape = shared
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .clone();
-            figures.map(|figures| figures.text()).unwrap_or_default()
+            scrape.map(|scrape| scrape.text()).unwrap_or_default()
         };
         match Server::start(address, Arc::new(page)) {
             Ok(server) => Ok(Self { server, latest }),
@@ -56,8 +56,8 @@ impl Exporter {
     /// From now on scrapes see `session` as it is now. It may be another one each time, or have
     /// gone back; cheap enough for every frame.
     pub fn publish(&self, session: &Session) {
-        let figures = Arc::new(Figures::of(session));
-        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(figures);
+        let scrape = Arc::new(Scrape::of(session));
+        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(scrape);
     }
 }
 
@@ -72,8 +72,8 @@ impl fmt::Display for BindError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { address, cause } = self;
         let hint = match cause.kind() {
-            ErrorKind::AddrNotAvailable => "name an address of this machine, such as 127.0.0.1",
-            _ => "name another port; port 0 takes a free one",
+            ErrorKind::AddrNotAvailable => "use a local address, such as 127.0.0.1",
+            _ => "use another port, or port 0 to pick a free one",
         };
         write!(f, "cannot serve metrics at {address}: {cause}\n\n{hint}")
     }

@@ -1,10 +1,11 @@
-//! The report for people: 80 columns, no colour needed.
+//! The text report: 80 columns, no colour.
 
 use std::fmt::Write as _;
 
 use super::model::{Measured, RecordStory};
 use super::{Expected, Happening, Outcome, Report};
 use crate::insight::ledger::DuplicateCause;
+use crate::text::number;
 use crate::text::strings::escaped;
 
 /// Columns of a line at most.
@@ -45,9 +46,9 @@ fn of_run(text: &mut String, report: &Report) {
         &format!("{}: {}", escaped(&report.scenario), escaped(&report.title)),
     );
     let how = if report.ended {
-        "ran to its end"
+        "completed"
     } else {
-        "stopped before its end"
+        "stopped early"
     };
     let run = format!(
         "{how}: {:.3} s of simulated time, seed {}, digest {}",
@@ -72,16 +73,17 @@ fn keys(text: &mut String, report: &Report) {
     {
         let split = match keys.split {
             1 => "1 key has".to_owned(),
-            count => format!("{} keys have", grouped(count)),
+            count => format!("{} keys have", number::count(count)),
         };
-        let head = format!("Keys of {topic}: {split} records on several partitions");
+        let head = format!("Keys in {topic}: {split} records on several partitions");
+        text.push('\n');
         line(text, "", &head);
         for (key, partitions) in &keys.traced {
             line(text, "  ", key);
             for (partition, span) in partitions {
                 let words = format!(
                     "{partition}: {} records, offsets {} to {}, from {:.3} s to {:.3} s",
-                    grouped(span.records),
+                    number::count(span.records),
                     span.first_offset,
                     span.last_offset,
                     span.first_seconds,
@@ -101,7 +103,7 @@ fn keys(text: &mut String, report: &Report) {
 /// What happened to one record that had trouble.
 fn record_story(text: &mut String, story: &RecordStory) {
     let head = format!(
-        "record {}, by {} to {}: {}",
+        "record {}, from {} to {}: {}",
         story.number,
         escaped(&story.producer),
         escaped(&story.partition),
@@ -125,9 +127,9 @@ fn consumers(text: &mut String, report: &Report) {
     text.push_str("\nConsumers\n");
     for (group, summary) in &report.consumers {
         let lag = if summary.lag.is_empty() {
-            "nothing committed".to_owned()
+            "no committed offsets".to_owned()
         } else {
-            format!("lag {}", grouped(summary.lag.values().sum()))
+            format!("lag {}", number::count(summary.lag.values().sum()))
         };
         let members = match summary.members {
             1 => "1 member".to_owned(),
@@ -142,12 +144,12 @@ fn consumers(text: &mut String, report: &Report) {
             escaped(group),
             summary.state,
             summary.generation,
-            grouped(summary.records_consumed),
+            number::count(summary.records_consumed),
         );
         line(text, "  ", &said);
         let furthest = summary.lag.iter().max_by_key(|(_, lag)| **lag);
         if let Some((partition, lag)) = furthest.filter(|(_, lag)| **lag > 0) {
-            let said = format!("furthest behind: {partition} by {}", grouped(*lag));
+            let said = format!("largest lag: {} on {partition}", number::count(*lag));
             line(text, "    ", &said);
         }
     }
@@ -165,11 +167,11 @@ fn skew(text: &mut String, report: &Report) {
         }
         let figure = |value: Measured| value.get().map_or("–".to_owned(), |v| format!("{v:.3}"));
         let words = format!(
-            "{}: max/mean {}, Cv {} over {} partitions; the fullest is {} because {}",
+            "{}: max/mean {}, Cv {} over {} partitions; largest partition {}: {}",
             escaped(name),
             figure(topic.max_over_mean),
             figure(topic.cv),
-            grouped(topic.partitions),
+            number::count(topic.partitions),
             escaped(&skew.partition),
             escaped(&skew.text),
         );
@@ -181,7 +183,7 @@ fn happenings(text: &mut String, report: &Report) {
     if report.happenings.is_empty() {
         return;
     }
-    text.push_str("\nWhat happened\n");
+    text.push_str("\nEvents\n");
     let count = report.happenings.len();
     let half = HAPPENINGS_MAX / 2;
     for (place, happening) in report.happenings.iter().enumerate() {
@@ -204,7 +206,7 @@ fn repetition(happening: &Happening) -> String {
         1 => String::new(),
         count => format!(
             " ({} times until {:.3} s)",
-            grouped(count),
+            number::count(count),
             happening.last_seconds
         ),
     }
@@ -234,11 +236,12 @@ fn expectations(text: &mut String, report: &Report) {
 fn expectation(text: &mut String, expected: &Expected) {
     let head = format!("  {:<12}  ", expected.word());
     line(text, &head, &escaped(&expected.name));
-    line(
-        text,
-        &" ".repeat(head.len()),
-        &format!("observed: {}", escaped(&expected.observed)),
-    );
+    let indent = " ".repeat(head.len());
+    let (summary, diff) = expected.summary_and_diff();
+    line(text, &indent, &format!("observed: {}", escaped(summary)));
+    for row in diff.lines() {
+        let _written = writeln!(text, "{indent}{}", escaped(row));
+    }
 }
 
 fn warnings(text: &mut String, report: &Report) {
@@ -260,32 +263,24 @@ fn records(text: &mut String, report: &Report) {
     let totals = &report.totals;
     text.push_str("\nRecords\n");
     let shown = [
-        ("taken by send()", totals.records_sent, Shown::Always),
+        ("accepted by send()", totals.records_sent, Shown::Always),
         ("acknowledged", totals.records_acked, Shown::Always),
         ("failed", totals.records_failed, Shown::Always),
         (
-            "  of these in a log all the same",
+            "  failed but written",
             totals.records_failed_present,
             Shown::IfAny,
         ),
+        ("abandoned on exit", totals.records_abandoned, Shown::IfAny),
         (
-            "gone with their process",
-            totals.records_abandoned,
-            Shown::IfAny,
-        ),
-        (
-            "under way at the end",
+            "pending at the end",
             totals.records_under_way,
             Shown::Always,
         ),
-        ("refused by send(), times", totals.refusals, Shown::Always),
+        ("send() calls refused", totals.refusals, Shown::Always),
+        ("  records dropped", totals.records_refused, Shown::IfAny),
         (
-            "  given up for that, records",
-            totals.records_refused,
-            Shown::IfAny,
-        ),
-        (
-            "acknowledged and lost",
+            "acknowledged but lost",
             totals.records_lost_acknowledged,
             Shown::Always,
         ),
@@ -298,17 +293,17 @@ fn records(text: &mut String, report: &Report) {
     }
     for cause in DuplicateCause::ALL {
         if let Some(count) = report.ledger.all.duplicated.get(cause.name()) {
-            record_line(text, &format!("  sent again {}", cause.words()), *count);
+            record_line(text, &format!("  resent {}", cause.words()), *count);
         }
     }
     record_line(text, "reordered", totals.records_reordered);
     if let Some(difference) = &report.ledger.difference {
-        line(text, "  the ledger is wrong: ", &escaped(difference));
+        line(text, "  ledger audit failed: ", &escaped(difference));
     }
 }
 
 fn record_line(text: &mut String, what: &str, count: u64) {
-    let _written = writeln!(text, "  {what:<34} {:>15}", grouped(count));
+    let _written = writeln!(text, "  {what:<34} {:>15}", number::count(count));
 }
 
 /// Whether a line is shown when it counts nothing.
@@ -343,38 +338,13 @@ fn summary(text: &mut String, outcomes: &[Outcome]) {
 
 /// `words` behind `head`, wrapped; later lines are indented as far as `head` is wide.
 fn line(text: &mut String, head: &str, words: &str) {
-    let indent = head.chars().count();
-    let mut column = indent;
-    text.push_str(head);
-    for (place, word) in words.split(' ').enumerate() {
-        let width = word.chars().count();
-        if 0 < place {
-            if COLUMNS < column + 1 + width && indent < column {
-                text.push('\n');
-                text.push_str(&" ".repeat(indent));
-                column = indent;
-            } else {
-                text.push(' ');
-                column += 1;
-            }
-        }
-        text.push_str(word);
-        column += width;
-    }
-    text.push('\n');
-}
-
-/// A count with its thousands apart: `1,900,000`.
-fn grouped(count: u64) -> String {
-    let digits = count.to_string();
-    let mut text = String::with_capacity(digits.len() + digits.len() / 3);
-    for (place, digit) in digits.chars().enumerate() {
-        if 0 < place && (digits.len() - place).is_multiple_of(3) {
-            text.push(',');
-        }
-        text.push(digit);
-    }
-    text
+    let indent = " ".repeat(head.chars().count());
+    let options = textwrap::Options::new(COLUMNS)
+        .initial_indent(head)
+        .subsequent_indent(&indent)
+        .break_words(false)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let _written = writeln!(text, "{}", textwrap::fill(words, options));
 }
 
 #[cfg(test)]
@@ -398,13 +368,5 @@ mod tests {
         let mut text = String::new();
         line(&mut text, "  ", &"x".repeat(200));
         assert_eq!(text.lines().count(), 1);
-    }
-
-    #[test]
-    fn thousands_stand_apart() {
-        assert_eq!(
-            [0, 999, 1_000, 1_900_000].map(grouped),
-            ["0", "999", "1,000", "1,900,000"]
-        );
     }
 }

@@ -4,6 +4,8 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use crate::insight::expect::spec::Spec;
+use crate::rehearsal::plan::Predicates;
 use crate::sim::extension::Setup;
 
 use super::{Note, Scenario, open};
@@ -19,6 +21,10 @@ pub struct Loaded {
     pub(crate) scenario: Arc<Scenario>,
     /// Shares its `Config` with `scenario`.
     pub(crate) setup: Setup,
+    /// All expectations. `scenario` has only those that `Expectation` can express.
+    pub(crate) specs: Arc<[Spec]>,
+    /// Completes `scenario.plan`.
+    pub(crate) predicates: Predicates,
     pub(super) files: Vec<PathBuf>,
 }
 
@@ -36,7 +42,10 @@ impl Loaded {
     /// The released shape, with a note if that loses anything.
     pub(crate) fn into_scenario(self) -> Scenario {
         let mut scenario = Arc::unwrap_or_clone(self.scenario);
-        if self.setup != Setup::from(Arc::clone(&scenario.config)) {
+        if self.setup != Setup::from(Arc::clone(&scenario.config))
+            || self.specs.len() != scenario.expectations.len()
+            || !self.predicates.is_empty()
+        {
             scenario.notes.push(Note {
                 text: INCOMPLETE.to_owned(),
                 position: None,
@@ -61,6 +70,8 @@ impl From<Arc<Scenario>> for Loaded {
     fn from(scenario: Arc<Scenario>) -> Self {
         Self {
             setup: Arc::clone(&scenario.config).into(),
+            specs: Spec::all(&scenario.expectations),
+            predicates: Predicates::default(),
             files: scenario.path.iter().cloned().collect(),
             scenario,
         }

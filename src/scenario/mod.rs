@@ -36,9 +36,9 @@ use std::sync::Arc;
 
 use crate::command::Names;
 use crate::insight::expect::expectation::Expectation;
+use crate::insight::expect::spec::Spec;
 use crate::rehearsal::plan::{Plan, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
-use crate::sim::extension::Setup;
 use crate::sim::time::SimSpan;
 
 pub use check::{Checked, Verdict, check};
@@ -175,7 +175,7 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
     let scenario = read(source, overrides, &mut sources, &mut findings);
     let sources = Arc::new(sources);
     let notes = findings.finish(&sources)?;
-    let (mut scenario, setup) = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
+    let (mut scenario, lowered) = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
     scenario.notes = notes
         .iter()
         .map(|note| Note {
@@ -186,7 +186,9 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
         .collect();
     Ok(Loaded {
         scenario: Arc::new(scenario),
-        setup,
+        setup: lowered.setup,
+        specs: lowered.expectations.into(),
+        predicates: lowered.predicates,
         files: sources.files(),
     })
 }
@@ -196,14 +198,14 @@ fn read(
     overrides: &Overrides,
     sources: &mut Sources,
     findings: &mut Findings,
-) -> Option<(Scenario, Setup)> {
+) -> Option<(Scenario, lower::Lowered)> {
     if overrides
         .until
         .is_some_and(|until| until > DURATION_MAX || until == SimSpan::ZERO)
     {
         let days = DURATION_MAX.as_seconds() / 86_400.0;
         findings.problem(Problem::new(format!(
-            "--until must be above 0 and at most {days} days"
+            "--until must be greater than 0 and at most {days} days"
         )));
     }
     let mut origin = Origin {
@@ -251,8 +253,12 @@ fn read(
             .into_iter()
             .find(|level| Some(level.word()) == scenario.text("level")),
         config: Arc::clone(&lowered.setup.config),
-        expectations: lowered.expectations,
-        plan: lowered.plan.map(Arc::new),
+        expectations: lowered
+            .expectations
+            .iter()
+            .filter_map(Spec::released)
+            .collect(),
+        plan: lowered.plan.clone(),
         notes: Vec::new(),
         text: sources.text(main).to_owned(),
         path: match sources.location(main) {
@@ -261,7 +267,7 @@ fn read(
         },
         origin,
     };
-    Some((scenario, lowered.setup))
+    Some((scenario, lowered))
 }
 
 /// What can still be said about a text that is not whole: not about the lines at fault.

@@ -68,7 +68,7 @@ fn a_star_asks_for_a_figure_of_every_partition() {
 
 #[test]
 fn a_pattern_that_fits_nothing_is_an_error() {
-    assert!(complaint("full-buffer --metric *.nothing").contains("no figure"));
+    assert!(complaint("full-buffer --metric *.nothing").contains("no metric matches"));
 }
 
 #[test]

@@ -122,7 +122,7 @@ fn rubbish_is_refused_and_the_next_scrape_answered() {
 fn a_taken_port_is_an_error_that_says_what_to_do() {
     let exporter = exporter_of("zombie");
     let said = complaint(&format!("zombie --serve-metrics {}", exporter.address()));
-    assert!(said.contains("name another port"), "{said}");
+    assert!(said.contains("use another port"), "{said}");
 }
 
 #[test]
@@ -162,4 +162,15 @@ fn a_producer_that_is_cloned_at_the_prompt_is_scraped() {
     let exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).unwrap();
     exporter.publish(&session);
     assert!(scrape(exporter.address()).contains("tenants-clone"));
+}
+
+#[test]
+fn transaction_metrics_are_served_by_default() {
+    let exporter = exporter_of("zombie");
+    let value = |name| figure(exporter.address(), name);
+    assert_eq!(value("kdrill_txn_producer_id"), Some(4001.0));
+    assert_eq!(
+        value("kafka_cluster_partition_laststableoffsetlag"),
+        Some(0.0)
+    );
 }

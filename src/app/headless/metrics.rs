@@ -1,13 +1,15 @@
-//! `--metric`: figures that are sampled beside those that always are.
+//! `--metric`: samples additional metrics.
 
 use std::sync::Arc;
 
 use crate::insight::metrics::sampler::ASKED_MAX;
-use crate::insight::metrics::{inventory, path};
+use crate::insight::metrics::{inventory, path, pattern};
 use crate::session::Session;
 use crate::text::strings::escaped;
 
-/// Has figures sampled from the start, by paths and patterns; in words which one cannot be.
+const HINT: &str = "`kdrill metrics SCENARIO` lists the available metrics";
+
+/// Samples the metrics with these paths or patterns from the start.
 pub(super) fn ask(session: &mut Session, paths: &[String]) -> Result<(), String> {
     paths.iter().try_for_each(|path| {
         ask_one(session, path)
@@ -18,22 +20,23 @@ pub(super) fn ask(session: &mut Session, paths: &[String]) -> Result<(), String>
 fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
     let config = Arc::clone(&session.scenario().config);
     let mut ask = |metric| {
-        session.ask(metric).map(drop).map_err(|_too_many| {
-            format!("at most {ASKED_MAX} figures can be asked for\n\nname fewer, and run twice")
+        session.track(metric).map(drop).map_err(|_too_many| {
+            format!("more than {ASKED_MAX} additional metrics\n\nuse a narrower pattern")
         })
     };
     if path.contains('*') {
-        let mut metrics = inventory::matching(path, &config).peekable();
+        let mut metrics = inventory::select(&config, |_| true)
+            .filter(|metric| pattern::matches(path, &metric.path(&config)))
+            .peekable();
         if metrics.peek().is_none() {
-            let hint = "paths are like producer.NAME.METRIC, broker.N.METRIC, topic.T.P.METRIC";
-            return Err(format!("no figure has such a path\n\n{hint}"));
+            return Err(format!("no metric matches this pattern\n\n{HINT}"));
         }
         return metrics.try_for_each(ask);
     }
-    ask(path::parse(path, &config).map_err(|problem| {
+    ask(path::resolve(path, &config).map_err(|problem| {
         let hint = problem
             .nearest
-            .map(|near| format!("\n\ndid you mean `{near}`?"));
-        escaped(&problem.message) + &hint.unwrap_or_default()
+            .map_or_else(|| HINT.to_owned(), |near| format!("did you mean `{near}`?"));
+        format!("{}\n\n{hint}", escaped(&problem.message))
     })?)
 }

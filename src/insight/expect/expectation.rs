@@ -34,7 +34,7 @@ pub enum Check {
 /// A sampled metric against bounds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MetricCheck {
-    /// A path of DESIGN §5: `producer.trips.bufferpool-wait-ratio`, `ledger.records-acked`.
+    /// A metric path such as `ledger.records-acked`. With `*`, every match must satisfy the bound.
     pub path: String,
     /// Which samples.
     pub window: Window,
@@ -45,20 +45,20 @@ pub struct MetricCheck {
 /// Which samples an expectation looks at.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Window {
-    /// The last sample at or before this moment.
+    /// The last sample at or before this time.
     At(SimTime),
-    /// Samples from one moment to another (both included), reduced to one figure.
+    /// Samples from one time to another (both included), reduced to one value.
     Reduced {
-        /// First moment.
+        /// First time.
         from: SimTime,
-        /// Last moment.
+        /// Last time.
         to: SimTime,
         /// How.
         reduce: Reduce,
     },
 }
 
-/// How samples become one figure.
+/// How samples become one value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reduce {
     /// The smallest.
@@ -75,7 +75,7 @@ pub enum Reduce {
     Sum,
 }
 
-/// What a figure must satisfy.
+/// What a value must satisfy.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Bound {
     /// Strictly below.

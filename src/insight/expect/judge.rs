@@ -1,26 +1,28 @@
-//! Deciding expectations, as soon as each can be decided.
+//! Evaluates expectations.
 //!
-//! Invariants: a decision never changes; what is decided depends on samples and facts only, so not
-//! on how a run was sliced. What must *not* happen, and the content of logs, is decided at the
-//! end of the run.
+//! An outcome is decided as early as possible and never changes, but the observed value keeps being
+//! updated. Both depend only on samples and events, not on how a run was sliced.
 
 mod event;
+mod log;
 mod metric;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::expectation::{Check, Expectation, Harm};
+use super::expectation::{Check, Harm};
+use super::spec::Spec;
+use crate::insight::events::row::Event;
 use crate::insight::ledger::Tally;
 use crate::insight::metrics::sampler::Sampler;
-use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::fact::Stamped;
 use crate::sim::time::SimTime;
 
 use event::EventState;
 pub use event::is_event;
-use metric::FigureState;
+pub(crate) use event::matches;
+use metric::MetricState;
 
 /// How an expectation stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,6 +38,17 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    const fn of(holds: bool) -> Self {
+        if holds { Self::Held } else { Self::Failed }
+    }
+
+    fn with(self, observed: String) -> Decision {
+        Decision {
+            outcome: self,
+            observed,
+        }
+    }
+
     /// One word for people.
     pub const fn word(self) -> &'static str {
         match self {
@@ -63,60 +76,72 @@ pub struct Judgement {
 /// All expectations of a run.
 #[derive(Clone, Debug)]
 pub struct Judge {
-    expectations: Arc<[Expectation]>,
+    expectations: Arc<[Spec]>,
     states: Vec<State>,
     judgements: Vec<Judgement>,
-    /// Expectations that are not decided yet.
-    pending: usize,
+    /// Diffs of failed `log` expectations, by index.
+    diffs: BTreeMap<usize, String>,
 }
 
 /// What an expectation has seen so far.
 #[derive(Clone, Debug)]
 enum State {
-    Figure(FigureState),
+    Metric(MetricState),
     Event(EventState),
     /// Decided from the logs and the ledger, at the end.
     AtEnd,
+    /// Failed at the start, because its metric does not exist.
+    Invalid,
 }
 
-/// A decision, with what was seen.
-pub(crate) struct Decision {
-    pub(crate) outcome: Outcome,
-    pub(crate) observed: String,
+/// The outcome, which may still be pending, and the observed value.
+struct Decision {
+    outcome: Outcome,
+    observed: String,
+}
+
+impl Judgement {
+    fn update(&mut self, decision: Decision, at: SimTime) {
+        self.decide(decision.outcome, at);
+        self.observed = decision.observed;
+    }
+
+    /// Only the first decision counts.
+    fn decide(&mut self, outcome: Outcome, at: SimTime) {
+        if self.outcome == Outcome::Pending && outcome != Outcome::Pending {
+            self.outcome = outcome;
+            self.decided_at = Some(at);
+        }
+    }
 }
 
 impl Judge {
     /// Opens all expectations, and asks for the series that they need.
-    pub(crate) fn new(
-        expectations: &Arc<[Expectation]>,
-        sampler: &mut Sampler,
-        config: &Config,
-    ) -> Self {
+    pub(crate) fn new(expectations: &Arc<[Spec]>, sampler: &mut Sampler, config: &Config) -> Self {
         let mut judge = Self {
             states: Vec::with_capacity(expectations.len()),
             judgements: Vec::with_capacity(expectations.len()),
-            pending: expectations.len(),
+            diffs: BTreeMap::new(),
             expectations: Arc::clone(expectations),
         };
-        for (index, expectation) in expectations.iter().enumerate() {
+        for (index, spec) in expectations.iter().enumerate() {
             judge.judgements.push(Judgement {
-                name: expectation.name.clone(),
+                name: spec.expectation.name.clone(),
                 outcome: Outcome::Pending,
-                observed: "nothing yet".to_owned(),
+                observed: "no data yet".to_owned(),
                 decided_at: None,
             });
-            let state = match &expectation.check {
-                Check::Metric(check) => match FigureState::open(check, sampler, config) {
-                    Ok(state) => State::Figure(state),
-                    Err(observed) => {
-                        let failed = Decision {
-                            outcome: Outcome::Failed,
-                            observed,
-                        };
-                        judge.decide(index, failed, SimTime::ZERO);
-                        State::AtEnd
+            let state = match &spec.expectation.check {
+                Check::Metric(check) => {
+                    match MetricState::open(check, spec.options.across, sampler, config) {
+                        Ok(state) => State::Metric(state),
+                        Err(observed) => {
+                            judge.judgements[index]
+                                .update(Outcome::Failed.with(observed), SimTime::ZERO);
+                            State::Invalid
+                        }
                     }
-                },
+                }
                 Check::Event(_) => State::Event(EventState::default()),
                 Check::Log { .. } | Check::No(_) => State::AtEnd,
             };
@@ -138,155 +163,105 @@ impl Judge {
             .count()
     }
 
-    /// Takes facts in their order.
-    pub(crate) fn observe(&mut self, facts: &[Stamped], config: &Config) {
-        if self.pending == 0 || facts.is_empty() {
-            return;
-        }
-        for index in 0..self.states.len() {
-            if self.judgements[index].outcome != Outcome::Pending {
-                continue;
-            }
-            let (State::Event(state), Check::Event(check)) =
-                (&mut self.states[index], &self.expectations[index].check)
+    pub(crate) fn log_diff(&self, index: usize) -> Option<&str> {
+        self.diffs.get(&index).map(String::as_str)
+    }
+
+    /// Counts events, which are in time order.
+    pub(crate) fn observe<'a>(
+        &mut self,
+        events: &(impl Iterator<Item = (SimTime, Event<'a>)> + Clone),
+        config: &Config,
+    ) {
+        for ((spec, state), judgement) in self.each() {
+            let (State::Event(state), Check::Event(check)) = (state, &spec.expectation.check)
             else {
                 continue;
             };
-            let decided = facts.iter().find_map(|stamped| {
-                let decision = state.observe(check, stamped, config)?;
-                Some((decision, stamped.at))
-            });
-            self.judgements[index].observed = state.observed();
-            if let Some((decision, at)) = decided {
-                self.decide(index, decision, at);
+            let mut is_changed = false;
+            for (at, event) in events.clone() {
+                if matches(check, &spec.options, event, config) {
+                    judgement.decide(state.record(check, at), at);
+                    is_changed = true;
+                }
+            }
+            if is_changed {
+                judgement.observed = state.observed();
             }
         }
     }
 
     /// Takes the samples of `now`.
     pub(crate) fn sample(&mut self, sampler: &Sampler, now: SimTime) {
-        if self.pending == 0 {
-            return;
-        }
-        for index in 0..self.states.len() {
-            if self.judgements[index].outcome != Outcome::Pending {
-                continue;
-            }
-            let decision = match (&mut self.states[index], &self.expectations[index].check) {
-                (State::Figure(state), Check::Metric(check)) => state.sample(check, sampler, now),
-                (State::Event(state), Check::Event(check)) => state.passed(check, now),
+        for ((spec, state), judgement) in self.each() {
+            let is_pending = judgement.outcome == Outcome::Pending;
+            let decision = match (state, &spec.expectation.check) {
+                (State::Metric(state), _) => state.sample(sampler, now),
+                (State::Event(state), Check::Event(check)) if is_pending => {
+                    state.overdue(check, now)
+                }
                 _ => None,
             };
             if let Some(decision) = decision {
-                self.decide(index, decision, now);
+                judgement.update(decision, now);
             }
         }
     }
 
-    /// Decides everything that is still open: the run goes no further than where it stands.
+    /// Decides what is still pending and records the final observed values.
     pub(crate) fn finish(&mut self, simulation: &Simulation, ledger: Tally) {
         let now = simulation.now();
         let is_over = simulation.end() <= now;
-        for index in 0..self.states.len() {
-            if self.judgements[index].outcome != Outcome::Pending {
-                continue;
-            }
-            let decision = match (&self.states[index], &self.expectations[index].check) {
-                (State::Figure(state), Check::Metric(check)) => state.finish(check),
-                (State::Event(state), Check::Event(check)) => state.finish(check, is_over),
+        let mut diffs = BTreeMap::new();
+        for (index, ((spec, state), judgement)) in self.each().enumerate() {
+            let (decision, is_certain) = match (state, &spec.expectation.check) {
+                // A window that has closed is already decided.
+                (State::Metric(state), _) => (state.finish(now), false),
+                (State::Event(state), Check::Event(check)) => (state.finish(check), is_over),
                 (_, Check::Log { partition, offsets }) => {
-                    if_over(log(simulation, partition, offsets), is_over)
+                    let (decision, diff) = log::check(simulation, partition, offsets);
+                    diffs.extend(diff.filter(|_| is_over).map(|diff| (index, diff)));
+                    (decision, is_over)
                 }
                 (_, Check::No(harms)) => {
                     let decision = no(harms, ledger, simulation);
-                    // Harm that is done stays done.
-                    let failed = decision.outcome == Outcome::Failed;
-                    if_over(decision, is_over || failed)
+                    let is_certain = is_over || decision.outcome == Outcome::Failed;
+                    (decision, is_certain)
                 }
-                _ => if_over(
-                    Decision {
-                        outcome: Outcome::Failed,
-                        observed: String::new(),
-                    },
-                    false,
-                ),
+                (_, Check::Metric(_) | Check::Event(_)) => continue,
             };
-            self.decide(index, decision, now);
+            if is_certain || judgement.outcome != Outcome::Pending {
+                judgement.update(decision, now);
+            } else {
+                let observed = format!("run stopped at {now}; {}", decision.observed);
+                judgement.update(Outcome::Inconclusive.with(observed), now);
+            }
         }
+        self.diffs = diffs;
     }
 
-    fn decide(&mut self, index: usize, decision: Decision, at: SimTime) {
-        let judgement = &mut self.judgements[index];
-        judgement.outcome = decision.outcome;
-        judgement.observed = decision.observed;
-        judgement.decided_at = Some(at);
-        self.pending -= 1;
-    }
-}
-
-/// `decision`, or inconclusive where the run did not go to its end.
-fn if_over(decision: Decision, is_over: bool) -> Decision {
-    if is_over {
-        return decision;
-    }
-    Decision {
-        outcome: Outcome::Inconclusive,
-        observed: format!("the run ended first; so far: {}", decision.observed),
+    fn each(&mut self) -> impl Iterator<Item = ((&Spec, &mut State), &mut Judgement)> {
+        self.expectations
+            .iter()
+            .zip(&mut self.states)
+            .zip(&mut self.judgements)
     }
 }
 
 /// What must not be in the ledger, among keys, or in what groups read.
 fn no(harms: &[Harm], ledger: Tally, simulation: &Simulation) -> Decision {
     let found = harms.iter().map(|harm| match harm {
-        Harm::AcknowledgedLoss => (ledger.acknowledged_lost, "acknowledged and lost"),
+        Harm::AcknowledgedLoss => (ledger.acknowledged_lost, "acknowledged but lost"),
         Harm::Duplicate => (ledger.duplicated, "duplicated"),
         Harm::Reorder => (ledger.reordered, "reordered"),
-        Harm::SplitKey => (simulation.split_keys_in_all(), "keys on several partitions"),
+        Harm::SplitKey => (simulation.split_keys_in_all(), "split keys"),
         Harm::OutOfOrderRead => (simulation.reads_out_of_order_in_all(), "read out of order"),
-        Harm::FailedPresent => (ledger.failed_present, "failed and in a log all the same"),
+        Harm::FailedPresent => (ledger.failed_present, "failed but written"),
     });
     let observed: Vec<String> = found
         .clone()
         .map(|(n, what)| format!("{n} {what}"))
         .collect();
     let failed = found.clone().any(|(count, _)| 0 < count);
-    Decision {
-        outcome: if failed {
-            Outcome::Failed
-        } else {
-            Outcome::Held
-        },
-        observed: observed.join(", "),
-    }
-}
-
-/// The exact content of a partition's log.
-fn log(simulation: &Simulation, partition: &str, expected: &[String]) -> Decision {
-    let found = simulation
-        .partitions()
-        .find(|&p| simulation.partition_name(p) == partition);
-    let Some(found) = found else {
-        let observed = format!("there is no partition {partition}");
-        return Decision {
-            outcome: Outcome::Failed,
-            observed,
-        };
-    };
-    let lines = simulation.log_lines(found);
-    let differs = lines
-        .iter()
-        .zip(expected)
-        .find(|(line, expected)| line != expected);
-    let (outcome, observed) = match differs {
-        Some((line, expected)) => {
-            let observed = format!("'{}' instead of '{expected}'", names::shown(line));
-            (Outcome::Failed, observed)
-        }
-        None if lines.len() != expected.len() => {
-            let observed = format!("{} lines instead of {}", lines.len(), expected.len());
-            (Outcome::Failed, observed)
-        }
-        None => (Outcome::Held, format!("{} lines as expected", lines.len())),
-    };
-    Decision { outcome, observed }
+    Outcome::of(!failed).with(observed.join(", "))
 }

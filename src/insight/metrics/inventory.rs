@@ -1,56 +1,90 @@
-//! Every figure that a run has: for patterns of paths, and for those who want them all.
-//!
-//! Invariant: the lists are lazy, since producers times partitions may be millions.
+//! Lists the metrics of a run. The lists are lazy: producers times partitions can be millions.
 
-use super::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure, TopicFigure};
-use super::path;
-use crate::insight::ledger::LedgerField;
-use crate::kafka::metric_name::{
-    ConsumerMetric, ProducerMetric, ProducerNodeMetric, ProducerTopicMetric,
-};
-use crate::kafka::rdkafka_metric::{
-    RdkafkaBrokerMetric, RdkafkaMetric, RdkafkaPartitionMetric, RdkafkaTopicMetric,
-};
+use std::collections::BTreeSet;
+
+use strum::VariantArray;
+
+use super::metric::Metric;
+use super::pattern::matches;
+use super::registry::{Definition, MetricId, Scope};
+use super::subject::{Statistics, Subject, transactional_id};
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
-use crate::sim::view::RdkafkaFigure;
 
-/// The figures whose path fits `pattern`, in which `*` stands for any text.
+/// Every [`Metric`] whose path matches `pattern`, in which `*` stands for any text.
 pub fn matching(pattern: &str, config: &Config) -> impl Iterator<Item = Metric> {
-    all(config).filter(move |&metric| fits(pattern, &path::show(metric, config)))
+    all(config).filter(move |&metric| matches(pattern, &MetricId::from(metric).path(config)))
 }
 
-/// Every figure; those of which there are few come first.
+/// Every [`Metric`]; kinds with few subjects come first.
 pub fn all(config: &Config) -> impl Iterator<Item = Metric> {
-    let producers = || (0..config.producers.len() as u16).map(ProducerIndex);
-    let groups = || (0..config.groups.len() as u16).map(GroupIndex);
-    let members = (0..config.consumers.len() as u16).map(ConsumerIndex);
-    let ledger = LedgerField::ALL.into_iter().map(Metric::Ledger);
-    ledger
-        .chain(each(brokers(config), BrokerFigure::ALL, Metric::Broker))
-        .chain(producers().flat_map(|producer| of_client(producer, config)))
-        .chain(each(producers(), OwnFigure::ALL, Metric::own))
-        .chain(each(producers(), &LedgerField::ALL, Metric::LedgerOf))
-        .chain(each(groups(), GroupFigure::ALL, Metric::Group))
-        .chain(each(groups(), ConsumerMetric::ALL, Metric::GroupClient))
-        .chain(each(members, ConsumerMetric::ALL, Metric::Member))
-        .chain(each(topics(config), TopicFigure::ALL, Metric::Topic))
-        .chain(each(
-            partitions(config),
-            PartitionFigure::ALL,
-            Metric::Partition,
-        ))
-        .chain(producers().flat_map(|producer| in_detail(producer, config)))
+    select(config, |_| true).filter_map(MetricId::released)
 }
 
-/// The partitions that topics have, or get by the timeline.
+/// The partitions that exist at the start or that the timeline adds.
 pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
     topics(config).flat_map(|topic| {
         (0..config.partitions_planned(topic)).map(move |number| TopicPartition { topic, number })
     })
+}
+
+/// Every metric with a wanted definition.
+pub(crate) fn select(
+    config: &Config,
+    is_wanted: impl Fn(&Definition) -> bool + Copy,
+) -> impl Iterator<Item = MetricId> {
+    Scope::VARIANTS
+        .iter()
+        .filter(move |scope| scope.definitions().iter().any(is_wanted))
+        .flat_map(move |&scope| subjects(scope, config).flat_map(move |it| scope.metrics(it)))
+        .filter(move |metric| is_wanted(metric.definition()))
+}
+
+pub(super) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject> + '_> {
+    let producers = (0..config.producers.len() as u16).map(ProducerIndex);
+    let is_java = move |it: &ProducerIndex| config.producers[it.index()].client.java().is_some();
+    let java = producers.clone().filter(is_java);
+    let rdkafka = producers.clone().filter(move |it| !is_java(it));
+    let groups = (0..config.groups.len() as u16).map(GroupIndex);
+    let members = (0..config.consumers.len() as u16).map(ConsumerIndex);
+    match scope {
+        Scope::Ledger => Box::new([Subject::Ledger].into_iter()),
+        Scope::Broker => Box::new(brokers(config).map(Subject::Broker)),
+        Scope::Java => Box::new(java.map(Subject::Producer)),
+        Scope::Rdkafka => Box::new(rdkafka.map(|it| Subject::Rdkafka(it, Statistics::Client))),
+        Scope::Producer => Box::new(producers.map(Subject::Producer)),
+        Scope::ProducerLedger => Box::new(producers.map(Subject::ProducerLedger)),
+        Scope::Transaction => {
+            let mut seen = BTreeSet::new();
+            Box::new(producers.filter_map(move |it| {
+                seen.insert(transactional_id(config, it)?)
+                    .then_some(Subject::Transaction(it))
+            }))
+        }
+        Scope::Group => Box::new(groups.map(Subject::Group)),
+        Scope::GroupClient => Box::new(groups.map(Subject::GroupClient)),
+        Scope::Member => Box::new(members.map(Subject::Member)),
+        Scope::Topic => Box::new(topics(config).map(Subject::Topic)),
+        Scope::Partition => Box::new(partitions(config).map(Subject::Partition)),
+        Scope::JavaTopic => Box::new(
+            java.flat_map(move |it| topics(config).map(move |topic| Subject::JavaTopic(it, topic))),
+        ),
+        Scope::JavaNode => Box::new(java.flat_map(move |it| {
+            brokers(config).map(move |broker| Subject::JavaNode(it, Node::Broker(broker)))
+        })),
+        Scope::RdkafkaTopic => Box::new(rdkafka.flat_map(move |it| {
+            topics(config).map(move |topic| Subject::Rdkafka(it, Statistics::Topic(topic)))
+        })),
+        Scope::RdkafkaBroker => Box::new(rdkafka.flat_map(move |it| {
+            brokers(config).map(move |broker| Subject::Rdkafka(it, Statistics::Broker(broker)))
+        })),
+        Scope::RdkafkaPartition => Box::new(rdkafka.flat_map(move |it| {
+            partitions(config).map(move |name| Subject::Rdkafka(it, Statistics::Partition(name)))
+        })),
+    }
 }
 
 fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> {
@@ -61,76 +95,20 @@ fn brokers(config: &Config) -> impl Iterator<Item = BrokerIndex> {
     (0..config.brokers.len() as u16).map(BrokerIndex)
 }
 
-/// Every figure of every thing.
-fn each<T: Copy, F: Copy>(
-    things: impl Iterator<Item = T>,
-    figures: &'static [F],
-    metric: impl Fn(T, F) -> Metric + Copy,
-) -> impl Iterator<Item = Metric> {
-    things.flat_map(move |thing| figures.iter().map(move |&figure| metric(thing, figure)))
-}
-
-/// What a client measures as a whole.
-fn of_client(producer: ProducerIndex, config: &Config) -> Vec<Metric> {
-    if config.producers[producer.index()].client.java().is_some() {
-        return each([producer].into_iter(), ProducerMetric::ALL, Metric::client).collect();
-    }
-    RdkafkaMetric::all()
-        .map(|metric| Metric::Rdkafka(producer, RdkafkaFigure::Client(metric)))
-        .collect()
-}
-
-/// What a client measures by topic, broker and partition.
-fn in_detail(producer: ProducerIndex, config: &Config) -> Box<dyn Iterator<Item = Metric> + '_> {
-    use RdkafkaFigure::{Broker, Partition, Topic};
-    if config.producers[producer.index()].client.java().is_some() {
-        let of_topic = move |topic, metric| Metric::ProducerTopic(producer, topic, metric);
-        let of_node = move |node, metric| Metric::ProducerNode(producer, node, metric);
-        let nodes = brokers(config).map(Node::Broker);
-        let by_topic = each(topics(config), ProducerTopicMetric::ALL, of_topic);
-        return Box::new(by_topic.chain(each(nodes, ProducerNodeMetric::ALL, of_node)));
-    }
-    let of_topic = |topic| RdkafkaTopicMetric::all().map(move |m| Topic(topic, m));
-    let of_broker = |broker| RdkafkaBrokerMetric::all().map(move |m| Broker(broker, m));
-    let of_partition = |name| RdkafkaPartitionMetric::all().map(move |m| Partition(name, m));
-    let figures = topics(config)
-        .flat_map(of_topic)
-        .chain(brokers(config).flat_map(of_broker))
-        .chain(partitions(config).flat_map(of_partition));
-    Box::new(figures.map(move |figure| Metric::Rdkafka(producer, figure)))
-}
-
-fn fits(pattern: &str, path: &str) -> bool {
-    let mut pieces = pattern.split('*');
-    let (Some(first), Some(last)) = (pieces.next(), pieces.next_back()) else {
-        return pattern == path;
-    };
-    path.strip_prefix(first)
-        .and_then(|rest| pieces.try_fold(rest, |rest, piece| Some(rest.split_once(piece)?.1)))
-        .is_some_and(|rest| rest.ends_with(last))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::insight::metrics::path;
     use crate::sim::tests::support::{rdkafka, world};
 
     #[test]
-    fn every_listed_figure_is_found_by_its_path() {
+    fn every_metric_round_trips_through_its_path_and_its_released_form() {
         let mut config = world();
         config.producers.push(rdkafka("clicks", |_| {}));
-        for metric in all(&config) {
-            assert_eq!(
-                path::parse(&path::show(metric, &config), &config),
-                Ok(metric)
-            );
+        for metric in select(&config, |_| true) {
+            assert_eq!(path::resolve(&metric.path(&config), &config), Ok(metric));
+            let expected = metric.definition().is_released.then_some(metric);
+            assert_eq!(metric.released().map(MetricId::from), expected);
         }
-    }
-
-    #[test]
-    fn a_star_stands_for_any_text_and_no_text_counts_twice() {
-        assert!(fits("producer.*.record-*", "producer.a.b.record-send-rate"));
-        assert!(fits("**", ""));
-        assert!(!fits("ab*ba", "aba"));
     }
 }

@@ -1,4 +1,4 @@
-//! Where the time of a batch went, as histograms per producer and stage.
+//! Batch latency histograms per producer and stage.
 //!
 //! Values are whole microseconds, kept to two significant digits whatever their size, so a
 //! histogram takes a few tens of kilobytes for any run length. Beyond [`PRODUCERS_MAX`] producers
@@ -16,6 +16,8 @@ use crate::sim::time::{SimSpan, SimTime};
 pub const PRODUCERS_MAX: usize = 100;
 /// Significant digits of a latency.
 const DIGITS: u8 = 2;
+/// Recent latencies cover between one and two of these windows.
+const WINDOW: SimSpan = SimSpan::from_seconds(5);
 
 /// A stage of a batch's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -79,6 +81,9 @@ pub struct Latency {
     /// One set a producer; the last one is shared by all further producers. Clones share a set
     /// until one of them records.
     sets: Vec<Arc<[Histogram<u64>; 6]>>,
+    /// Each producer's total latencies at the start of the previous and the current window.
+    baselines: [Vec<Arc<Histogram<u64>>>; 2],
+    window_start: SimTime,
 }
 
 impl Latency {
@@ -87,6 +92,8 @@ impl Latency {
         let empty = Arc::new(std::array::from_fn(|_| empty()));
         Self {
             sets: vec![empty; producers.min(PRODUCERS_MAX + 1)],
+            baselines: Default::default(),
+            window_start: SimTime::ZERO,
         }
     }
 
@@ -158,6 +165,44 @@ impl Latency {
         summed_up(&set[stage as usize])
     }
 
+    /// Starts a new window of recent latencies if one is due.
+    pub(crate) fn roll(&mut self, now: SimTime) {
+        if now.since(self.window_start) < WINDOW {
+            return;
+        }
+        self.window_start = now;
+        let previous = std::mem::take(&mut self.baselines[1]);
+        let totals = self.sets.iter().map(|set| &set[Stage::Total as usize]);
+        let current = totals
+            .enumerate()
+            .map(|(index, total)| match previous.get(index) {
+                Some(unchanged) if unchanged.len() == total.len() => Arc::clone(unchanged),
+                _ => Arc::new(total.clone()),
+            })
+            .collect();
+        self.baselines = [previous, current];
+    }
+
+    /// A quantile of a producer's send-to-ack latency since the start.
+    pub(super) fn quantile_ms(&self, producer: ProducerIndex, quantile: f64) -> Option<f64> {
+        quantile_ms(self.total(producer)?, quantile)
+    }
+
+    /// The same over the previous and the current window.
+    pub(super) fn recent_quantile_ms(&self, producer: ProducerIndex, quantile: f64) -> Option<f64> {
+        let mut recent = self.total(producer)?.clone();
+        if let Some(baseline) = self.baselines[0].get(producer.index()) {
+            recent.subtract(&**baseline).ok()?;
+        }
+        quantile_ms(&recent, quantile)
+    }
+
+    /// `None` for producers that share a histogram.
+    fn total(&self, producer: ProducerIndex) -> Option<&Histogram<u64>> {
+        let set = self.sets.get(producer.index())?;
+        (producer.index() < PRODUCERS_MAX).then(|| &set[Stage::Total as usize])
+    }
+
     /// One stage over all producers; `None` while no batch was acknowledged.
     pub fn percentiles_of_all(&self, stage: Stage) -> Option<Percentiles> {
         let mut all = empty();
@@ -167,6 +212,10 @@ impl Latency {
         }
         summed_up(&all)
     }
+}
+
+fn quantile_ms(histogram: &Histogram<u64>, quantile: f64) -> Option<f64> {
+    (!histogram.is_empty()).then(|| histogram.value_at_quantile(quantile) as f64 / 1e3)
 }
 
 fn of_one_request(a: &Acknowledged, b: &Acknowledged) -> bool {

@@ -1,25 +1,23 @@
-//! The paths of metrics, `producer.trips.buffer-available-bytes`: reading, writing, and saying
-//! what is wrong with one.
+//! Parses metric paths such as `producer.trips.buffer-available-bytes`.
 //!
-//! Names may contain dots. Where a path can be read in several ways, the longest name wins.
-
-mod rdkafka;
+//! Names may contain dots. If a path is ambiguous, the longest name wins.
 
 use std::fmt;
 
-use super::metric::{
-    BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure, ProducerFigure, TopicFigure,
-};
-use crate::insight::ledger::LedgerField;
+use super::metric::Metric;
+use super::registry::{MetricId, Scope};
+use super::subject::{Statistics, Subject};
 use crate::insight::names;
-use crate::kafka::metric_name::{
-    ConsumerMetric, ProducerMetric, ProducerNodeMetric, ProducerTopicMetric,
-};
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
+use crate::text::strings;
+
+const ROOTS: [&str; 6] = ["producer", "consumer", "broker", "topic", "txn", "ledger"];
+
+type Resolved = Result<MetricId, PathProblem>;
 
 /// What is wrong with a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,10 +29,21 @@ pub struct PathProblem {
 }
 
 impl PathProblem {
-    fn new<'a>(message: String, written: &str, known: impl IntoIterator<Item = &'a str>) -> Self {
+    pub(super) fn plain(message: String) -> Self {
         Self {
             message,
-            nearest: nearest(written, known).map(str::to_owned),
+            nearest: None,
+        }
+    }
+
+    pub(super) fn new<'a>(
+        message: String,
+        written: &str,
+        known: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        Self {
+            message,
+            nearest: strings::nearest(written, known).map(str::to_owned),
         }
     }
 }
@@ -43,7 +52,7 @@ impl fmt::Display for PathProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)?;
         match &self.nearest {
-            Some(nearest) => write!(f, "; did you mean '{nearest}'?"),
+            Some(nearest) => write!(f, "; did you mean `{nearest}`?"),
             None => Ok(()),
         }
     }
@@ -51,363 +60,240 @@ impl fmt::Display for PathProblem {
 
 impl std::error::Error for PathProblem {}
 
-/// Whether a run of this configuration has this figure, and if not, what is nearest.
+/// Checks that a run of this configuration has the metric.
 pub fn check(path: &str, config: &Config) -> Result<(), PathProblem> {
-    parse(path, config).map(|_| ())
+    resolve(path, config).map(drop)
 }
 
-/// The figure that `path` names.
+/// The metric that `path` names. Fails for metrics that [`Metric`] has no variant for.
 pub fn parse(path: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let (head, rest) = path.split_once('.').unwrap_or((path, ""));
-    match head {
-        "producer" => parse_producer(rest, config),
-        "broker" => parse_broker(rest, config),
-        "topic" => parse_topic(rest, config),
-        "ledger" => parse_ledger(rest, config),
-        "consumer" => parse_consumer(rest, config),
-        "txn" => Err(PathProblem {
-            message: format!("'{head}' figures are not yet in this version"),
-            nearest: None,
-        }),
-        _ => Err(PathProblem::new(
-            format!(
-                "a path begins with producer, consumer, broker, topic or ledger, not with '{head}'"
-            ),
-            head,
-            ["producer", "consumer", "broker", "topic", "ledger"],
-        )),
-    }
+    let metric = resolve(path, config)?.released();
+    metric.ok_or_else(|| PathProblem::plain(format!("`Metric` has no variant for `{path}`")))
 }
 
-/// The path of a figure.
+/// The path of a metric.
 pub fn show(metric: Metric, config: &Config) -> String {
-    match metric {
-        Metric::Producer(producer, figure) => {
-            format!(
-                "producer.{}.{}",
-                names::producer(config, producer),
-                figure.name()
-            )
-        }
-        Metric::ProducerTopic(producer, topic, metric) => format!(
-            "producer.{}.topic.{}.{}",
-            names::producer(config, producer),
-            names::topic(config, topic),
-            metric.name(),
-        ),
-        Metric::ProducerNode(producer, node, metric) => format!(
-            "producer.{}.node.{}.{}",
-            names::producer(config, producer),
-            names::node(config, node),
-            metric.name(),
-        ),
-        Metric::GroupClient(group, metric) => {
-            format!("consumer.{}.{}", names::group(config, group), metric.name())
-        }
-        Metric::Group(group, figure) => {
-            format!("consumer.{}.{}", names::group(config, group), figure.name())
-        }
-        Metric::Member(consumer, metric) => {
-            let name = names::consumer(config, consumer).replacen('/', ".", 1);
-            format!("consumer.{name}.{}", metric.name())
-        }
-        Metric::Rdkafka(producer, figure) => rdkafka::show(producer, figure, config),
-        Metric::Broker(broker, figure) => {
-            format!("broker.{}.{}", names::broker(config, broker), figure.name())
-        }
-        Metric::Topic(topic, figure) => {
-            format!("topic.{}.{}", names::topic(config, topic), figure.name())
-        }
-        Metric::Partition(partition, figure) => format!(
-            "topic.{}.{}.{}",
-            names::topic(config, partition.topic),
-            partition.number,
-            figure.name()
-        ),
-        Metric::Ledger(field) => format!("ledger.{}", field.name()),
-        Metric::LedgerOf(producer, field) => {
-            format!(
-                "ledger.{}.{}",
-                names::producer(config, producer),
-                field.name()
-            )
-        }
-    }
+    MetricId::from(metric).path(config)
 }
 
-/// The nearest of the `known` words, if one is near enough to be meant.
+/// The known word that equals `written` or is a likely correction of it.
 pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let most = written.chars().count() / 3 + 1;
-    known
-        .into_iter()
-        .map(|word| {
-            (
-                strsim::damerau_levenshtein(&written.to_lowercase(), &word.to_lowercase()),
-                word,
-            )
-        })
-        .filter(|&(distance, _)| distance <= most)
-        .min_by_key(|&(distance, _)| distance)
-        .map(|(_, word)| word)
+    let known: Vec<_> = known.into_iter().collect();
+    let exact = known.iter().copied().find(|word| *word == written);
+    exact.or_else(|| strings::nearest(written, known))
 }
 
-fn parse_producer(rest: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let named = prefixes(
-        rest,
-        config
-            .producers
-            .iter()
-            .map(|producer| producer.name.as_str()),
-    );
-    let mut first_problem = None;
-    for (index, tail) in named {
-        match parse_producer_tail(ProducerIndex(index as u16), tail, config) {
-            Ok(metric) => return Ok(metric),
-            Err(problem) => first_problem = first_problem.or(Some(problem)),
+/// The metric that `path` names.
+pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
+    let (root, rest) = split(path);
+    let producers = config.producers.iter().map(|it| Some(it.name.as_str()));
+    match root {
+        "producer" => named("producer", producers, rest, |index, rest| {
+            producer(ProducerIndex(index), rest, config)
+        }),
+        "consumer" => {
+            let groups = config.groups.iter().map(|it| Some(it.name.as_str()));
+            named("consumer group", groups, rest, |index, rest| {
+                consumer(GroupIndex(index), rest, config)
+            })
+        }
+        "broker" => {
+            let (id, name) = split(rest);
+            let subject = Subject::Broker(broker(id, config)?);
+            find("broker", Scope::Broker.metrics(subject), name)
+        }
+        "topic" => topic(rest, config, |topic, rest| match numbered(rest) {
+            Some((number, name)) => {
+                let subject = Subject::Partition(partition(topic, number, config)?);
+                find("partition", Scope::Partition.metrics(subject), name)
+            }
+            None => find("topic", Scope::Topic.metrics(Subject::Topic(topic)), rest),
+        }),
+        "txn" => {
+            let ids = config
+                .producers
+                .iter()
+                .map(|it| it.client.transactional_id());
+            named("transactional.id", ids, rest, |index, name| {
+                let subject = Subject::Transaction(ProducerIndex(index));
+                find("transaction", Scope::Transaction.metrics(subject), name)
+            })
+        }
+        "ledger" if rest.contains('.') => named("producer", producers, rest, |index, name| {
+            let subject = Subject::ProducerLedger(ProducerIndex(index));
+            find("ledger", Scope::ProducerLedger.metrics(subject), name)
+        }),
+        "ledger" => find("ledger", Scope::Ledger.metrics(Subject::Ledger), rest),
+        _ => {
+            let roots = strings::listed(&ROOTS, "or");
+            let message = format!("a metric path must begin with {roots}, not `{root}`");
+            Err(PathProblem::new(message, root, ROOTS))
         }
     }
-    Err(first_problem.unwrap_or_else(|| {
-        let name = rest.split_once('.').map_or(rest, |(name, _)| name);
-        let known = config
-            .producers
-            .iter()
-            .map(|producer| producer.name.as_str());
-        PathProblem::new(format!("there is no producer '{name}'"), name, known)
-    }))
 }
 
-fn parse_producer_tail(
-    producer: ProducerIndex,
-    tail: &str,
-    config: &Config,
-) -> Result<Metric, PathProblem> {
-    let client = config.producers.get(producer.index());
-    if client.is_some_and(|producer| producer.client.rdkafka().is_some()) {
-        return rdkafka::parse(producer, tail, config);
+fn producer(producer: ProducerIndex, rest: &str, config: &Config) -> Resolved {
+    let is_java = config.producers[producer.index()].client.java().is_some();
+    let statistics = |scope: Scope, object| scope.metrics(Subject::Rdkafka(producer, object));
+    let own = Scope::Producer.metrics(Subject::Producer(producer));
+    match split(rest) {
+        ("topic", rest) if is_java => topic(rest, config, |topic, name| {
+            let subject = Subject::JavaTopic(producer, topic);
+            find("producer topic", Scope::JavaTopic.metrics(subject), name)
+        }),
+        ("topic", rest) => topic(rest, config, |topic, rest| {
+            if let Some((number, name)) = numbered(rest) {
+                let object = Statistics::Partition(partition(topic, number, config)?);
+                let metrics = statistics(Scope::RdkafkaPartition, object);
+                return find("librdkafka partition", metrics, name);
+            }
+            let metrics = statistics(Scope::RdkafkaTopic, Statistics::Topic(topic));
+            find("librdkafka topic", metrics, rest)
+        }),
+        ("node", rest) if is_java => {
+            let (id, name) = split(rest);
+            let subject = Subject::JavaNode(producer, node(id, config)?);
+            find("producer node", Scope::JavaNode.metrics(subject), name)
+        }
+        ("node", rest) => {
+            let (id, name) = split(rest);
+            let object = Statistics::Broker(broker(id, config)?);
+            find(
+                "librdkafka broker",
+                statistics(Scope::RdkafkaBroker, object),
+                name,
+            )
+        }
+        _ if is_java => {
+            let client = Scope::Java.metrics(Subject::Producer(producer));
+            find("Java producer", own.chain(client), rest)
+        }
+        _ => {
+            let client = statistics(Scope::Rdkafka, Statistics::Client);
+            find("librdkafka producer", own.chain(client), rest)
+        }
     }
-    if let Some(rest) = tail.strip_prefix("topic.") {
-        let topics = || config.topics.iter().map(|topic| topic.name.as_str());
-        let Some((index, name)) = prefixes(rest, topics()).into_iter().next() else {
-            return Err(no_such_topic(rest, config));
-        };
-        let known = ProducerTopicMetric::ALL.iter().map(|metric| metric.name());
-        return ProducerTopicMetric::from_name(name)
-            .map(|metric| Metric::ProducerTopic(producer, TopicIndex(index as u16), metric))
-            .ok_or_else(|| no_such_figure("a producer has no topic metric", name, known));
-    }
-    if let Some(rest) = tail.strip_prefix("node.") {
-        let (id, name) = rest.split_once('.').unwrap_or((rest, ""));
-        let node = parse_node(id, config)?;
-        let known = ProducerNodeMetric::ALL.iter().map(|metric| metric.name());
-        return ProducerNodeMetric::from_name(name)
-            .map(|metric| Metric::ProducerNode(producer, node, metric))
-            .ok_or_else(|| no_such_figure("a producer has no node metric", name, known));
-    }
-    let own = OwnFigure::ALL.iter().map(|figure| figure.name());
-    let known = own.chain(ProducerMetric::ALL.iter().map(|metric| metric.name()));
-    ProducerFigure::from_name(tail)
-        .map(|figure| Metric::Producer(producer, figure))
-        .ok_or_else(|| no_such_figure("a producer has no figure", tail, known))
 }
 
-fn parse_node(id: &str, config: &Config) -> Result<Node, PathProblem> {
-    let bootstrap = id
-        .strip_prefix('-')
-        .and_then(|number| number.parse::<usize>().ok());
-    if let Some(number) = bootstrap
+fn consumer(group: GroupIndex, rest: &str, config: &Config) -> Resolved {
+    let Some((number, name)) = numbered(rest) else {
+        let own = Scope::Group.metrics(Subject::Group(group));
+        let clients = Scope::GroupClient.metrics(Subject::GroupClient(group));
+        return find("consumer group", own.chain(clients), rest);
+    };
+    let mut consumers = config.consumers.iter();
+    let index = consumers.position(|it| it.group == group && u32::from(it.number) == number);
+    let index = index.ok_or_else(|| {
+        let group = names::group(config, group);
+        PathProblem::plain(format!("consumer group `{group}` has no member {number}"))
+    })?;
+    let subject = Subject::Member(ConsumerIndex(index as u16));
+    find("consumer", Scope::Member.metrics(subject), name)
+}
+
+/// A broker ID, or a bootstrap address: `-1`, `-2` and so on.
+fn node(id: &str, config: &Config) -> Result<Node, PathProblem> {
+    if let Some(Ok(number)) = id.strip_prefix('-').map(str::parse::<usize>)
         && (1..=config.brokers.len()).contains(&number)
     {
         return Ok(Node::Bootstrap(BrokerIndex(number as u16 - 1)));
     }
-    parse_broker_id(id, config).map(Node::Broker)
+    broker(id, config).map(Node::Broker)
 }
 
-fn parse_consumer(rest: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let groups = || config.groups.iter().map(|group| group.name.as_str());
-    let mut first_problem = None;
-    for (index, tail) in prefixes(rest, groups()) {
-        match parse_consumer_tail(GroupIndex(index as u16), tail, config) {
-            Ok(metric) => return Ok(metric),
-            Err(problem) => first_problem = first_problem.or(Some(problem)),
-        }
-    }
-    Err(first_problem.unwrap_or_else(|| {
-        let name = rest.split_once('.').map_or(rest, |(name, _)| name);
-        PathProblem::new(
-            format!("there is no consumer group '{name}'"),
-            name,
-            groups(),
-        )
-    }))
-}
-
-fn parse_consumer_tail(
-    group: GroupIndex,
-    tail: &str,
-    config: &Config,
-) -> Result<Metric, PathProblem> {
-    if let Some((number, name)) = tail.split_once('.')
-        && let Ok(number) = number.parse::<u16>()
-    {
-        let is_it = |consumer: &crate::sim::config::ConsumerConfig| {
-            consumer.group == group && consumer.number == number
-        };
-        let Some(place) = config.consumers.iter().position(is_it) else {
-            let group = names::group(config, group);
-            return Err(PathProblem {
-                message: format!("group {group} has no member {number}"),
-                nearest: None,
-            });
-        };
-        let known = ConsumerMetric::ALL.iter().map(|metric| metric.name());
-        return ConsumerMetric::from_name(name)
-            .map(|metric| Metric::Member(ConsumerIndex(place as u16), metric))
-            .ok_or_else(|| no_such_figure("a consumer has no metric", name, known));
-    }
-    let own = GroupFigure::from_name(tail).map(|figure| Metric::Group(group, figure));
-    let client =
-        || ConsumerMetric::from_name(tail).map(|metric| Metric::GroupClient(group, metric));
-    own.or_else(client).ok_or_else(|| {
-        let figures = GroupFigure::ALL.iter().map(|figure| figure.name());
-        let known = figures.chain(ConsumerMetric::ALL.iter().map(|metric| metric.name()));
-        no_such_figure("a consumer group has no figure", tail, known)
-    })
-}
-
-fn parse_broker(rest: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let (id, name) = rest.split_once('.').unwrap_or((rest, ""));
-    let broker = parse_broker_id(id, config)?;
-    let known = BrokerFigure::ALL.iter().map(|figure| figure.name());
-    BrokerFigure::from_name(name)
-        .map(|figure| Metric::Broker(broker, figure))
-        .ok_or_else(|| no_such_figure("a broker has no figure", name, known))
-}
-
-fn parse_broker_id(id: &str, config: &Config) -> Result<BrokerIndex, PathProblem> {
-    let wanted = id.parse::<u32>().ok();
-    let index = config
-        .brokers
-        .iter()
-        .position(|broker| Some(broker.id) == wanted);
+fn broker(id: &str, config: &Config) -> Result<BrokerIndex, PathProblem> {
+    let index = config.brokers.iter().position(|it| id.parse() == Ok(it.id));
     index.map(|index| BrokerIndex(index as u16)).ok_or_else(|| {
-        let ids: Vec<String> = config
-            .brokers
-            .iter()
-            .map(|broker| broker.id.to_string())
-            .collect();
-        PathProblem {
-            message: format!("there is no broker '{id}'; the ids are {}", ids.join(", ")),
-            nearest: None,
-        }
+        let ids: Vec<_> = config.brokers.iter().map(|it| it.id.to_string()).collect();
+        let ids = ids.join(", ");
+        PathProblem::plain(format!("unknown broker `{id}`; broker IDs are {ids}"))
     })
 }
 
-fn parse_topic(rest: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let topics = config.topics.iter().map(|topic| topic.name.as_str());
-    let mut first_problem = None;
-    for (index, tail) in prefixes(rest, topics) {
-        match parse_topic_tail(TopicIndex(index as u16), tail, config) {
-            Ok(metric) => return Ok(metric),
-            Err(problem) => first_problem = first_problem.or(Some(problem)),
-        }
-    }
-    Err(first_problem.unwrap_or_else(|| no_such_topic(rest, config)))
+fn topic(path: &str, config: &Config, then: impl Fn(TopicIndex, &str) -> Resolved) -> Resolved {
+    let topics = config.topics.iter().map(|it| Some(it.name.as_str()));
+    named("topic", topics, path, |index, rest| {
+        then(TopicIndex(index), rest)
+    })
 }
 
-fn parse_topic_tail(topic: TopicIndex, tail: &str, config: &Config) -> Result<Metric, PathProblem> {
-    if let Some((number, name)) = tail.split_once('.')
-        && let Ok(number) = number.parse::<u32>()
-    {
-        let partition = partition_of(config, topic, number)?;
-        let known = PartitionFigure::ALL.iter().map(|figure| figure.name());
-        return PartitionFigure::from_name(name)
-            .map(|figure| Metric::Partition(partition, figure))
-            .ok_or_else(|| no_such_figure("a partition has no figure", name, known));
-    }
-    let known = TopicFigure::ALL.iter().map(|figure| figure.name());
-    TopicFigure::from_name(tail)
-        .map(|figure| Metric::Topic(topic, figure))
-        .ok_or_else(|| no_such_figure("a topic has no figure", tail, known))
-}
-
-/// `ledger.FIELD`, or of one producer `ledger.NAME.FIELD`.
-fn parse_ledger(rest: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let find = |name: &str| {
-        let mut fields = LedgerField::ALL.into_iter();
-        fields.find(|field| field.name() == name)
-    };
-    if let Some(field) = find(rest) {
-        return Ok(Metric::Ledger(field));
-    }
-    let names = config
-        .producers
-        .iter()
-        .map(|producer| producer.name.as_str());
-    let of_producer = prefixes(rest, names).into_iter().next();
-    let (place, name) = of_producer.unzip();
-    let name = name.unwrap_or(rest);
-    if let (Some(place), Some(field)) = (place, find(name)) {
-        return Ok(Metric::LedgerOf(ProducerIndex(place as u16), field));
-    }
-    let known = LedgerField::ALL.iter().map(|field| field.name());
-    Err(no_such_figure("the ledger has no field", name, known))
-}
-
-fn no_such_figure<'a>(
-    what: &str,
-    name: &str,
-    known: impl IntoIterator<Item = &'a str>,
-) -> PathProblem {
-    PathProblem::new(format!("{what} '{name}'"), name, known)
-}
-
-fn no_such_topic(rest: &str, config: &Config) -> PathProblem {
-    let name = rest.split_once('.').map_or(rest, |(name, _)| name);
-    let known = config.topics.iter().map(|topic| topic.name.as_str());
-    PathProblem::new(format!("there is no topic '{name}'"), name, known)
-}
-
-/// The names that `rest` begins with, each with its position and what follows behind the dot;
-/// the longest name first.
-fn prefixes<'a>(rest: &'a str, names: impl Iterator<Item = &'a str>) -> Vec<(usize, &'a str)> {
-    let mut found: Vec<(usize, &str)> = names
-        .enumerate()
-        .filter_map(|(index, name)| {
-            let tail = rest.strip_prefix(name)?.strip_prefix('.')?;
-            Some((index, tail))
-        })
-        .collect();
-    found.sort_by_key(|&(_, tail)| tail.len());
-    found
-}
-
-/// A partition that a topic has, or gets in the course of the run.
-fn partition_of(
-    config: &Config,
+/// A partition that exists at the start or that the timeline adds.
+fn partition(
     topic: TopicIndex,
     number: u32,
+    config: &Config,
 ) -> Result<TopicPartition, PathProblem> {
-    let partitions = config.partitions_planned(topic);
-    if number < partitions {
+    let count = config.partitions_planned(topic);
+    if number < count {
         return Ok(TopicPartition { topic, number });
     }
     let name = names::topic(config, topic);
-    Err(PathProblem {
-        message: format!("topic {name} has no partition {number}; it has {partitions}"),
-        nearest: None,
+    Err(PathProblem::plain(format!(
+        "topic `{name}` has no partition {number}; its partition count is {count}"
+    )))
+}
+
+/// Tries each name that `path` begins with, longest first. `then` gets its index and the rest.
+fn named<'a>(
+    kind: &str,
+    names: impl Iterator<Item = Option<&'a str>> + Clone,
+    path: &str,
+    then: impl Fn(u16, &str) -> Resolved,
+) -> Resolved {
+    let after = |name: &str| match path.strip_prefix(name)? {
+        "" => Some(""),
+        rest => rest.strip_prefix('.'),
+    };
+    let mut candidates: Vec<_> = names
+        .clone()
+        .enumerate()
+        .filter_map(|(index, name)| Some((index as u16, after(name?)?)))
+        .collect();
+    candidates.sort_by_key(|(_, rest)| rest.len());
+    let results = candidates
+        .into_iter()
+        .map(|(index, rest)| then(index, rest));
+    // The first success, or else the first error.
+    results.min_by_key(Result::is_err).unwrap_or_else(|| {
+        let (name, _) = split(path);
+        let message = format!("unknown {kind} `{name}`");
+        Err(PathProblem::new(message, name, names.flatten()))
     })
+}
+
+fn find(kind: &str, metrics: impl Iterator<Item = MetricId> + Clone, name: &str) -> Resolved {
+    if name.is_empty() {
+        return Err(PathProblem::plain(format!("missing {kind} metric name")));
+    }
+    let found = metrics.clone().find(|it| it.definition().name == name);
+    found.ok_or_else(|| {
+        let known = metrics.map(|it| it.definition().name);
+        PathProblem::new(format!("unknown {kind} metric `{name}`"), name, known)
+    })
+}
+
+fn split(path: &str) -> (&str, &str) {
+    path.split_once('.').unwrap_or((path, ""))
+}
+
+fn numbered(path: &str) -> Option<(u32, &str)> {
+    let (number, rest) = split(path);
+    Some((number.parse().ok()?, rest))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::insight::metrics::metric::PartitionFigure;
     use crate::insight::testing::config;
+    use crate::sim::tests::support::{rdkafka, world};
+
     fn problem(path: &str) -> String {
         parse(path, &config()).unwrap_err().to_string()
     }
 
     #[test]
-    fn every_figure_of_a_run_is_found_by_the_path_that_it_shows() {
+    fn every_metric_of_a_run_is_found_by_the_path_that_it_shows() {
         let config = config();
         let paths = [
             "producer.trips.buffer-available-bytes",
@@ -452,30 +338,41 @@ mod tests {
     fn what_a_run_does_not_have_is_refused_with_the_nearest_name() {
         assert_eq!(
             problem("producer.trips.buffer-avaliable-bytes"),
-            "a producer has no figure 'buffer-avaliable-bytes'; \
-             did you mean 'buffer-available-bytes'?"
+            "unknown Java producer metric `buffer-avaliable-bytes`; \
+             did you mean `buffer-available-bytes`?"
         );
         assert_eq!(
             problem("producer.trip.record-send-rate"),
-            "there is no producer 'trip'; did you mean 'trips'?"
+            "unknown producer `trip`; did you mean `trips`?"
         );
         assert_eq!(
             problem("topic.events.7.LogEndOffset"),
-            "topic events has no partition 7; it has 3"
+            "topic `events` has no partition 7; its partition count is 3"
         );
         assert_eq!(
             problem("broker.9.LeaderCount"),
-            "there is no broker '9'; the ids are 1, 2"
+            "unknown broker `9`; broker IDs are 1, 2"
         );
         assert_eq!(
             problem("ledger.records-lost"),
-            "the ledger has no field 'records-lost'; did you mean 'records-sent'?"
+            "unknown ledger metric `records-lost`; did you mean `records-sent`?"
         );
         assert_eq!(
             problem("consumer.g.kdrill-lag"),
-            "there is no consumer group 'g'"
+            "unknown consumer group `g`"
         );
-        assert!(problem("producers.trips.x").ends_with("did you mean 'producer'?"));
+        assert!(problem("producers.trips.x").ends_with("did you mean `producer`?"));
+    }
+
+    #[test]
+    fn a_librdkafka_producer_has_its_own_metric_names() {
+        let mut config = world();
+        config.producers[0] = rdkafka("trips", |_| {});
+        let problem = |path| parse(path, &config).unwrap_err().to_string();
+        assert!(problem("producer.trips.msg_count").ends_with("did you mean `msg_cnt`?"));
+        assert!(problem("producer.trips.buffer-available-bytes").starts_with("unknown librdkafka"));
+        assert!(problem("producer.trips.topic.events.99.msgs").contains("no partition 99"));
+        assert_eq!(check("producer.trips.node.2.rtt.p99", &config), Ok(()));
     }
 
     #[test]
@@ -498,7 +395,11 @@ mod tests {
             "producer.trips.topic.events.3.byte-rate",
         ];
         for text in texts {
-            let _checked = check(text, &config);
+            assert_eq!(
+                check(text, &config).is_ok(),
+                text.ends_with("byte-rate"),
+                "{text}"
+            );
         }
     }
 }

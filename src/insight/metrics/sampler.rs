@@ -1,4 +1,4 @@
-//! Which figures are kept as series, and taking their samples.
+//! Samples metrics into series.
 //!
 //! Rule: what the first screen shows is sampled always, for the first [`PRODUCERS_SHOWN_MAX`]
 //! producers and [`PARTITIONS_SHOWN_MAX`] partitions; anything else from the moment that an
@@ -9,32 +9,32 @@
 //! Invariants:
 //! - All series together keep at most about [`BUCKETS_TOTAL_MAX`] buckets: the more there are, the
 //!   coarser each may become, down to [`BUCKETS_MIN`] buckets.
-//! - At most [`ASKED_MAX`] series beyond the shown ones exist.
+//! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::kafka::metric_name::ProducerMetric;
-use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, RdkafkaMetric, RdkafkaTopicMetric};
+use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::RdkafkaFigure;
 
-use super::metric::{
-    BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure, ProducerFigure, TopicFigure,
-};
+use super::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure};
 use super::reading::Reading;
+use super::registry::{Derivation, MetricId, Scope};
 use super::series::{BUCKETS_MIN, Bucket, Series};
+use super::subject::{Statistics, Subject};
 
-/// Producers whose shown figures are always sampled at most.
+/// Producers whose shown metrics are always sampled at most.
 pub const PRODUCERS_SHOWN_MAX: usize = 256;
-/// Consumer groups whose shown figures are always sampled at most.
+/// Consumer groups whose shown metrics are always sampled at most.
 pub const GROUPS_SHOWN_MAX: usize = 64;
-/// Partitions whose shown figures are always sampled at most.
+/// Partitions whose shown metrics are always sampled at most.
 pub const PARTITIONS_SHOWN_MAX: usize = 128;
 /// Producers whose client metrics are all summed up for the report at most.
 pub const PRODUCERS_SUMMED_MAX: usize = 10;
-/// Brokers of which a librdkafka client's figures are summed up for the report at most.
+/// Brokers of which a librdkafka client's metrics are summed up for the report at most.
 const REPORTED_BROKERS_MAX: usize = 10;
 /// Series beyond the shown ones at most.
 pub const ASKED_MAX: usize = 512;
@@ -45,7 +45,7 @@ pub const BUCKETS_MAX: usize = 4_096;
 /// Series that panes are expected to ask for, when buckets are shared out.
 const ASKED_EXPECTED: usize = 64;
 
-/// A series by its place.
+/// A series by its index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SeriesId(u32);
 
@@ -56,26 +56,43 @@ pub struct TooManySeries;
 /// All series of a run.
 #[derive(Clone, Debug)]
 pub struct Sampler {
+    /// Metrics that are sampled without a series.
+    probes: Vec<Probe>,
+    probe_of: BTreeMap<MetricId, usize>,
     entries: Vec<Entry>,
-    by_metric: BTreeMap<Metric, SeriesId>,
+    by_metric: BTreeMap<MetricId, SeriesId>,
     sample: SimSpan,
     buckets_max: usize,
-    asked: usize,
+    /// Added and released metrics count separately, so that adding a metric to the registry does
+    /// not push an existing `--metric` pattern over the limit.
+    asked: [usize; 2],
     /// Every client metric of every producer; empty when there are too many producers.
-    sums: Vec<(Metric, Bucket)>,
+    sums: Vec<(MetricId, Bucket)>,
 }
 
-/// One sampled figure.
+/// Where to find the last sample of a watched metric.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Watched {
+    Series(SeriesId),
+    Probe(usize),
+}
+
 #[derive(Clone, Debug)]
 struct Entry {
-    metric: Metric,
-    made: Made,
+    probe: Probe,
     series: Series,
+}
+
+/// Takes the samples of one metric.
+#[derive(Clone, Debug)]
+struct Probe {
+    metric: MetricId,
+    made: Made,
     /// The last sample.
     value: Option<f64>,
 }
 
-/// How a figure is made of what is read.
+/// How a metric is made of what is read.
 #[derive(Clone, Debug)]
 enum Made {
     /// It is what is read.
@@ -100,18 +117,20 @@ impl Sampler {
         let planned = shown.len() + ASKED_EXPECTED;
         let summed = config.producers.len() <= PRODUCERS_SUMMED_MAX;
         let producers = if summed { config.producers.len() } else { 0 };
-        let of_producer = |place| client_metrics(config, ProducerIndex(place as u16));
+        let of_producer = |index| reported(config, ProducerIndex(index as u16));
         let sums = (0..producers).flat_map(of_producer);
         let mut sampler = Self {
             entries: Vec::with_capacity(planned),
             by_metric: BTreeMap::new(),
+            probes: Vec::new(),
+            probe_of: BTreeMap::new(),
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(BUCKETS_MIN, BUCKETS_MAX),
-            asked: 0,
+            asked: [0; 2],
             sums: sums.map(|metric| (metric, Bucket::EMPTY)).collect(),
         };
         for metric in shown {
-            sampler.add(metric, SimTime::ZERO, config);
+            sampler.add(metric.into(), SimTime::ZERO, config);
         }
         sampler
     }
@@ -123,13 +142,49 @@ impl Sampler {
         start: SimTime,
         config: &Config,
     ) -> Result<SeriesId, TooManySeries> {
+        self.track(metric.into(), start, config)
+    }
+
+    /// Samples the metrics of a condition from the start. Only a single metric gets a series, so
+    /// wildcards do not count towards [`ASKED_MAX`].
+    pub(crate) fn watch(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
+        if let [metric] = *metrics
+            && let Ok(id) = self.track(metric, SimTime::ZERO, config)
+        {
+            return vec![Watched::Series(id)];
+        }
+        let probe = |&metric: &MetricId| {
+            Watched::Probe(*self.probe_of.entry(metric).or_insert_with(|| {
+                self.probes.push(Probe::new(metric, config));
+                self.probes.len() - 1
+            }))
+        };
+        metrics.iter().map(probe).collect()
+    }
+
+    /// The last sample of a watched metric.
+    pub(crate) fn watched(&self, watched: Watched) -> Option<f64> {
+        match watched {
+            Watched::Series(id) => self.value(id),
+            Watched::Probe(index) => self.probes[index].value,
+        }
+    }
+
+    /// [`Sampler::ask`] for any metric.
+    pub(crate) fn track(
+        &mut self,
+        metric: MetricId,
+        start: SimTime,
+        config: &Config,
+    ) -> Result<SeriesId, TooManySeries> {
         if let Some(&id) = self.by_metric.get(&metric) {
             return Ok(id);
         }
-        if ASKED_MAX <= self.asked {
+        let asked = &mut self.asked[usize::from(metric.definition().is_released)];
+        if ASKED_MAX <= *asked {
             return Err(TooManySeries);
         }
-        self.asked += 1;
+        *asked += 1;
         Ok(self.add(metric, start, config))
     }
 
@@ -142,6 +197,7 @@ impl Sampler {
         config: &Config,
     ) {
         for metric in partitions.take(PARTITIONS_SHOWN_MAX).flat_map(shown_of) {
+            let metric = metric.into();
             if !self.by_metric.contains_key(&metric) {
                 self.add(metric, start, config);
             }
@@ -156,10 +212,11 @@ impl Sampler {
         config: &Config,
     ) {
         if producer.index() < PRODUCERS_SUMMED_MAX {
-            let metrics = client_metrics(config, producer).into_iter();
+            let metrics = reported(config, producer).into_iter();
             self.sums.extend(metrics.map(|it| (it, Bucket::EMPTY)));
         }
         for metric in shown_of_producer(config, producer) {
+            let metric = metric.into();
             if producer.index() < PRODUCERS_SHOWN_MAX && !self.by_metric.contains_key(&metric) {
                 self.add(metric, start, config);
             }
@@ -168,6 +225,11 @@ impl Sampler {
 
     /// The series of `metric`, if it is sampled.
     pub fn find(&self, metric: Metric) -> Option<&Series> {
+        self.series_of(metric.into())
+    }
+
+    /// [`Sampler::find`] for any metric.
+    pub(crate) fn series_of(&self, metric: MetricId) -> Option<&Series> {
         self.by_metric.get(&metric).map(|&id| self.series(id))
     }
 
@@ -176,24 +238,30 @@ impl Sampler {
         &self.entries[id.0 as usize].series
     }
 
-    /// The last sample of a series; `None` where the figure did not exist then.
+    /// The last sample of a series; `None` where the metric did not exist then.
     pub fn value(&self, id: SeriesId) -> Option<f64> {
-        self.entries[id.0 as usize].value
+        self.entries[id.0 as usize].probe.value
     }
 
     /// The last sample of `metric`, or else its reading, unless it takes several to make it.
-    pub(crate) fn latest(&self, metric: Metric, reading: Reading<'_>) -> Option<f64> {
+    pub(crate) fn latest(&self, metric: MetricId, reading: &Reading<'_>) -> Option<f64> {
         if let Some(&id) = self.by_metric.get(&metric) {
             return self.value(id);
         }
-        match Made::of(metric, reading.simulation.config()) {
-            Made::AsRead => reading.raw(metric),
-            Made::PerSecond(_) | Made::WaitShare { .. } => None,
+        match metric.definition().derivation {
+            Derivation::None => metric.read(reading),
+            Derivation::PerSecond | Derivation::ThreadShare => None,
         }
     }
 
-    /// All sampled figures, in the order of their paths' parts.
+    /// All sampled metrics, in the order of their paths' parts.
     pub fn all(&self) -> impl Iterator<Item = (Metric, &Series)> {
+        self.tracked()
+            .filter_map(|(metric, series)| Some((metric.released()?, series)))
+    }
+
+    /// [`Sampler::all`], including the metrics that [`Metric`] lacks.
+    pub(crate) fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
         self.by_metric
             .iter()
             .map(|(&metric, &id)| (metric, self.series(id)))
@@ -202,12 +270,19 @@ impl Sampler {
     /// Bytes that a clone of all series does not share with them, roughly.
     pub fn bytes_copied(&self) -> usize {
         let series = self.entries.iter().map(|entry| entry.series.bytes_copied());
-        series.sum::<usize>() + self.sums.len() * size_of::<(Metric, Bucket)>()
+        series.sum::<usize>()
+            + self.probes.len() * size_of::<Probe>()
+            + self.sums.len() * size_of::<(MetricId, Bucket)>()
     }
 
     /// All samples of a client metric together, where they are summed up or kept as a series.
     pub fn summed(&self, metric: Metric) -> Option<&Bucket> {
-        let series = self.find(metric).map(Series::total);
+        self.total(metric.into())
+    }
+
+    /// [`Sampler::summed`] for any metric.
+    pub(crate) fn total(&self, metric: MetricId) -> Option<&Bucket> {
+        let series = self.series_of(metric).map(Series::total);
         series.or_else(|| {
             let found = self.sums.iter().find(|(other, _)| *other == metric);
             found.map(|(_, sum)| sum)
@@ -215,22 +290,16 @@ impl Sampler {
     }
 
     /// Takes one sample of everything.
-    pub(crate) fn sample(&mut self, reading: Reading<'_>) {
+    pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
         for entry in &mut self.entries {
-            let raw = reading.raw(entry.metric);
-            let threads = || match entry.metric {
-                Metric::Producer(producer, _) => reading
-                    .producers
-                    .get(producer.index())
-                    .map_or(1, |view| view.threads.len()),
-                _ => 1,
-            };
-            let value = entry.made.value(raw, threads, self.sample);
-            entry.series.push(value);
-            entry.value = value;
+            entry.probe.sample(reading, self.sample);
+            entry.series.push(entry.probe.value);
+        }
+        for probe in &mut self.probes {
+            probe.sample(reading, self.sample);
         }
         for (metric, sum) in &mut self.sums {
-            sum.push(reading.raw(*metric));
+            sum.push(metric.read(reading));
         }
     }
 
@@ -239,32 +308,48 @@ impl Sampler {
         self.entries.iter().map(|entry| entry.series.bytes()).sum()
     }
 
-    fn add(&mut self, metric: Metric, start: SimTime, config: &Config) -> SeriesId {
+    fn add(&mut self, metric: MetricId, start: SimTime, config: &Config) -> SeriesId {
         let id = SeriesId(self.entries.len() as u32);
         let series = Series::new(start, self.sample, self.buckets_max);
         self.entries.push(Entry {
-            metric,
-            made: Made::of(metric, config),
+            probe: Probe::new(metric, config),
             series,
-            value: None,
         });
         self.by_metric.insert(metric, id);
         id
     }
 }
 
-impl Made {
-    fn of(metric: Metric, config: &Config) -> Self {
-        match metric {
-            Metric::Producer(_, ProducerFigure::Own(OwnFigure::TrueWaitShare)) => {
-                Self::WaitShare { before: None }
-            }
-            _ if is_rate(metric) => Self::PerSecond(Lookback::new(config.sample)),
-            _ => Self::AsRead,
+impl Probe {
+    fn new(metric: MetricId, config: &Config) -> Self {
+        let made = match metric.definition().derivation {
+            Derivation::None => Made::AsRead,
+            Derivation::PerSecond => Made::PerSecond(Lookback::new(config.sample)),
+            Derivation::ThreadShare => Made::WaitShare { before: None },
+        };
+        Self {
+            metric,
+            made,
+            value: None,
         }
     }
 
-    /// The figure, from what was read one sample time after the last one.
+    fn sample(&mut self, reading: &Reading<'_>, interval: SimSpan) {
+        let threads = || match self.metric.subject {
+            Subject::Producer(producer) => reading
+                .producers
+                .get(producer.index())
+                .map_or(1, |view| view.threads.len()),
+            _ => 1,
+        };
+        self.value = self
+            .made
+            .value(self.metric.read(reading), threads, interval);
+    }
+}
+
+impl Made {
+    /// The metric, from what was read one sample time after the last one.
     fn value(
         &mut self,
         raw: Option<f64>,
@@ -306,28 +391,6 @@ impl Lookback {
     }
 }
 
-/// Whether a figure is the increase of a counter per second.
-const fn is_rate(metric: Metric) -> bool {
-    match metric {
-        Metric::Producer(_, ProducerFigure::Own(figure)) => {
-            matches!(figure, OwnFigure::LoopRate | OwnFigure::AckRate)
-        }
-        Metric::Broker(_, figure) => matches!(figure, BrokerFigure::AppendRate),
-        Metric::Group(_, figure) => matches!(figure, GroupFigure::ConsumeRate),
-        Metric::Topic(_, figure) => {
-            matches!(
-                figure,
-                TopicFigure::RecordsInRate | TopicFigure::BytesInRate
-            )
-        }
-        Metric::Partition(_, figure) => {
-            use PartitionFigure::{BytesInRate, RecordsInRate};
-            matches!(figure, RecordsInRate | BytesInRate)
-        }
-        _ => false,
-    }
-}
-
 /// What the first screen shows of a partition.
 fn shown_of(partition: TopicPartition) -> [Metric; 2] {
     let figures = [PartitionFigure::RecordsInRate, PartitionFigure::QueuedBytes];
@@ -337,30 +400,33 @@ fn shown_of(partition: TopicPartition) -> [Metric; 2] {
 /// Every metric of a producer's client, as far as a report lists them: of librdkafka's statistics
 /// those of the client, of the first brokers and of the topics that its loads produce to.
 pub fn client_metrics(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
+    reported(config, producer)
+        .into_iter()
+        .filter_map(MetricId::released)
+        .collect()
+}
+
+/// [`client_metrics`], including the metrics that [`Metric`] lacks.
+pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId> {
     let Some(configured) = config.producers.get(producer.index()) else {
         return Vec::new();
     };
     if configured.client.java().is_some() {
-        let all = ProducerMetric::ALL.iter();
-        return all
-            .map(|&metric| Metric::client(producer, metric))
-            .collect();
+        return Scope::Java.metrics(Subject::Producer(producer)).collect();
     }
-    let mut figures: Vec<_> = RdkafkaMetric::all().map(RdkafkaFigure::Client).collect();
+    let of = |scope: Scope, object| scope.metrics(Subject::Rdkafka(producer, object));
+    let mut metrics: Vec<_> = of(Scope::Rdkafka, Statistics::Client).collect();
     let brokers = config.brokers.len().min(REPORTED_BROKERS_MAX);
     for broker in (0..brokers).map(|broker| BrokerIndex(broker as u16)) {
-        figures.extend(RdkafkaBrokerMetric::all().map(|m| RdkafkaFigure::Broker(broker, m)));
+        metrics.extend(of(Scope::RdkafkaBroker, Statistics::Broker(broker)));
     }
     let mut topics: Vec<_> = configured.loads.iter().map(|load| load.topic).collect();
     topics.sort_unstable();
     topics.dedup();
     for topic in topics {
-        figures.extend(RdkafkaTopicMetric::all().map(|m| RdkafkaFigure::Topic(topic, m)));
+        metrics.extend(of(Scope::RdkafkaTopic, Statistics::Topic(topic)));
     }
-    let metrics = figures.into_iter();
     metrics
-        .map(|figure| Metric::Rdkafka(producer, figure))
-        .collect()
 }
 
 /// What the first screen shows.

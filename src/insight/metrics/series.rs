@@ -1,4 +1,4 @@
-//! One figure over a whole run, in bounded memory.
+//! One metric over a whole run, in bounded memory.
 //!
 //! A series is a row of buckets of equal length. Each keeps the smallest, largest, last and summed
 //! value of its samples and how many there were. When the row is full, neighbours merge pairwise
@@ -53,7 +53,7 @@ impl Bucket {
         (0 < self.count).then(|| self.sum / self.count as f64)
     }
 
-    /// Takes one more sample. A figure that is not a number counts as absent.
+    /// Takes one more sample. A metric that is not a number counts as absent.
     pub fn push(&mut self, value: Option<f64>) {
         let Some(value) = value.filter(|value| !value.is_nan()) else {
             return;
@@ -87,7 +87,7 @@ impl Default for Bucket {
     }
 }
 
-/// One figure over time.
+/// One metric over time.
 #[derive(Clone, Debug)]
 pub struct Series {
     /// Full pieces of [`CHUNK`] buckets each, never changed again until buckets merge.
@@ -126,7 +126,7 @@ impl Series {
         }
     }
 
-    /// The sample of one more interval; `None` where the figure does not exist then.
+    /// The sample of one more interval; `None` where the metric does not exist then.
     pub fn push(&mut self, value: Option<f64>) {
         self.total.push(value);
         if (self.next - self.first).is_multiple_of(self.stride) {
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn an_absent_figure_leaves_a_gap_and_no_value() {
+    fn an_absent_metric_leaves_a_gap_and_no_value() {
         let series = series(16, [Some(1.0), None, Some(f64::NAN)]);
         assert_eq!(series.total().count, 1);
         assert_eq!(series.last(), None);

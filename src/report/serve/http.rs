@@ -134,7 +134,7 @@ fn converse(mut client: &TcpStream, page: &Page) -> io::Result<()> {
 fn answer(bytes: &[u8], page: &Page) -> Option<String> {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
     let mut request = httparse::Request::new(&mut headers);
-    let refusal = |status| (status, format!("kdrill answers GET {PATH}\n"));
+    let refusal = |status| (status, format!("only GET {PATH} is supported\n"));
     let parsed = request.parse(bytes);
     let path = request.path.and_then(|path| path.split('?').next());
     let (status, body) = match parsed {

@@ -1,10 +1,11 @@
-//! What must hold.
+//! Lowers `[[expect]]`, and the keys that rehearsal conditions share with it.
 
 use crate::command::units::show_duration;
-use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, Harm, MetricCheck, Reduce, Window,
 };
+use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
+use crate::insight::metrics::pattern;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
@@ -21,28 +22,29 @@ const FORMS: [(&str, &[&str]); 4] = [
     (
         "metric",
         &[
-            "at", "from", "to", "reduce", "below", "above", "equals", "between",
+            "at", "from", "to", "reduce", "below", "above", "equals", "between", "across",
         ],
     ),
-    ("event", &["producer", "first-at", "within", "count"]),
+    (
+        "event",
+        &["producer", "message", "first-at", "within", "count"],
+    ),
     ("log", &["offsets"]),
     ("no", &[]),
 ];
 
 /// The `[[expect]]` tables.
-pub(super) fn expectations(
-    world: &mut World<'_>,
-    root: Fields<'_>,
-    config: &Config,
-) -> Vec<Expectation> {
+pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
     for fields in root.tables("expect") {
-        let Some(form) = form(world, &fields) else {
+        let Some(form) = form(world, &fields, &FORMS, &["name"]) else {
             continue;
         };
+        let mut options = Options::default();
         let found = match form {
-            "metric" => metric_check(world, &fields, config),
-            "event" => event_check(world, &fields),
+            "metric" => metric_check(world, &fields, config, &mut options),
+            "event" => event_check(world, &fields, &mut options)
+                .map(|(name, check)| (name, Check::Event(check))),
             "log" => log_check(world, &fields, config),
             _ => Some(no_check(&fields)),
         };
@@ -50,17 +52,31 @@ pub(super) fn expectations(
             continue;
         };
         let name = fields.text("name").map_or(sentence, str::to_owned);
-        list.push(Expectation { name, check });
+        list.push(Spec {
+            expectation: Expectation { name, check },
+            options,
+        });
     }
     list
 }
 
-/// Which form a table has; keys that do not go with it are problems.
-fn form(world: &mut World<'_>, fields: &Fields<'_>) -> Option<&'static str> {
-    let used: Vec<_> = FORMS.iter().filter(|(form, _)| fields.has(form)).collect();
+/// Which of `forms` a table uses. Reports keys that are neither its own nor `common`.
+pub(super) fn form(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    forms: &[(&'static str, &[&str])],
+    common: &[&str],
+) -> Option<&'static str> {
+    let forms = forms
+        .iter()
+        .filter(|(form, _)| fields.spec.field(form).is_some());
+    let used: Vec<_> = forms.clone().filter(|(form, _)| fields.has(form)).collect();
     let [(form, own)] = used[..] else {
-        let names: Vec<&str> = FORMS.iter().map(|(form, _)| *form).collect();
-        let problem = Problem::new("an expectation looks at exactly one thing");
+        let names: Vec<&str> = forms.map(|(form, _)| *form).collect();
+        let problem = Problem::new(format!(
+            "{} needs exactly one kind of check",
+            fields.spec.name
+        ));
         let label = format!("expected one of {}", listed(&names, "or"));
         world.problem(problem.at(fields.place, label));
         return None;
@@ -68,11 +84,11 @@ fn form(world: &mut World<'_>, fields: &Fields<'_>) -> Option<&'static str> {
     for entry in &fields.table.entries {
         let is_known = fields.spec.field(&entry.key).is_some();
         let key = entry.key.as_str();
-        if is_known && key != "name" && key != *form && !own.contains(&key) {
-            let problem = Problem::new(format!("`{key}` does not go with `{form}`"));
+        if is_known && !common.contains(&key) && key != *form && !own.contains(&key) {
+            let problem = Problem::new(format!("`{key}` cannot be used with `{form}`"));
             let label = match own {
-                [] => format!("`{form}` stands alone"),
-                own => format!("with `{form}` go {}", listed(own, "and")),
+                [] => format!("`{form}` takes no options"),
+                own => format!("`{form}` accepts {}", listed(own, "and")),
             };
             world.problem(problem.at(entry.key_place, label));
         }
@@ -84,14 +100,14 @@ fn metric_check(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     config: &Config,
+    options: &mut Options,
 ) -> Option<(String, Check)> {
     let path = fields.text("metric")?;
-    if let Err(problem) = metric::check(path, fields.place_of("metric"), config) {
-        world.problem(problem);
-    }
+    let selection = metric::select(world, fields, config, Across::All)?;
+    options.across = selection.across;
     let (window, when) = window(world, fields)?;
     let (bound, what) = bound(world, fields)?;
-    let sentence = format!("{path} {when} {what}");
+    let sentence = format!("{} {when} {what}", selection.description);
     Some((
         sentence,
         Check::Metric(MetricCheck {
@@ -110,8 +126,7 @@ fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)
             .into_iter()
             .find(|name| fields.has(name));
         if let Some(other) = others {
-            let problem =
-                Problem::new(format!("`at` is one moment: `{other}` does not go with it"));
+            let problem = Problem::new(format!("`{other}` cannot be used with `at`"));
             world.problem(
                 problem
                     .at(fields.place_of(other), "")
@@ -133,7 +148,7 @@ fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)
         end
     };
     if from > to {
-        let problem = Problem::new("`from` comes after `to`");
+        let problem = Problem::new("`from` is after `to`");
         world.problem(
             problem
                 .at(fields.place_of("from"), "")
@@ -158,7 +173,7 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
     let forms = ["below", "above", "equals", "between"];
     let used: Vec<&str> = forms.into_iter().filter(|form| fields.has(form)).collect();
     let [form] = used[..] else {
-        let problem = Problem::new("an expectation has exactly one bound");
+        let problem = Problem::new("`metric` needs exactly one bound");
         let label = format!("expected one of {}", listed(&forms, "or"));
         world.problem(problem.at(fields.place, label));
         return None;
@@ -171,12 +186,12 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
             .collect();
         let [low, high] = numbers[..] else {
             let problem = Problem::new("`between` takes two numbers");
-            world.problem(problem.at(fields.place_of("between"), "expected [a, b]"));
+            world.problem(problem.at(fields.place_of("between"), "expected [low, high]"));
             return None;
         };
         if low > high {
-            let problem = Problem::new("`between` is upside down");
-            world.problem(problem.at(fields.place_of("between"), "expected the smaller one first"));
+            let problem = Problem::new("the bounds of `between` are reversed");
+            world.problem(problem.at(fields.place_of("between"), "expected [low, high]"));
         }
         let shown = items
             .iter()
@@ -200,18 +215,35 @@ pub(super) fn bound(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Bound
     Some((bound, format!("{form} {shown}")))
 }
 
-fn event_check(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(String, Check)> {
+/// An event check and its generated name.
+pub(super) fn event_check(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    options: &mut Options,
+) -> Option<(String, EventCheck)> {
+    let has = |key| fields.spec.field(key).is_some() && fields.has(key);
     let name = fields.text("event")?;
     let event = event(world, name, fields)?;
     let mut sentence = name.to_owned();
     let producer = match fields.text("producer") {
         Some(name) => {
             append(&mut sentence, format_args!(" at {name}"));
-            Some(producer(world, name, fields)?)
+            let first = producer(world, name, fields)?;
+            options.producers = name.contains('*').then(|| name.to_owned());
+            options.producers.is_none().then_some(first)
         }
         None => None,
     };
-    let first_at = if fields.has("first-at") {
+    if has("message") {
+        let message = fields.text("message")?;
+        if message.is_empty() {
+            let problem = Problem::new("`message` is empty");
+            world.problem(problem.at(fields.place_of("message"), "omit it to match any message"));
+        }
+        append(&mut sentence, format_args!(" matching \"{message}\""));
+        options.message = Some(message.to_owned());
+    }
+    let first_at = if has("first-at") {
         let at = world.moment(fields, "first-at")?;
         let within = fields.duration("within").unwrap_or(SimSpan::ZERO);
         let at_words = show_duration(at.since(SimTime::ZERO));
@@ -232,54 +264,57 @@ fn event_check(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(String, Ch
     }
     Some((
         sentence,
-        Check::Event(EventCheck {
+        EventCheck {
             event,
             producer,
             first_at,
             at_least,
             at_most,
-        }),
+        },
     ))
 }
 
-pub(super) fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<EventKind> {
+fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<EventKind> {
     if let Some(class) = ErrorClass::from_name(name) {
         return Some(EventKind::Exception(class));
     }
-    let facts = FactKind::ALL.iter().map(|kind| kind.name());
-    if FactKind::from_name(name).is_some() {
+    if event_kinds().any(|kind| kind == name) {
         return Some(EventKind::Fact(name.to_owned()));
     }
-    let near = nearest(name, facts.clone().chain(ErrorClass::names()));
-    let problem = Problem::new(format!("there is no event `{name}`"));
-    let problem = problem.at(fields.place_of("event"), "no exception, no kind of event");
+    let near = nearest(name, event_kinds().chain(ErrorClass::names()));
+    let problem = Problem::new(format!("unknown event `{name}`"));
+    let problem = problem.at(
+        fields.place_of("event"),
+        "expected an exception or event kind",
+    );
     world.problem(match near {
         Some(_) => problem.maybe(near),
         None => problem.hint(format!(
-            "kinds of events are {}",
-            facts.collect::<Vec<_>>().join(", ")
+            "event kinds: {}",
+            event_kinds().collect::<Vec<_>>().join(", ")
         )),
     });
     None
 }
 
-pub(super) fn producer(
-    world: &mut World<'_>,
-    name: &str,
-    fields: &Fields<'_>,
-) -> Option<ProducerIndex> {
-    if let Some(at) = world.producers.iter().position(|known| known == name) {
+/// The first producer that matches a name or pattern.
+fn producer(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<ProducerIndex> {
+    if let Some(at) = world
+        .producers
+        .iter()
+        .position(|known| pattern::matches(name, known))
+    {
         return Some(ProducerIndex(at as u16));
     }
     let near = nearest(name, world.producers.iter().map(String::as_str));
-    let problem = Problem::new(format!("there is no producer `{name}`")).maybe(near);
+    let problem = Problem::new(format!("unknown producer `{name}`")).maybe(near);
     world
         .findings
         .problem(problem.at(fields.place_of("producer"), ""));
     None
 }
 
-pub(super) fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<u64>) {
+fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<u64>) {
     let Some(table) = fields.table("count") else {
         return (1, None);
     };
@@ -290,14 +325,14 @@ pub(super) fn count(world: &mut World<'_>, fields: &Fields<'_>) -> (u64, Option<
     match (table.whole::<u64>("exactly"), least, most) {
         (Some(n), None, None) => (n, Some(n)),
         (None, Some(least), Some(most)) if least > most => {
-            let problem = Problem::new("`at-least` is above `at-most`");
+            let problem = Problem::new("`at-least` is greater than `at-most`");
             world.problem(problem.at(table.place, ""));
             (least, None)
         }
         (None, least, most) if least.is_some() || most.is_some() => (least.unwrap_or(0), most),
         _ => {
-            let problem = Problem::new("`count` says how often in one way");
-            world.problem(problem.at(table.place, "expected at-least, at-most, or exactly alone"));
+            let problem = Problem::new("invalid `count`");
+            world.problem(problem.at(table.place, "use `exactly`, or `at-least` and/or `at-most`"));
             (1, None)
         }
     }
@@ -313,7 +348,7 @@ fn log_check(
     if names.partition(partition).is_none() {
         let known: Vec<String> = names.partitions().collect();
         let near = nearest(partition, known.iter().map(String::as_str));
-        let problem = Problem::new(format!("there is no partition `{partition}`"));
+        let problem = Problem::new(format!("unknown partition `{partition}`"));
         world.problem(
             problem
                 .at(fields.place_of("log"), "expected TOPIC-N")
@@ -321,7 +356,7 @@ fn log_check(
         );
     }
     if !fields.has("offsets") {
-        let problem = Problem::new("a log expectation has no `offsets`");
+        let problem = Problem::new("`log` requires `offsets`");
         let hint = "offsets = [\"40 trip-9001\"], or [] for an empty log";
         world.problem(problem.at(fields.place, "`offsets` is missing").hint(hint));
     }

@@ -1,21 +1,57 @@
-//! Paths of metrics in a scenario: `insight` knows which exist, this says it with a caret.
+//! The `metric` and `across` keys of expectations and conditions.
 
-use crate::insight::metrics::path;
+use crate::insight::expect::spec::Across;
+use crate::insight::metrics::{MetricId, pattern};
 use crate::scenario::problem::Problem;
-use crate::scenario::tree::Place;
+use crate::scenario::read::Fields;
 use crate::sim::config::Config;
 
-/// Checks a path.
-pub(super) fn check(written: &str, place: Place, config: &Config) -> Result<(), Problem> {
-    if written.split('.').next() == Some("txn") {
-        let title = "`txn` metrics are not yet in this version";
-        return Err(Problem::new(title).at(place, ""));
-    }
-    path::check(written, config).map_err(|problem| {
-        // Code stands between backticks in every message of a scenario.
-        let title = problem.message.replace('\'', "`");
-        Problem::new(title)
-            .at(place, "")
-            .maybe(problem.nearest.as_deref())
+use super::World;
+
+/// The metrics that a table names.
+pub(super) struct Selection {
+    pub(super) metrics: Vec<MetricId>,
+    pub(super) across: Across,
+    /// For generated names: `sum of producer.*.record-error-total`.
+    pub(super) description: String,
+}
+
+/// `default` applies to a wildcard without `across`.
+pub(super) fn select(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    config: &Config,
+    default: Across,
+) -> Option<Selection> {
+    let path = fields.text("metric")?;
+    let metrics = pattern::expand(path, config).unwrap_or_else(|error| {
+        let problem = Problem::new(error.message).at(fields.place_of("metric"), "");
+        world.problem(match error.nearest {
+            Some(nearest) => problem.maybe(Some(nearest.as_str())),
+            None => problem.hint("`kdrill metrics` lists all metrics"),
+        });
+        Vec::new()
+    });
+    let written = fields
+        .spec
+        .field("across")
+        .and_then(|_| fields.text("across"));
+    let (across, description) = if path.contains('*') {
+        let across = written.and_then(|it| it.parse().ok()).unwrap_or(default);
+        (across, format!("{across} of {path}"))
+    } else {
+        if written.is_some() {
+            let problem = Problem::new("`across` requires a `*` in `metric`");
+            world.problem(problem.at(
+                fields.place_of("across"),
+                "to combine samples, use `reduce`",
+            ));
+        }
+        (Across::default(), path.to_owned())
+    };
+    Some(Selection {
+        metrics,
+        across,
+        description,
     })
 }

@@ -26,9 +26,9 @@ mod values;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::insight::expect::expectation::Expectation;
+use crate::insight::expect::spec::Spec;
 use crate::kafka::version::KafkaVersion;
-use crate::rehearsal::plan::Plan;
+use crate::rehearsal::plan::{Plan, Predicates};
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
 };
@@ -53,8 +53,9 @@ pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 /// What a scenario lowers to.
 pub(crate) struct Lowered {
     pub(crate) setup: Setup,
-    pub(crate) expectations: Vec<Expectation>,
-    pub(crate) plan: Option<Plan>,
+    pub(crate) expectations: Vec<Spec>,
+    pub(crate) plan: Option<Arc<Plan>>,
+    pub(crate) predicates: Predicates,
 }
 
 /// What the parts of a scenario share while they are lowered.
@@ -76,6 +77,7 @@ struct World<'w> {
     key_bytes_left: usize,
     /// Payload samples that were read: loads share them.
     samples: Vec<values::ReadSample>,
+    predicates: Predicates,
 }
 
 /// Lowers a whole tree.
@@ -144,7 +146,8 @@ pub(crate) fn lower(
             initial_leaders: world.initial_leaders,
         },
         expectations,
-        plan,
+        plan: plan.map(Arc::new),
+        predicates: world.predicates,
     })
 }
 
@@ -168,6 +171,7 @@ impl<'w> World<'w> {
             entries_left: LOAD_ENTRIES_MAX,
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
+            predicates: Predicates::default(),
         }
     }
 
@@ -180,18 +184,18 @@ impl<'w> World<'w> {
         self.duration = scenario.duration("duration").unwrap_or(DURATION_MAX);
         let place = scenario.place_of("duration");
         if self.duration == SimSpan::ZERO {
-            self.problem(Problem::new("`duration` is nothing").at(place, "expected some time"));
+            self.problem(Problem::new("`duration` is zero").at(place, "must be greater than 0"));
         }
         if self.duration > DURATION_MAX {
             let days = DURATION_MAX.as_seconds() / 86_400.0;
-            let label = format!("a run takes at most {days} days");
+            let label = format!("the maximum is {days} days");
             self.problem(Problem::new("`duration` is too long").at(place, label));
         }
         let sample = scenario
             .duration("sample")
             .unwrap_or(SimSpan::from_millis(100));
         if sample < SAMPLE_MIN {
-            let label = "figures are sampled every 1ms at most";
+            let label = "the minimum is 1ms";
             let place = scenario.place_of("sample");
             self.problem(Problem::new("`sample` is too short").at(place, label));
             return SAMPLE_MIN;
@@ -202,7 +206,7 @@ impl<'w> World<'w> {
     /// Brokers are simulated from a younger line on than clients.
     fn broker_line(&mut self, scenario: &Fields<'_>) {
         if !self.kafka.is_supported_broker() {
-            let title = format!("brokers of {} cannot be simulated", self.kafka);
+            let title = format!("unsupported broker version {}", self.kafka);
             let (oldest, newest) = (KafkaVersion::OLDEST_BROKER, KafkaVersion::NEWEST);
             self.problem(
                 Problem::new(title)
@@ -210,9 +214,9 @@ impl<'w> World<'w> {
                         scenario.place_of("kafka"),
                         format!("expected {oldest} to {newest}"),
                     )
-                    .hint("an older client is a producer's `version`")
+                    .hint("for an older client, set `version` in [[producer]]")
                     .hint(
-                        "of older brokers, [cluster] knows moved-leader = \"unnamed\" (before 3.7)",
+                        "to mimic brokers before 3.7, set moved-leader = \"unnamed\" in [cluster]",
                     ),
             );
         }
@@ -224,7 +228,7 @@ impl<'w> World<'w> {
         if span > self.duration {
             let end = crate::command::units::show_duration(self.duration);
             self.problem(
-                Problem::new(format!("`{name}` comes after the end of the run"))
+                Problem::new(format!("`{name}` is after the end of the run"))
                     .at(fields.place_of(name), format!("the run ends at {end}")),
             );
             return None;
@@ -244,7 +248,7 @@ impl<'w> World<'w> {
         }
         if self.topics.len() >= 2 * TOPICS_MAX {
             self.problem(too_many(
-                "topic names, declared or not",
+                "topics, including undeclared ones",
                 2 * TOPICS_MAX,
                 place,
             ));
@@ -252,7 +256,7 @@ impl<'w> World<'w> {
         }
         let known = self.topics.iter().filter(|topic| topic.existing.is_some());
         let near = crate::text::strings::nearest(name, known.map(|topic| topic.name.as_str()));
-        let note = Problem::new(format!("the cluster has no topic `{name}`"))
+        let note = Problem::new(format!("topic `{name}` does not exist"))
             .at(place, waits)
             .maybe(near);
         self.findings.note(note);
@@ -272,7 +276,7 @@ impl<'w> World<'w> {
         let title = format!("more than {LOAD_ENTRIES_MAX} keys and sampled sizes");
         self.problem(
             Problem::new(title)
-                .at(place, format!("{count} more here"))
+                .at(place, format!("this adds {count}"))
                 .hint("use fewer keys, or fewer loads"),
         );
         self.entries_left = 0;
@@ -284,7 +288,7 @@ impl<'w> World<'w> {
         let left = self.key_bytes_left.checked_sub(bytes);
         if left.is_none() {
             let problem = Problem::new(format!(
-                "the keys of a scenario have at most {} MiB together",
+                "keys exceed the limit of {} MiB per scenario",
                 KEY_BYTES_MAX >> 20
             ));
             self.problem(
@@ -311,5 +315,5 @@ fn is_reserved(name: &str) -> bool {
 
 /// A problem about a limit over all of something.
 fn too_many(what: &str, most: usize, place: Place) -> Problem {
-    Problem::new(format!("too many {what}")).at(place, format!("a run has at most {most}"))
+    Problem::new(format!("too many {what}")).at(place, format!("the maximum is {most}"))
 }

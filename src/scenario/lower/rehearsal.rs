@@ -2,10 +2,9 @@
 
 use crate::command::units::show_duration;
 use crate::command::{self, Names};
-use crate::insight::expect::expectation::EventCheck;
-use crate::insight::metrics::path;
+use crate::insight::expect::spec::{Across, Options};
 use crate::rehearsal::plan::{
-    AlertRule, Condition, Goal, Objective, Plan, Requirement, Secrecy, StepRule, Sustained, Trigger,
+    AlertRule, Goal, Objective, Plan, Predicate, Requirement, Secrecy, StepRule, Sustained, Trigger,
 };
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::scenario::problem::Problem;
@@ -14,7 +13,7 @@ use crate::scenario::tree::{Node, Value};
 use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
-use crate::text::strings::{append, listed, nearest};
+use crate::text::strings::{append, nearest};
 
 use super::timeline::pointed_at;
 use super::{World, expect, metric};
@@ -23,9 +22,16 @@ use super::{World, expect, metric};
 const FORMS: [(&str, &[&str]); 3] = [
     (
         "metric",
-        &["below", "above", "equals", "between", "increase-over"],
+        &[
+            "below",
+            "above",
+            "equals",
+            "between",
+            "increase-over",
+            "across",
+        ],
     ),
-    ("event", &["producer", "count"]),
+    ("event", &["producer", "message", "count"]),
     ("alert", &[]),
 ];
 /// Keys that are no part of a condition.
@@ -88,7 +94,7 @@ fn lines(world: &mut World<'_>, nodes: &[Node], config: &Config) -> Vec<ScriptLi
         let mut line = match script::parse_line(line, number) {
             Ok(line) => line,
             Err(text) => {
-                world.problem(Problem::new("this is no line of a script").at(node.place, text));
+                world.problem(Problem::new("invalid script line").at(node.place, text));
                 continue;
             }
         };
@@ -109,8 +115,8 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
             continue;
         };
         if list.iter().any(|other| other.name == name) {
-            let problem = Problem::new(format!("there are two alerts `{name}`"));
-            world.problem(problem.at(fields.place_of("name"), "again here"));
+            let problem = Problem::new(format!("duplicate alert `{name}`"));
+            world.problem(problem.at(fields.place_of("name"), "already defined"));
         }
         if let Some(sustained) = sustained(world, &fields, (config, &[])) {
             list.push(AlertRule {
@@ -148,8 +154,8 @@ fn steps(world: &mut World<'_>, root: Fields<'_>, context: (&Config, &[&str])) -
             (None, _) => None,
         };
         if fields.has("before") && require.is_none() {
-            let problem = Problem::new("`before` needs something to be done");
-            let problem = problem.at(fields.place_of("before"), "no `require` here");
+            let problem = Problem::new("`before` needs `require`");
+            let problem = problem.at(fields.place_of("before"), "this step has no `require`");
             world.problem(problem);
         }
         let Some(when) = when else {
@@ -202,8 +208,8 @@ fn sustained(
     fields: &Fields<'_>,
     (config, alerts): (&Config, &[&str]),
 ) -> Option<Sustained> {
-    let (condition, mut words) = match form(world, fields)? {
-        "metric" => figure(world, fields, config)?,
+    let (predicate, mut words) = match expect::form(world, fields, &FORMS, &BESIDE)? {
+        "metric" => metric(world, fields, config)?,
         "event" => event(world, fields)?,
         _ => alert(world, fields, alerts)?,
     };
@@ -212,102 +218,65 @@ fn sustained(
         append(&mut words, format_args!(" for {}", show_duration(hold)));
     }
     Some(Sustained {
-        condition,
+        condition: world.predicates.insert(predicate),
         hold,
         words,
     })
 }
 
-/// Which form a condition has; keys that do not go with it are problems.
-fn form(world: &mut World<'_>, fields: &Fields<'_>) -> Option<&'static str> {
-    let known = |form: &&(&str, &[&str])| fields.spec.field(form.0).is_some();
-    let forms: Vec<_> = FORMS.iter().filter(known).collect();
-    let used: Vec<_> = forms.iter().filter(|(form, _)| fields.has(form)).collect();
-    let [(form, own)] = used[..] else {
-        let names: Vec<&str> = forms.iter().map(|(form, _)| *form).collect();
-        let problem = Problem::new("a condition looks at exactly one thing");
-        let label = format!("expected one of {}", listed(&names, "or"));
-        world.problem(problem.at(fields.place, label));
-        return None;
-    };
-    for entry in &fields.table.entries {
-        let key = entry.key.as_str();
-        let is_known = fields.spec.field(key).is_some();
-        if is_known && key != *form && !BESIDE.contains(&key) && !own.contains(&key) {
-            let problem = Problem::new(format!("`{key}` does not go with `{form}`"));
-            let label = match own {
-                [] => format!("`{form}` stands alone"),
-                own => format!("with `{form}` go {}", listed(own, "and")),
-            };
-            world.problem(problem.at(entry.key_place, label));
-        }
-    }
-    Some(form)
-}
-
-fn figure(
+fn metric(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     config: &Config,
-) -> Option<(Condition, String)> {
-    let written = fields.text("metric")?;
-    if let Err(problem) = metric::check(written, fields.place_of("metric"), config) {
-        world.problem(problem);
-    }
+) -> Option<(Predicate, String)> {
+    // As in Prometheus, an alert fires for any matching series.
+    let is_alert = fields.spec.name == "[[alert]]";
+    let default = if is_alert { Across::Any } else { Across::All };
+    let metric::Selection {
+        metrics,
+        across,
+        description,
+    } = metric::select(world, fields, config, default)?;
     let (bound, what) = expect::bound(world, fields)?;
     let growth = fields.duration("increase-over");
     let words = match growth {
-        Some(span) => format!("increase of {written} over {} {what}", show_duration(span)),
-        None => format!("{written} {what}"),
+        Some(span) => format!(
+            "increase of {description} over {} {what}",
+            show_duration(span)
+        ),
+        None => format!("{description} {what}"),
     };
-    let metric = path::parse(written, config).ok()?;
-    let condition = Condition::Figure {
-        metric,
-        bound,
-        growth,
-    };
-    Some((condition, words))
+    Some((
+        Predicate::Metric {
+            metrics,
+            across,
+            bound,
+            growth,
+        },
+        words,
+    ))
 }
 
-fn event(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Condition, String)> {
-    let name = fields.text("event")?;
-    let event = expect::event(world, name, fields)?;
-    let mut words = name.to_owned();
-    let producer = match fields.text("producer") {
-        Some(name) => {
-            append(&mut words, format_args!(" at {name}"));
-            Some(expect::producer(world, name, fields)?)
-        }
-        None => None,
-    };
-    let (at_least, at_most) = expect::count(world, fields);
-    match at_most {
-        Some(most) if most == at_least => append(&mut words, format_args!(", {most} times")),
-        Some(most) => append(&mut words, format_args!(", {at_least} to {most} times")),
-        None if at_least != 1 => append(&mut words, format_args!(", at least {at_least} times")),
-        None => {}
-    }
-    let check = EventCheck {
-        event,
-        producer,
-        first_at: None,
-        at_least,
-        at_most,
-    };
-    Some((Condition::Event(check), words))
+fn event(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, String)> {
+    let mut options = Options::default();
+    let (words, check) = expect::event_check(world, fields, &mut options)?;
+    Some((Predicate::Event(check, options), words))
 }
 
 fn alert(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     alerts: &[&str],
-) -> Option<(Condition, String)> {
+) -> Option<(Predicate, String)> {
     let name = fields.text("alert")?;
     if let Some(place) = alerts.iter().position(|known| *known == name) {
-        return Some((Condition::Alert(place), format!("alert {name} fires")));
+        return Some((Predicate::Alert(place), format!("alert {name} fires")));
     }
     let near = nearest(name, alerts.iter().copied());
-    let problem = Problem::new(format!("there is no alert `{name}`")).maybe(near);
-    world.problem(problem.at(fields.place_of("alert"), "not among [[alert]]"));
+    let problem = Problem::new(format!("unknown alert `{name}`")).maybe(near);
+    world.problem(problem.at(
+        fields.place_of("alert"),
+        "expected the name of an [[alert]]",
+    ));
     None
 }

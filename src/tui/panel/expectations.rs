@@ -1,4 +1,4 @@
-//! What must hold, and how it stands.
+//! The expectations pane.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

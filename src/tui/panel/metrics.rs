@@ -1,16 +1,14 @@
-//! All metrics of one client by their own names: what a monitoring system would scrape now.
+//! The current metrics of one producer: its client's, kdrill's own and its transactions'.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
-use crate::insight::metrics::metric::{Metric, ProducerFigure};
-use crate::insight::metrics::path;
-use crate::insight::metrics::sampler::client_metrics;
+use crate::insight::metrics::registry::Scope;
+use crate::insight::metrics::sampler::reported;
+use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::kafka::metric_name::MetricUnit;
-use crate::sim::Simulation;
-use crate::sim::view::RdkafkaFigure;
 use crate::text::number;
 use crate::tui::listing::{Listing, SortKey};
 use crate::tui::pane::Pane;
@@ -28,32 +26,40 @@ const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(
 #[derive(Debug)]
 pub struct Metrics<'a> {
     theme: &'a Theme,
-    figures: Vec<(String, String)>,
+    rows: Vec<(String, String)>,
 }
 
 impl<'a> Metrics<'a> {
     /// The metrics of the producer that the scene shows.
     pub fn read(scene: &'a Scene<'a>) -> Self {
         let simulation = scene.session.simulation();
-        let figures = scene.producer().map_or(Vec::new(), |producer| {
+        let rows = scene.producer().map_or(Vec::new(), |producer| {
             let config = simulation.config();
             let prefix = format!("producer.{}.", names::producer(config, producer));
-            client_metrics(config, producer)
-                .into_iter()
-                .filter_map(|metric| {
-                    let (value, unit) = now(simulation, metric)?;
-                    let path = path::show(metric, config);
+            let insight = scene.session.insight();
+            let reading = insight.reading(simulation);
+            let client = reported(config, producer).into_iter();
+            let client = client.map(|metric| (metric, metric.read(&reading)));
+            let transaction = Subject::transaction_of(producer, config).into_iter();
+            let own = Scope::Producer
+                .metrics(Subject::Producer(producer))
+                .chain(transaction.flat_map(|subject| Scope::Transaction.metrics(subject)))
+                .map(|metric| (metric, insight.value(metric, simulation)));
+            client
+                .chain(own)
+                .map(|(metric, value)| {
+                    let path = metric.path(config);
                     let name = path.strip_prefix(prefix.as_str()).unwrap_or(&path);
-                    Some((name.to_owned(), value, unit))
+                    (name.to_owned(), value, metric.definition().unit)
                 })
                 .collect()
         });
-        let places = scene.arranged(Pane::Fill, &figures, &SORT_KEYS, |(name, ..)| name.clone());
-        let shown = places.into_iter().map(|place| &figures[place]);
+        let places = scene.arranged(Pane::Fill, &rows, &SORT_KEYS, |(name, ..)| name.clone());
+        let shown = places.into_iter().map(|place| &rows[place]);
         Self {
             theme: scene.theme(),
-            figures: shown
-                .map(|(name, value, unit)| (name.clone(), figure(*value, *unit)))
+            rows: shown
+                .map(|(name, value, unit)| (name.clone(), formatted(*value, *unit)))
                 .collect(),
         }
     }
@@ -70,9 +76,7 @@ impl<'a> Metrics<'a> {
 
     /// Lines that all metrics take in this width.
     pub fn lines(&self, width: u16) -> usize {
-        self.figures
-            .len()
-            .div_ceil(usize::from(Self::columns(width)))
+        self.rows.len().div_ceil(usize::from(Self::columns(width)))
     }
 
     /// Draws them from line `first` on, column by column.
@@ -80,7 +84,7 @@ impl<'a> Metrics<'a> {
         let styles = self.theme.styles;
         let lines = self.lines(area.width);
         let cells = area.width / Self::columns(area.width);
-        for (place, (name, value)) in self.figures.iter().enumerate() {
+        for (place, (name, value)) in self.rows.iter().enumerate() {
             let (column, line) = (place / lines.max(1), place % lines.max(1));
             let Some(row) = line.checked_sub(usize::from(first)) else {
                 continue;
@@ -107,27 +111,8 @@ impl<'a> Metrics<'a> {
     }
 }
 
-/// A client's metric now, and its unit.
-fn now(simulation: &Simulation, metric: Metric) -> Option<(Option<f64>, MetricUnit)> {
-    match metric {
-        Metric::Producer(producer, ProducerFigure::Client(metric)) => {
-            Some((simulation.producer_metric(producer, metric), metric.unit()))
-        }
-        Metric::Rdkafka(producer, figure) => {
-            let unit = match figure {
-                RdkafkaFigure::Client(metric) => metric.unit(),
-                RdkafkaFigure::Broker(_, metric) => metric.unit(),
-                RdkafkaFigure::Topic(_, metric) => metric.unit(),
-                RdkafkaFigure::Partition(_, metric) => metric.unit(),
-            };
-            Some((simulation.rdkafka_figure(producer, figure), unit))
-        }
-        _ => None,
-    }
-}
-
 /// A metric's value with its unit.
-fn figure(value: Option<f64>, unit: MetricUnit) -> String {
+fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
     let Some(value) = value.filter(|value| !value.is_nan()) else {
         return "NaN".to_owned();
     };
@@ -143,15 +128,16 @@ fn figure(value: Option<f64>, unit: MetricUnit) -> String {
             } else {
                 2
             };
-            let whole = number::count(value.trunc().max(0.0) as u64);
+            let whole = number::count(value.abs() as u64);
+            let sign = if value < 0.0 { "-" } else { "" };
             let rest = if digits == 0 {
                 String::new()
             } else {
-                format!("{:.2}", value.fract())
+                format!("{:.2}", value.fract().abs())
                     .trim_start_matches('0')
                     .to_owned()
             };
-            format!("{whole}{rest} {}", unit.symbol())
+            format!("{sign}{whole}{rest} {}", unit.symbol())
                 .trim_end()
                 .to_owned()
         }

@@ -1,92 +1,99 @@
-//! Expectations about what happened, how often and when first.
+//! Expectations about how often an event occurs and when it first does.
 
-use super::{Decision, Outcome, if_over};
-use crate::insight::events::kind::kind_name;
+use super::{Decision, Outcome};
 use crate::insight::events::log::producer_of;
+use crate::insight::events::row::Event;
 use crate::insight::expect::expectation::{EventCheck, EventKind};
+use crate::insight::expect::spec::Options;
+use crate::insight::metrics::pattern;
+use crate::insight::names;
 use crate::sim::config::{Call, Config};
-use crate::sim::fact::{Exception, Fact, Stamped};
+use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
+use crate::text::number;
 
 /// What an expectation about events has seen.
 #[derive(Clone, Debug, Default)]
 pub(super) struct EventState {
     count: u64,
-    first: Option<SimTime>,
+    /// The times of the first and the last event.
+    span: Option<(SimTime, SimTime)>,
 }
 
 impl EventState {
-    /// Takes one fact; a decision when it decides.
-    pub(super) fn observe(
-        &mut self,
-        check: &EventCheck,
-        stamped: &Stamped,
-        config: &Config,
-    ) -> Option<Decision> {
-        if !is_event(check, &stamped.fact, config) {
-            return None;
-        }
+    /// Counts one matching event.
+    pub(super) fn record(&mut self, check: &EventCheck, at: SimTime) -> Outcome {
         self.count += 1;
-        let is_first = self.first.is_none();
-        let first = *self.first.get_or_insert(stamped.at);
-        let is_late_or_early = check.first_at.is_some_and(|(wanted, within)| {
+        let first = self.span.map_or(at, |(first, _)| first);
+        self.span = Some((first, at));
+        let is_mistimed = check.first_at.is_some_and(|(wanted, within)| {
             within < wanted.since(first) || within < first.since(wanted)
         });
-        if is_first && is_late_or_early {
-            return Some(self.decision(Outcome::Failed));
+        if is_mistimed || check.at_most.is_some_and(|most| most < self.count) {
+            Outcome::Failed
+        } else if check.at_least <= self.count && check.at_most.is_none() {
+            Outcome::Held
+        } else {
+            Outcome::Pending
         }
-        if check.at_most.is_some_and(|most| most < self.count) {
-            return Some(self.decision(Outcome::Failed));
-        }
-        let enough = check.at_least <= self.count && check.at_most.is_none();
-        enough.then(|| self.decision(Outcome::Held))
     }
 
-    /// Time has passed up to `now`; a decision when that decides.
-    pub(super) fn passed(&self, check: &EventCheck, now: SimTime) -> Option<Decision> {
+    /// Fails if the first event should have occurred by `now`.
+    pub(super) fn overdue(&self, check: &EventCheck, now: SimTime) -> Option<Decision> {
         let (wanted, within) = check.first_at?;
-        let is_late = self.first.is_none() && wanted + within < now;
-        is_late.then(|| self.decision(Outcome::Failed))
+        (self.count == 0 && wanted + within < now).then(|| Outcome::Failed.with(self.observed()))
     }
 
-    /// The run goes no further.
-    pub(super) fn finish(&self, check: &EventCheck, is_over: bool) -> Decision {
-        let is_missing = check.first_at.is_some() && self.first.is_none();
-        let held = check.at_least <= self.count && !is_missing;
-        if_over(
-            self.decision(if held { Outcome::Held } else { Outcome::Failed }),
-            is_over,
-        )
+    pub(super) fn finish(&self, check: &EventCheck) -> Decision {
+        let is_missing = check.first_at.is_some() && self.count == 0;
+        Outcome::of(check.at_least <= self.count && !is_missing).with(self.observed())
     }
 
-    /// What was seen so far, in words.
     pub(super) fn observed(&self) -> String {
-        match (self.count, self.first) {
-            (0, _) | (_, None) => "never".to_owned(),
-            (1, Some(first)) => format!("once, at {first}"),
-            (count, Some(first)) => format!("{count} times, first at {first}"),
-        }
-    }
-
-    fn decision(&self, outcome: Outcome) -> Decision {
-        Decision {
-            outcome,
-            observed: self.observed(),
+        match self.span {
+            None => "never".to_owned(),
+            Some((first, _)) if self.count == 1 => format!("once, at {first}"),
+            Some((first, last)) => {
+                let count = number::count(self.count);
+                format!("{count} times, first at {first}, last at {last}")
+            }
         }
     }
 }
 
 /// Whether `fact` is what `check` counts.
 pub fn is_event(check: &EventCheck, fact: &Fact, config: &Config) -> bool {
-    if check.producer.is_some() && check.producer != producer_of(fact) {
-        return false;
-    }
-    match &check.event {
-        EventKind::Fact(name) => kind_name(fact) == name,
-        EventKind::Exception(class) => {
-            exception_of(fact, config).is_some_and(|exception| exception.class.is_a(*class))
-        }
-    }
+    matches(check, &Options::default(), Event::Fact(fact), config)
+}
+
+/// Whether an event has the expected kind, producer and message.
+pub(crate) fn matches(
+    check: &EventCheck,
+    options: &Options,
+    event: Event<'_>,
+    config: &Config,
+) -> bool {
+    let fact = match event {
+        Event::Fact(fact) => Some(fact),
+        Event::Occurrence(_) => None,
+    };
+    let exception = || exception_of(fact?, config);
+    let producer = || producer_of(fact?);
+    let is_kind = match &check.event {
+        EventKind::Fact(name) => event.kind() == name,
+        EventKind::Exception(class) => exception().is_some_and(|it| it.class.is_a(*class)),
+    };
+    is_kind
+        && check
+            .producer
+            .is_none_or(|wanted| producer() == Some(wanted))
+        && options.producers.as_ref().is_none_or(|wanted| {
+            producer().is_some_and(|it| pattern::matches(wanted, names::producer(config, it)))
+        })
+        && options.message.as_ref().is_none_or(|wanted| {
+            exception().is_some_and(|it| pattern::contains(wanted, &it.text))
+                || pattern::contains(wanted, &event.text(config))
+        })
 }
 
 /// The exception that the application received by this fact. A refused `send()` of a script is

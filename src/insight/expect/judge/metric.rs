@@ -1,12 +1,13 @@
-//! Expectations about sampled figures.
+//! Expectations about sampled metrics.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::{Decision, Outcome};
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
-use crate::insight::metrics::path;
-use crate::insight::metrics::sampler::{Sampler, SeriesId};
+use crate::insight::expect::spec::Across;
+use crate::insight::metrics::pattern;
+use crate::insight::metrics::sampler::{Sampler, Watched};
 use crate::insight::metrics::series::Bucket;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
@@ -14,18 +15,32 @@ use crate::sim::time::{SimSpan, SimTime};
 /// Values that a 99th percentile keeps at most: exact for windows of 100 times as many samples.
 const TOP_VALUES_MAX: u64 = 1_000_000;
 
-/// What an expectation about a figure has seen.
+/// What a metric expectation has seen.
 #[derive(Clone, Debug)]
-pub(super) struct FigureState {
-    series: SeriesId,
-    sample: SimSpan,
+pub(super) struct MetricState {
+    window: Window,
+    bound: Bound,
+    across: Across,
+    interval: SimSpan,
+    /// At least one.
+    tracks: Vec<Track>,
+    /// Whether the last sample of the window has been taken.
+    is_closed: bool,
+}
+
+/// One series that is compared with the bound: a metric, or an aggregate of several.
+#[derive(Clone, Debug)]
+struct Track {
+    metrics: Vec<Watched>,
+    /// Says which match or aggregate of a wildcard this is.
+    label: Option<String>,
     seen: Bucket,
     /// The largest values, for the 99th percentile.
     top: BinaryHeap<Reverse<Ordered>>,
     top_max: usize,
 }
 
-/// A figure that can be ordered.
+/// A value that can be ordered.
 #[derive(Clone, Copy, Debug)]
 struct Ordered(f64);
 
@@ -49,17 +64,16 @@ impl Ord for Ordered {
     }
 }
 
-impl FigureState {
-    /// Asks for the series; in words why that is impossible.
+impl MetricState {
+    /// Starts sampling the metrics, or says why the path is invalid.
     pub(super) fn open(
         check: &MetricCheck,
+        across: Across,
         sampler: &mut Sampler,
         config: &Config,
     ) -> Result<Self, String> {
-        let metric = path::parse(&check.path, config).map_err(|problem| problem.to_string())?;
-        let series = sampler
-            .ask(metric, SimTime::ZERO, config)
-            .map_err(|_too_many| "too many figures are asked for".to_owned())?;
+        let metrics = pattern::expand(&check.path, config).map_err(|it| it.to_string())?;
+        let watched = sampler.watch(&metrics, config);
         let top_max = match check.window {
             Window::Reduced {
                 from,
@@ -71,51 +85,130 @@ impl FigureState {
             }
             _ => 0,
         };
-        Ok(Self {
-            series,
-            sample: config.sample,
+        let groups = across.groups(&watched).zip(&metrics);
+        let tracks = groups.map(|(group, metric)| Track {
+            metrics: group.to_vec(),
+            label: if across.is_aggregate() {
+                Some(format!("{across} of {} series", group.len()))
+            } else {
+                check.path.contains('*').then(|| metric.path(config))
+            },
             seen: Bucket::EMPTY,
             top: BinaryHeap::new(),
             top_max: top_max as usize,
+        });
+        Ok(Self {
+            window: check.window,
+            bound: check.bound,
+            across,
+            interval: config.sample,
+            tracks: tracks.collect(),
+            is_closed: false,
         })
     }
 
-    /// Takes the sample of `now`; a decision when it decides.
-    pub(super) fn sample(
-        &mut self,
-        check: &MetricCheck,
-        sampler: &Sampler,
-        now: SimTime,
-    ) -> Option<Decision> {
-        let next = now + self.sample;
-        match check.window {
-            Window::At(at) => {
-                if next <= at {
-                    return None;
-                }
-                let value = sampler.value(self.series);
-                Some(decision(check.bound, value, &format!("at {at}")))
+    /// Takes the sample of `now`. Returns a decision if there is one and it may have changed.
+    pub(super) fn sample(&mut self, sampler: &Sampler, now: SimTime) -> Option<Decision> {
+        if self.is_closed {
+            return None;
+        }
+        let (Window::At(end) | Window::Reduced { to: end, .. }) = self.window;
+        self.is_closed = end < now + self.interval;
+        let is_in_window = match self.window {
+            Window::At(_) => self.is_closed,
+            Window::Reduced { from, .. } => from <= now,
+        };
+        let reduce = self.reduce();
+        let mut is_changed = self.is_closed;
+        if is_in_window {
+            for track in &mut self.tracks {
+                let before = track.extreme(reduce);
+                let values = track.metrics.iter().map(|&it| sampler.watched(it));
+                track.take(self.across.combine(values));
+                is_changed |= track.extreme(reduce) != before;
             }
-            Window::Reduced { from, to, reduce } => {
-                if from <= now && now <= to {
-                    self.take(sampler.value(self.series));
-                }
-                if to < next {
-                    return Some(self.decided(check));
-                }
-                self.decided_early(check.bound, reduce)
-            }
+        }
+        let outcome = is_changed.then(|| self.outcome())?;
+        let until = self.is_closed.then_some(end);
+        (outcome != Outcome::Pending).then(|| outcome.with(self.observed(until)))
+    }
+
+    /// The run ends at `now`, possibly before the window does.
+    pub(super) fn finish(&self, now: SimTime) -> Decision {
+        let until = match self.window {
+            Window::Reduced { from, .. } if !self.is_closed && from <= now => now,
+            Window::At(end) | Window::Reduced { to: end, .. } => end,
+        };
+        self.outcome().with(self.observed(Some(until)))
+    }
+
+    const fn reduce(&self) -> Reduce {
+        match self.window {
+            Window::At(_) => Reduce::Last,
+            Window::Reduced { reduce, .. } => reduce,
         }
     }
 
-    /// The run goes no further, and the window is still open.
-    pub(super) fn finish(&self, check: &MetricCheck) -> Decision {
-        let mut decision = self.decided(check);
-        decision.outcome = Outcome::Inconclusive;
-        decision.observed = format!("the run ended first; so far: {}", decision.observed);
-        decision
+    fn holds(&self, track: &Track) -> bool {
+        track
+            .reduced(self.reduce())
+            .is_some_and(|value| self.bound.holds(value))
     }
 
+    fn outcome(&self) -> Outcome {
+        let outcomes = self.tracks.iter().map(|track| {
+            if self.is_closed {
+                Outcome::of(self.holds(track))
+            } else {
+                track.early_outcome(self.bound, self.reduce())
+            }
+        });
+        // One success decides `any`, and one failure decides the others.
+        let decisive = Outcome::of(self.across == Across::Any);
+        outcomes
+            .max_by_key(|&it| (it == decisive, it == Outcome::Pending))
+            .unwrap_or(Outcome::Failed)
+    }
+
+    /// Describes the samples up to `until`, which is `None` while more are to come. Of several
+    /// series it names the worst one, or the best one for `any`.
+    fn observed(&self, until: Option<SimTime>) -> String {
+        let sign = if self.across == Across::Any {
+            -1.0
+        } else {
+            1.0
+        };
+        let rank = |track: &&Track| {
+            let value = track.reduced(self.reduce());
+            Ordered(sign * value.map_or(f64::NEG_INFINITY, |value| margin(self.bound, value)))
+        };
+        let track = self
+            .tracks
+            .iter()
+            .min_by_key(rank)
+            .unwrap_or(&self.tracks[0]);
+        let value = match (track.reduced(self.reduce()), self.window) {
+            (None, _) => "no value".to_owned(),
+            (Some(value), Window::At(_)) => number(value),
+            (Some(value), _) => format!("{} {}", reduce_word(self.reduce()), number(value)),
+        };
+        let text = match (self.window, until) {
+            (Window::At(at), _) => format!("{value} at {at}"),
+            (Window::Reduced { from, .. }, Some(to)) => format!("{value} from {from} to {to}"),
+            (Window::Reduced { .. }, None) => format!("{value} so far"),
+        };
+        match (&track.label, self.tracks.len()) {
+            (None, _) => text,
+            (Some(label), 1) => format!("{label}: {text}"),
+            (Some(label), count) => {
+                let within = self.tracks.iter().filter(|it| self.holds(it)).count();
+                format!("{within} of {count} within the bound; {label}: {text}")
+            }
+        }
+    }
+}
+
+impl Track {
     fn take(&mut self, value: Option<f64>) {
         self.seen.push(value);
         if let Some(value) = value
@@ -147,48 +240,38 @@ impl FigureState {
         }
     }
 
-    fn decided(&self, check: &MetricCheck) -> Decision {
-        match check.window {
-            Window::At(at) => decision(check.bound, None, &format!("at {at}")),
-            Window::Reduced { from, to, reduce } => {
-                let what = format!("as {} from {from} to {to}", reduce_word(reduce));
-                decision(check.bound, self.reduced(reduce), &what)
-            }
+    /// The reduced value, if it can move in only one direction.
+    fn extreme(&self, reduce: Reduce) -> Option<f64> {
+        match reduce {
+            Reduce::Min | Reduce::Max => self.reduced(reduce),
+            _ => None,
         }
     }
 
-    /// What no later sample can change.
-    fn decided_early(&self, bound: Bound, reduce: Reduce) -> Option<Decision> {
-        let value = self.reduced(reduce)?;
-        let outcome = match (reduce, bound) {
+    /// The outcome if no later sample can change it.
+    fn early_outcome(&self, bound: Bound, reduce: Reduce) -> Outcome {
+        let Some(value) = self.extreme(reduce) else {
+            return Outcome::Pending;
+        };
+        match (reduce, bound) {
             (Reduce::Max, Bound::Below(limit)) if limit <= value => Outcome::Failed,
             (Reduce::Max, Bound::Between(_, limit)) if limit < value => Outcome::Failed,
             (Reduce::Min, Bound::Above(limit)) if value <= limit => Outcome::Failed,
             (Reduce::Min, Bound::Between(limit, _)) if value < limit => Outcome::Failed,
             (Reduce::Max, Bound::Above(limit)) if limit < value => Outcome::Held,
             (Reduce::Min, Bound::Below(limit)) if value < limit => Outcome::Held,
-            _ => return None,
-        };
-        let observed = format!("{} as {} so far", number(value), reduce_word(reduce));
-        Some(Decision { outcome, observed })
+            _ => Outcome::Pending,
+        }
     }
 }
 
-fn decision(bound: Bound, value: Option<f64>, what: &str) -> Decision {
-    let Some(value) = value else {
-        return Decision {
-            outcome: Outcome::Failed,
-            observed: format!("no value {what}"),
-        };
-    };
-    let outcome = if bound.holds(value) {
-        Outcome::Held
-    } else {
-        Outcome::Failed
-    };
-    Decision {
-        outcome,
-        observed: format!("{} {what}", number(value)),
+/// Orders values from the furthest outside a bound to the furthest inside it.
+fn margin(bound: Bound, value: f64) -> f64 {
+    match bound {
+        Bound::Below(limit) => limit - value,
+        Bound::Above(limit) => value - limit,
+        Bound::Equals(wanted) => -(value - wanted).abs(),
+        Bound::Between(low, high) => (value - low).min(high - value),
     }
 }
 
@@ -197,13 +280,13 @@ const fn reduce_word(reduce: Reduce) -> &'static str {
         Reduce::Min => "minimum",
         Reduce::Max => "maximum",
         Reduce::Mean => "mean",
-        Reduce::Last => "last sample",
+        Reduce::Last => "last value",
         Reduce::P99 => "99th percentile",
         Reduce::Sum => "sum",
     }
 }
 
-/// A figure for people: whole numbers whole, others with four decimals at most.
+/// A value for people: whole numbers whole, others with four decimals at most.
 pub(super) fn number(value: f64) -> String {
     if value.fract() == 0.0 && value.abs() < 1e15 {
         return format!("{value:.0}");

@@ -1,9 +1,8 @@
-//! What a scrape sees: all that is sampled, all that Kafka's own monitoring has, and the ledger.
+//! The content of `/metrics`: all sampled metrics, and those that the registry marks as served.
 
 use std::sync::Arc;
 
-use crate::insight::metrics::inventory;
-use crate::insight::metrics::metric::{BrokerFigure, Metric, PartitionFigure, ProducerFigure};
+use crate::insight::metrics::{MetricId, inventory};
 use crate::report::Measured;
 use crate::report::exposition::{Exposed, exposed};
 use crate::report::openmetrics::Families;
@@ -11,30 +10,34 @@ use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
-/// Figures that are read beside the sampled ones at most.
+/// The most metrics served in addition to the sampled ones.
 const UNSAMPLED_MAX: usize = 4_096;
 
 /// A run at one moment.
 #[derive(Debug)]
-pub(super) struct Figures {
+pub(super) struct Scrape {
     scenario: String,
     config: Arc<Config>,
     at: SimTime,
-    values: Vec<(Metric, f64)>,
+    values: Vec<(MetricId, f64)>,
     /// Whether [`UNSAMPLED_MAX`] left some out.
     is_limited: bool,
 }
 
-impl Figures {
+impl Scrape {
     /// Copies the numbers.
     pub(super) fn of(session: &Session) -> Self {
         let (insight, config) = (session.insight(), session.simulation().shared_config());
-        let sampled = insight.sampler().all().map(|(metric, _)| metric);
-        let mut unsampled = inventory::all(config)
-            .filter(|&metric| is_monitored(metric) && insight.series(metric).is_none());
+        let sampled = insight.sampler().tracked().map(|(metric, _)| metric);
+        // The limit drops added metrics before released ones.
+        let mut unsampled = inventory::select(config, |it| it.is_served && it.is_released)
+            .chain(inventory::select(config, |it| {
+                it.is_served && !it.is_released
+            }))
+            .filter(|&metric| insight.sampler().series_of(metric).is_none());
         let values = sampled
             .chain(unsampled.by_ref().take(UNSAMPLED_MAX))
-            .filter_map(|metric| Some((metric, insight.latest(metric, session.simulation())?)))
+            .filter_map(|metric| Some((metric, insight.value(metric, session.simulation())?)))
             .collect();
         Self {
             scenario: session.scenario().name.clone(),
@@ -45,7 +48,7 @@ impl Figures {
         }
     }
 
-    /// In Prometheus' text format, without moments: the scraper's clock counts.
+    /// In Prometheus' text format, without timestamps: the scraper's clock counts.
     pub(super) fn text(&self) -> String {
         let of_run = [
             ("kdrill_simulated_seconds", self.at.as_seconds()),
@@ -63,20 +66,4 @@ impl Figures {
         }
         families.text()
     }
-}
-
-/// Whether a figure is served although nobody asked for it.
-const fn is_monitored(metric: Metric) -> bool {
-    use PartitionFigure::{InSyncReplicas, LogEndOffset, LogStartOffset};
-    matches!(
-        metric,
-        Metric::Producer(_, ProducerFigure::Client(_))
-            | Metric::ProducerTopic(..)
-            | Metric::ProducerNode(..)
-            | Metric::Rdkafka(..)
-            | Metric::Member(..)
-            | Metric::Ledger(_)
-            | Metric::Broker(_, BrokerFigure::LeaderCount)
-            | Metric::Partition(_, InSyncReplicas | LogEndOffset | LogStartOffset)
-    )
 }

@@ -1,0 +1,90 @@
+//! Consumer group metrics.
+
+use super::{rate, value};
+use crate::insight::metrics::reading::Reading;
+use crate::insight::metrics::series::Bucket;
+use crate::kafka::metric_name::{ConsumerMetric, MetricKind};
+use crate::sim::ids::GroupIndex;
+use crate::sim::view::{ConsumerView, GroupPartitionView, GroupView};
+
+table! {
+    GROUP: GroupView;
+    /// A consumer group metric that kdrill measures itself.
+    released GroupFigure {
+        Lag "kdrill-lag" Records
+            "High watermark minus committed offset, summed over partitions."
+            => value(|_, it| Some(it.lag()? as f64));
+        LagMax "kdrill-lag-max" Records
+            "Largest lag of any partition."
+            => value(|_, it| {
+                Some(it.partitions.iter().filter_map(GroupPartitionView::lag).max()? as f64)
+            });
+        Unread "kdrill-unread" Records
+            "High watermark minus consumer position, summed over partitions."
+            => value(|_, it| {
+                let unread = it.partitions.iter().filter_map(GroupPartitionView::unread);
+                Some(unread.sum::<u64>() as f64)
+            });
+        Members "kdrill-members" Count
+            "Members known to the coordinator."
+            => value(|_, it| Some(it.members.into()));
+        IdleMembers "kdrill-idle-members" Count
+            "Members without assigned partitions."
+            => value(|_, it| Some(it.idle.into()));
+        Generation "kdrill-generation" Count
+            "Group generation; each rebalance adds one."
+            => value(|_, it| Some(it.generation.into()));
+        RecordsConsumed "kdrill-records-consumed" Records
+            "Total records returned by poll(), across members and restarts."
+            => value(|run, it| Some(sum(run, it, |member| member.totals.records)));
+        ConsumeRate "kdrill-consume-rate" RecordsPerSecond
+            "Records returned by poll() over the last second."
+            => rate(|run, it| Some(sum(run, it, |member| member.totals.records)));
+        BufferedRecords "kdrill-buffered-records" Records
+            "Records fetched but not yet returned by poll()."
+            => value(|run, it| Some(sum(run, it, |member| member.buffered_records)));
+        OutOfOrderReads "kdrill-out-of-order-reads" Records
+            "Records consumed after a later record with the same key (needs record history)."
+            => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.records as f64));
+        OutOfOrderKeys "kdrill-out-of-order-keys" Count
+            "Keys consumed out of order (needs record history)."
+            => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.keys as f64));
+    }
+    added {}
+}
+
+fn sum(run: &Reading<'_>, group: &GroupView, count: impl Fn(&ConsumerView) -> u64) -> f64 {
+    let members = run.consumers.iter().filter(|it| it.group == group.index);
+    members.map(count).sum::<u64>() as f64
+}
+
+/// A client metric over all members of a group.
+pub(super) fn combined(
+    run: &Reading<'_>,
+    group: GroupIndex,
+    metric: ConsumerMetric,
+) -> Option<f64> {
+    let mut values = Bucket::EMPTY;
+    for member in run.consumers.iter().filter(|it| it.group == group) {
+        values.push(run.simulation.consumer_metric(member.index, metric));
+    }
+    let mean = values.mean()?;
+    Some(match metric.kind() {
+        MetricKind::Avg => mean,
+        MetricKind::Max => values.max,
+        MetricKind::Gauge if metric.name().ends_with("-ago") => values.max,
+        MetricKind::Rate | MetricKind::Total | MetricKind::Ratio | MetricKind::Gauge => values.sum,
+    })
+}
+
+/// The prefix for the JMX group that a client metric belongs to.
+pub(super) fn prometheus_prefix(name: &str) -> &'static str {
+    let starts = |prefixes: &[&str]| prefixes.iter().any(|prefix| name.starts_with(prefix));
+    if starts(&["records-", "bytes-", "fetch-"]) {
+        "kafka_consumer_consumer_fetch_manager_metrics"
+    } else if starts(&["last-poll", "time-between-poll"]) {
+        "kafka_consumer_consumer_metrics"
+    } else {
+        "kafka_consumer_consumer_coordinator_metrics"
+    }
+}

@@ -1,0 +1,51 @@
+//! The record ledger's counts as metrics.
+
+use super::{Definition, MetricUnit, Scope};
+use crate::insight::ledger::{DuplicateCause, LedgerField};
+use crate::insight::metrics::subject::Subject;
+
+pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
+    let define = |field: LedgerField| {
+        let about = (field.name(), MetricUnit::Records, description(field));
+        Definition::new(scope, about, move |run, subject| {
+            let account = if let Subject::ProducerLedger(producer) = subject {
+                let sent = run.producers.get(producer.index())?.totals.records_sent;
+                run.ledger.account_of(producer, sent)
+            } else {
+                let sent = run.producers.iter().map(|it| it.totals.records_sent);
+                run.ledger.account(sent.sum())
+            };
+            Some(account.field(field) as f64)
+        })
+    };
+    LedgerField::ALL.map(define).into()
+}
+
+const fn description(field: LedgerField) -> &'static str {
+    match field {
+        LedgerField::Sent => "Records accepted by send().",
+        LedgerField::Acked => "Records acknowledged.",
+        LedgerField::AckedPresent => "Acknowledged records that are in the log.",
+        LedgerField::Failed => "Records whose callback reported an error.",
+        LedgerField::FailedPresent => "Failed records that are in the log.",
+        LedgerField::FailedAbsent => "Failed records that are not in the log.",
+        LedgerField::Refused => "Records dropped after send() refused them.",
+        LedgerField::Abandoned => "Records still pending when their process exited.",
+        LedgerField::AbandonedPresent => "Abandoned records that are in the log.",
+        LedgerField::AbandonedAbsent => "Abandoned records that are not in the log.",
+        LedgerField::UnderWay => "Records buffered or in flight.",
+        LedgerField::Unconfirmed => "Records sent with acks=0 and not seen in the log.",
+        LedgerField::LostAcknowledged => "Acknowledged records that were lost.",
+        LedgerField::Duplicated => "Duplicates in the log, excluding the first copy.",
+        LedgerField::DuplicatedBy(cause) => match cause {
+            DuplicateCause::Timeout => "Duplicates from retries after a request timeout.",
+            DuplicateCause::Disconnect => "Duplicates from retries after a disconnect.",
+            DuplicateCause::BrokerError => "Duplicates from retries after an error response.",
+            DuplicateCause::EpochBump => "Duplicates from retries after an epoch bump.",
+            DuplicateCause::StateExpired => "Duplicates from retries after producer state expired.",
+            DuplicateCause::Application => "Duplicates resent by the application.",
+            DuplicateCause::Unknown => "Duplicates with an unknown cause.",
+        },
+        LedgerField::Reordered => "Records written after a later record of the same producer.",
+    }
+}

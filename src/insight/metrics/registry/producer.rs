@@ -1,0 +1,119 @@
+//! Producer metrics that kdrill measures itself.
+
+use super::{Derivation, derived, millis, rate, served, value};
+use crate::sim::view::{ProducerView, ThreadState, ThreadView};
+
+table! {
+    PRODUCER: ProducerView;
+    /// A producer metric that kdrill measures itself.
+    released OwnFigure {
+        TrueWaitShare "true-wait-share" Ratio
+            "Share of application thread time spent waiting for buffer space since the last sample."
+            => derived(Derivation::ThreadShare, |_, it| {
+                Some(it.totals.true_wait.as_nanos() as f64)
+            });
+        TrueBufferpoolWaitRatio "true-bufferpool-wait-ratio" Ratio
+            "bufferpool-wait-ratio including waits that have not ended (Java only)."
+            => value(|run, it| run.simulation.true_wait_ratio(it.index));
+        OpenBytes "kdrill-open-bytes" Bytes
+            "Buffer memory in batches that still accept records."
+            => value(|_, it| Some(it.buffer.open_bytes as f64));
+        ReadyBytes "kdrill-ready-bytes" Bytes
+            "Buffer memory in batches waiting to be drained."
+            => value(|_, it| Some(it.buffer.ready_bytes as f64));
+        InFlightBytes "kdrill-in-flight-bytes" Bytes
+            "Buffer memory in batches in flight."
+            => value(|_, it| Some(it.buffer.in_flight_bytes as f64));
+        RetryingBytes "kdrill-retrying-bytes" Bytes
+            "Buffer memory in batches waiting for a retry."
+            => value(|_, it| Some(it.buffer.retrying_bytes as f64));
+        WrittenBytes "kdrill-written-bytes" Bytes
+            "Bytes written to buffered batches, excluding their unused capacity."
+            => value(|_, it| Some(it.buffer.written_bytes as f64));
+        Batches "kdrill-batches" Count
+            "Batches in the accumulator, including those in flight."
+            => value(|_, it| Some(it.buffer.batches.into()));
+        BufferedRecords "kdrill-buffered-records" Records
+            "Records in the accumulator or the librdkafka queue."
+            => value(|_, it| Some(it.queue.map_or(it.buffer.records, |q| q.messages) as f64));
+        OldestBatchAgeMs "kdrill-oldest-batch-age-ms" Milliseconds
+            "Age of the oldest buffered batch or message."
+            => value(|_, it| {
+                it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age).map(millis)
+            });
+        BlockedThreads "kdrill-blocked-threads" Count
+            "Application threads blocked by the client."
+            => value(|_, it| {
+                Some(sum(it, |thread| matches!(thread.state, ThreadState::Blocked { .. }).into()))
+            });
+        OutsideRecords "kdrill-outside-records" Records
+            "Records of open-loop loads that have arrived but not yet reached send()."
+            => value(|_, it| Some(sum(it, |thread| thread.outside)));
+        SpilledRecords "kdrill-spilled-records" Records
+            "Records in the application's spill queue."
+            => value(|_, it| Some(sum(it, |thread| thread.spilled)));
+        LoopRate "kdrill-loop-rate" RecordsPerSecond
+            "Records accepted by send() over the last second."
+            => rate(|_, it| Some(it.totals.records_sent as f64));
+        RateAsked "kdrill-rate-asked" RecordsPerSecond
+            "The application's target send rate."
+            => value(|_, it| Some(it.rate_asked));
+        AckRate "kdrill-ack-rate" RecordsPerSecond
+            "Records acknowledged over the last second."
+            => rate(|_, it| Some(it.totals.records_acked as f64));
+        RecordsSent "kdrill-records-sent" Records
+            "Total records accepted by send()."
+            => value(|_, it| Some(it.totals.records_sent as f64));
+        RecordsAcked "kdrill-records-acked" Records
+            "Total records acknowledged."
+            => value(|_, it| Some(it.totals.records_acked as f64));
+        RecordsFailed "kdrill-records-failed" Records
+            "Total records whose callback reported an error."
+            => value(|_, it| Some(it.totals.records_failed as f64));
+        Refusals "kdrill-refusals" Count
+            "Total send() calls refused; every attempt counts."
+            => value(|_, it| Some(it.totals.records_refused as f64));
+        QueueFull "kdrill-queue-full" Count
+            "Total produce() calls that failed with `_QUEUE_FULL` (librdkafka only)."
+            => value(|_, it| Some(it.queue?.full as f64));
+        InFlightMessages "kdrill-in-flight-messages" Records
+            "Messages in flight (librdkafka only)."
+            => value(|_, it| Some(it.queue?.in_flight as f64));
+        ReportedMessages "kdrill-reported-messages" Records
+            "Messages whose delivery report is waiting for poll() (librdkafka only)."
+            => value(|_, it| Some(it.queue?.reported as f64));
+        CrossRackBytes "kdrill-cross-rack-bytes" Bytes
+            "Total Produce request bytes sent to other racks, including retries; 0 without racks."
+            => value(|_, it| Some(it.totals.cross_rack_bytes as f64));
+    }
+    added {
+        "kdrill-ack-latency-p50-ms" Milliseconds
+            "Median send-to-ack latency of all batches."
+            => served(|run, it| run.latency.quantile_ms(it.index, 0.5));
+        "kdrill-ack-latency-p95-ms" Milliseconds
+            "95th percentile send-to-ack latency of all batches."
+            => served(|run, it| run.latency.quantile_ms(it.index, 0.95));
+        "kdrill-ack-latency-p99-ms" Milliseconds
+            "99th percentile send-to-ack latency of all batches."
+            => served(|run, it| run.latency.quantile_ms(it.index, 0.99));
+        "kdrill-ack-latency-p999-ms" Milliseconds
+            "99.9th percentile send-to-ack latency of all batches."
+            => served(|run, it| run.latency.quantile_ms(it.index, 0.999));
+        "kdrill-ack-latency-max-ms" Milliseconds
+            "Maximum send-to-ack latency of all batches."
+            => served(|run, it| run.latency.quantile_ms(it.index, 1.0));
+        "kdrill-ack-latency-recent-p50-ms" Milliseconds
+            "Median send-to-ack latency of batches in the last 5 to 10 s."
+            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.5));
+        "kdrill-ack-latency-recent-p95-ms" Milliseconds
+            "95th percentile send-to-ack latency of batches in the last 5 to 10 s."
+            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.95));
+        "kdrill-ack-latency-recent-p99-ms" Milliseconds
+            "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
+            => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.99));
+    }
+}
+
+fn sum(producer: &ProducerView, count: impl Fn(&ThreadView) -> u64) -> f64 {
+    producer.threads.iter().map(count).sum::<u64>() as f64
+}

@@ -1,0 +1,134 @@
+//! What a metric measures, and how paths and Prometheus labels name it.
+
+use crate::insight::names;
+use crate::sim::config::Config;
+use crate::sim::fact::Node;
+use crate::sim::ids::{
+    BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
+};
+use crate::text::strings::escaped;
+
+/// Exported series are in the order of these variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subject {
+    Producer(ProducerIndex),
+    JavaTopic(ProducerIndex, TopicIndex),
+    JavaNode(ProducerIndex, Node),
+    Broker(BrokerIndex),
+    Topic(TopicIndex),
+    Partition(TopicPartition),
+    GroupClient(GroupIndex),
+    Group(GroupIndex),
+    Member(ConsumerIndex),
+    Ledger,
+    ProducerLedger(ProducerIndex),
+    Rdkafka(ProducerIndex, Statistics),
+    /// A transactional ID, identified by the first producer that has it.
+    Transaction(ProducerIndex),
+}
+
+/// An object in librdkafka's statistics JSON.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Statistics {
+    Client,
+    Broker(BrokerIndex),
+    Topic(TopicIndex),
+    Partition(TopicPartition),
+}
+
+impl Subject {
+    /// The transactional ID of a producer, if it has one.
+    pub(crate) fn transaction_of(producer: ProducerIndex, config: &Config) -> Option<Self> {
+        let id = transactional_id(config, producer)?;
+        let mut earlier = (0..=producer.0).map(ProducerIndex);
+        earlier
+            .find(|&it| transactional_id(config, it) == Some(id))
+            .map(Self::Transaction)
+    }
+
+    /// The parts of a path before the metric name. A part may contain dots.
+    pub(crate) fn segments(self, config: &Config) -> Vec<String> {
+        let path = |parts: &[&str]| parts.iter().map(|part| escaped(part)).collect();
+        let name = |producer| names::producer(config, producer);
+        let topic = |topic| names::topic(config, topic);
+        match self {
+            Self::Producer(it) | Self::Rdkafka(it, Statistics::Client) => {
+                path(&["producer", name(it)])
+            }
+            Self::JavaTopic(it, index) | Self::Rdkafka(it, Statistics::Topic(index)) => {
+                path(&["producer", name(it), "topic", topic(index)])
+            }
+            Self::JavaNode(it, node) => {
+                path(&["producer", name(it), "node", &names::node(config, node)])
+            }
+            Self::Rdkafka(it, Statistics::Broker(broker)) => {
+                path(&["producer", name(it), "node", &names::broker(config, broker)])
+            }
+            Self::Rdkafka(it, Statistics::Partition(partition)) => {
+                let (topic, number) = (topic(partition.topic), partition.number.to_string());
+                path(&["producer", name(it), "topic", topic, &number])
+            }
+            Self::Broker(it) => path(&["broker", &names::broker(config, it)]),
+            Self::Topic(it) => path(&["topic", topic(it)]),
+            Self::Partition(it) => path(&["topic", topic(it.topic), &it.number.to_string()]),
+            Self::Group(it) | Self::GroupClient(it) => {
+                path(&["consumer", names::group(config, it)])
+            }
+            Self::Member(it) => {
+                let member = names::consumer(config, it);
+                let (group, number) = member.rsplit_once('/').unwrap_or(("?", "?"));
+                path(&["consumer", group, number])
+            }
+            Self::Ledger => path(&["ledger"]),
+            Self::ProducerLedger(it) => path(&["ledger", name(it)]),
+            Self::Transaction(it) => path(&["txn", transactional_id(config, it).unwrap_or("?")]),
+        }
+    }
+
+    /// Prometheus labels and their values.
+    pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
+        let producer = |it| ("producer", names::producer(config, it).to_owned());
+        let client = |it: ProducerIndex, more| {
+            let known = config.producers.get(it.index());
+            let id = known.map_or("?", |it| it.client.client_id()).to_owned();
+            [vec![("client_id", id), producer(it)], more].concat()
+        };
+        let topic = |it| ("topic", names::topic(config, it).to_owned());
+        let broker = |it| vec![("broker", names::broker(config, it))];
+        let partition =
+            |it: TopicPartition| vec![topic(it.topic), ("partition", it.number.to_string())];
+        match self {
+            Self::Producer(it) | Self::Rdkafka(it, Statistics::Client) => client(it, Vec::new()),
+            Self::JavaTopic(it, index) | Self::Rdkafka(it, Statistics::Topic(index)) => {
+                client(it, vec![topic(index)])
+            }
+            Self::JavaNode(it, node) => {
+                let node = format!("node-{}", names::node(config, node));
+                client(it, vec![("node_id", node)])
+            }
+            Self::Rdkafka(it, Statistics::Broker(index)) => client(it, broker(index)),
+            Self::Rdkafka(it, Statistics::Partition(name)) => client(it, partition(name)),
+            Self::Broker(it) => broker(it),
+            Self::Topic(it) => vec![topic(it)],
+            Self::Partition(it) => partition(it),
+            Self::Group(it) | Self::GroupClient(it) => {
+                vec![("group", names::group(config, it).to_owned())]
+            }
+            Self::Member(it) => vec![("member", names::consumer(config, it))],
+            Self::Ledger => Vec::new(),
+            Self::ProducerLedger(it) => vec![producer(it)],
+            Self::Transaction(it) => {
+                let id = transactional_id(config, it).unwrap_or("?");
+                vec![("transactional_id", id.to_owned())]
+            }
+        }
+    }
+}
+
+pub(super) fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
+    config
+        .producers
+        .get(producer.index())?
+        .client
+        .transactional_id()
+}
