@@ -124,7 +124,10 @@ impl Delivery<'_> {
         let is_idempotent = is_idempotent(self.client);
         // With one request in flight, the Java client mutes a partition until its batch completes.
         // librdkafka limits each connection, so a leader change can still reorder its records.
-        let is_serial = matches!(self.client, ClientConfig::Java(java) if java.max_in_flight == 1 && java.acks != Acks::None);
+        let is_serial = match self.client {
+            ClientConfig::Java(java) => java.max_in_flight == 1 && java.acks != Acks::None,
+            ClientConfig::Rdkafka(_) => false,
+        };
         let mut last_copy = BTreeMap::new();
         let (mut highest, mut highest_by_epoch) = (0, BTreeMap::new());
         let mut found = BTreeMap::new();
