@@ -7,6 +7,8 @@ pub(crate) mod import_options;
 pub mod keys;
 pub mod lint;
 pub mod recording;
+#[cfg(test)]
+mod reference;
 pub mod rehearse;
 pub mod scaffold;
 pub mod screenshot;
