@@ -1,13 +1,8 @@
 //! The cluster: brokers, their partitions, the controller and the group coordinators.
 //!
-//! [`Cluster`] answers messages and timers; nothing outside changes it. Request handling is in
-//! `handler`, the produce path in `produce`, requests of consumers in `consumers`, followers'
-//! fetches in `replication`, in-sync replicas in `isr`, taking office and following in
-//! `leadership`, processes that die and return in `life`, sessions in `controller`, who controls
-//! in `quorum`, elections in `election`, replicas that move in `reassign`, consumer groups in
-//! `coordinator`, transactions in `transaction`, quotas in `quotas`, old segments in `retention`,
-//! topics that get more partitions in `growth` and other settings in `configs`, topics that come
-//! and go in `creation` and `deletion`, settings of brokers in `dynamic`.
+//! [`Cluster`] routes messages and timers to four roles: `broker`, `controller`, the `group`
+//! coordinator and the `transaction` coordinator. The state of the last three is private to their
+//! modules.
 
 mod broker;
 mod controller;
@@ -119,7 +114,8 @@ impl Cluster {
         }
     }
 
-    /// A timer of the cluster ran out.
+    /// Handles an expired timer.
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
     pub fn on_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
         match event {
             Event::RequestHandled {
@@ -171,24 +167,29 @@ impl Cluster {
             } => {
                 self.on_shutdown_done(ctx, broker, incarnation);
             }
-            Event::CallHandled { .. }
-            | Event::FetchExpired(_)
-            | Event::GroupSession { .. }
-            | Event::GroupRebalance { .. } => self.on_consumer_timer(ctx, event),
-            Event::Loopback(_)
-            | Event::PeerCallExpired(_)
-            | Event::StateAppendExpired(_)
-            | Event::TransactionCompletion(_)
-            | Event::TransactionScan { .. }
-            | Event::TransactionTermination { .. }
-            | Event::VerifyAgain(_) => self.on_transaction_timer(ctx, event),
-            event => self.on_replica_timer(ctx, event),
-        }
-    }
-
-    /// The same, of what lies between brokers and the controller.
-    fn on_replica_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
-        match event {
+            
+            Event::CallHandled {
+                broker,
+                incarnation,
+                call,
+            } => self.on_call_handled(ctx, (broker, incarnation), call),
+            Event::FetchExpired(call) => self.on_fetch_expired(ctx, call),
+            Event::GroupSession { group, member } => self.on_group_session(ctx, group, member),
+            Event::GroupRebalance { group, turn } => self.on_group_rebalance(ctx, group, turn),
+            
+            Event::Loopback(message) => self.on_loopback(ctx, message),
+            Event::PeerCallExpired(call) => self.on_peer_call_expired(ctx, call),
+            Event::StateAppendExpired(append) => self.on_state_append_expired(ctx, append),
+            Event::TransactionCompletion(place) => self.go_on_completing(ctx, place),
+            Event::TransactionScan {
+                broker,
+                incarnation,
+            } => self.on_transaction_scan(ctx, (broker, incarnation)),
+            Event::VerifyAgain(request) => self.on_verify_again(ctx, request),
+            Event::TransactionTermination { place, tries } => {
+                self.on_termination(ctx, place, tries);
+            }
+            
             Event::AlterPartition {
                 broker,
                 incarnation,
@@ -219,7 +220,8 @@ impl Cluster {
             } => {
                 self.on_replication_quota(ctx, broker, incarnation);
             }
-            _ => {}
+            Event::Run { .. } | Event::Deliver(_) | Event::ConsumerTurn { .. } | Event::Command(_) | Event::ReplayFetch { .. } => unreachable!("dispatched by the simulation"),
         }
     }
+
 }

@@ -6,3 +6,5 @@ pub(super) mod network;
 pub(super) mod output;
 pub(super) mod queue;
 pub(super) mod rng;
+pub(super) mod pool;
+

@@ -6,6 +6,7 @@
 
 mod added;
 pub mod admin;
+mod commands;
 mod dispatch;
 pub mod files;
 mod group_views;

@@ -16,6 +16,7 @@ pub(super) mod reassign;
 use std::ops::Range;
 use std::sync::Arc;
 
+use crate::sim::config::Config;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
 use crate::sim::cluster::controller::election::{Election, Eligible, Retirement};
@@ -36,19 +37,42 @@ const NEXT_FENCING: SimSpan = SimSpan::from_millis(10);
 /// What the controller knows.
 #[derive(Clone, Debug)]
 pub struct Controller {
-    pub(super) image: Arc<Image>,
-    pub(super) last_heartbeat: Vec<SimTime>,
-    pub(super) leaving: Vec<bool>,
+    image: Arc<Image>,
+    last_heartbeat: Vec<SimTime>,
+    leaving: Vec<bool>,
     /// When sessions are looked at next.
-    pub(super) next_check: SimTime,
-    pub(super) producer_ids: Vec<Range<i64>>,
-    pub(super) blocks_given: i64,
+    next_check: SimTime,
+    producer_ids: Vec<Range<i64>>,
+    blocks_given: i64,
     /// The first producer id that is given away.
-    pub(super) first_producer_id: i64,
-    pub(super) eligible: Eligible,
+    first_producer_id: i64,
+    eligible: Eligible,
 }
 
 impl Controller {
+pub(super) fn new(config: &Config, first_check: SimSpan, image: Arc<Image>) -> Self {
+let brokers = config.brokers.len();
+Self { image, last_heartbeat: vec![SimTime::ZERO; brokers], leaving: vec![false; brokers], producer_ids: vec![0..0; brokers], next_check: SimTime::ZERO + first_check, blocks_given: 0, first_producer_id: config.transactions.next_producer_id, eligible: Eligible::of(config) }
+}
+
+/// Whether eligible leader replicas are tracked (KIP-966).
+pub(super) fn tracks_elr(&self) -> bool { self.eligible == Eligible::Tracked }
+
+/// Zero if the broker has no session.
+pub(super) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime { self.last_heartbeat[broker.index()] }
+
+pub(super) fn renew_session(&mut self, broker: BrokerIndex, now: SimTime) { self.last_heartbeat[broker.index()] = now; }
+
+pub(super) fn end_session(&mut self, broker: BrokerIndex) { self.last_heartbeat[broker.index()] = SimTime::ZERO; }
+
+/// The broker may neither lead nor join an ISR until it is unfenced again.
+pub(super) fn begin_controlled_shutdown(&mut self, broker: BrokerIndex) { self.leaving[broker.index()] = true; }
+
+pub(super) fn is_in_controlled_shutdown(&self, broker: BrokerIndex) -> bool { self.leaving[broker.index()] }
+
+/// The latest metadata, for a broker to keep.
+pub(super) fn shared_image(&self) -> Arc<Image> { Arc::clone(&self.image) }
+
     /// The latest metadata.
     pub fn image(&self) -> &Image {
         &self.image
@@ -120,10 +144,10 @@ impl Cluster {
         if !broker.is_serving() || !self.reaches_controller(ctx, at) {
             return;
         }
-        self.controller.last_heartbeat[at.index()] = ctx.now;
+        self.controller.renew_session(at, ctx.now);
         if self.controller.fencing(at) == Fencing::Fenced && broker.process == Process::Up {
             self.unfence(ctx, at);
-        } else if broker.process == Process::ShuttingDown && !self.controller.leaving[at.index()] {
+        } else if broker.process == Process::ShuttingDown && !self.controller.is_in_controlled_shutdown(at) {
             self.give_up_offices(ctx, at);
         } else if broker.image.version < self.controller.image.version {
             self.send_metadata(ctx, at);
@@ -140,7 +164,7 @@ impl Cluster {
         let stale: Vec<_> = (0..self.brokers.len() as u16)
             .map(BrokerIndex)
             .filter(|&b| can_fence && self.controller.fencing(b) == Fencing::Unfenced)
-            .filter(|&b| ctx.now.since(self.controller.last_heartbeat[b.index()]) > session)
+            .filter(|&b| ctx.now.since(self.controller.last_heartbeat(b)) > session)
             .collect();
         let next = if stale.len() > 1 {
             NEXT_FENCING
@@ -197,7 +221,7 @@ impl Cluster {
         self.controller.leaving[broker.index()] = false;
         for index in self.brokers[broker.index()].replica_of.clone() {
             if image.partition(index).leader.is_none() {
-                self.elect(&mut image, index, Election::Online);
+                self.controller.elect(&self.partitions, &mut image, index, Election::Online);
             }
         }
         ctx.fact(

@@ -8,48 +8,50 @@ mod tool;
 
 use std::collections::BTreeMap;
 
+use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
+use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::Assignor;
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
-use crate::sim::protocol::consumer::{CallId, Join, MemberId};
+use crate::sim::protocol::consumer::{CallId, Identity, Join, Joined, MemberId, MemberInfo};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
 
 /// One group.
 #[derive(Clone, Debug)]
 pub struct Group {
-    pub(super) state: GroupState,
-    pub(super) generation: i32,
+    state: GroupState,
+    generation: i32,
     /// In the order in which they came.
-    pub(super) members: Vec<Member>,
+    members: Vec<Member>,
     /// Names that were given to members which have not used them yet (KIP-394).
-    pub(super) pending: Vec<MemberId>,
-    pub(super) last_member: MemberId,
-    pub(super) leader: Option<MemberId>,
-    pub(super) assignor: Option<Assignor>,
+    pending: Vec<MemberId>,
+    last_member: MemberId,
+    leader: Option<MemberId>,
+    assignor: Option<Assignor>,
     /// The next offset to read of each partition.
-    pub(super) committed: BTreeMap<PartitionIndex, u64>,
+    committed: BTreeMap<PartitionIndex, u64>,
     /// Offsets of open transactions, by producer id.
-    pub(super) pending_offsets: BTreeMap<i64, PendingOffsets>,
+    pending_offsets: BTreeMap<i64, PendingOffsets>,
     /// Which rebalance timer counts.
-    pub(super) turn: u32,
-    pub(super) first_join: FirstJoin,
+    turn: u32,
+    first_join: FirstJoin,
     /// The broker that has the group loaded.
-    pub(super) host: Option<BrokerIndex>,
+    host: Option<BrokerIndex>,
 }
 
 /// Offsets that were committed in a transaction that is open.
 #[derive(Clone, Debug, Default)]
-pub(super) struct PendingOffsets {
-    pub(super) epoch: i16,
-    pub(super) offsets: Vec<(PartitionIndex, u64)>,
+struct PendingOffsets {
+    epoch: i16,
+    offsets: Vec<(PartitionIndex, u64)>,
 }
 
 /// Whether a rebalance is the first of an empty group, which waits for more members
 /// (`group.initial.rebalance.delay.ms`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FirstJoin {
+enum FirstJoin {
     No,
     /// How much longer it may wait, and whether somebody came since it last looked.
     Waiting {
@@ -60,24 +62,24 @@ pub(super) enum FirstJoin {
 
 /// Whether somebody came.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Came {
+enum Came {
     Nobody,
     Somebody,
 }
 
 /// One member.
 #[derive(Clone, Debug)]
-pub(super) struct Member {
-    pub(super) id: MemberId,
-    pub(super) consumer: ConsumerIndex,
+struct Member {
+    id: MemberId,
+    consumer: ConsumerIndex,
     /// What it said when it last joined.
-    pub(super) join: Join,
-    pub(super) last_seen: SimTime,
+    join: Join,
+    last_seen: SimTime,
     /// Its `JoinGroup` that waits for the others.
-    pub(super) joining: Option<CallId>,
+    joining: Option<CallId>,
     /// Its `SyncGroup` that waits for the leader.
-    pub(super) syncing: Option<CallId>,
-    pub(super) assignment: Vec<PartitionIndex>,
+    syncing: Option<CallId>,
+    assignment: Vec<PartitionIndex>,
 }
 
 impl Group {
@@ -98,28 +100,83 @@ impl Group {
         }
     }
 
-    pub(super) fn member_mut(&mut self, id: MemberId) -> Option<&mut Member> {
+    /// The producer epoch of a transaction's uncommitted offsets.
+pub(super) fn pending_epoch(&self, producer_id: i64) -> Option<i16> { Some(self.pending_offsets.get(&producer_id)?.epoch) }
+
+/// Adds offsets to an open transaction, replacing those of another epoch.
+pub(super) fn add_pending_offsets(&mut self, (producer_id, epoch): ProducerIdAndEpoch, offsets: Vec<(PartitionIndex, u64)>) {
+let pending = self.pending_offsets.entry(producer_id).or_default();
+if pending.epoch != epoch { (pending.epoch, pending.offsets) = (epoch, Vec::new()); }
+pending.offsets.extend(offsets);
+}
+
+/// Commits or discards a transaction's offsets.
+pub(super) fn end_transaction(&mut self, producer_id: i64, result: TransactionResult) {
+if let Some(pending) = self.pending_offsets.remove(&producer_id) && result == TransactionResult::Commit { self.committed.extend(pending.offsets); }
+}
+
+/// Drops the offsets of a deleted topic.
+pub(super) fn remove_topic(&mut self, topic: TopicIndex) {
+let stays = |index: &PartitionIndex| index.name().topic != topic;
+self.committed.retain(|index, _| stays(index));
+for pending in self.pending_offsets.values_mut() { pending.offsets.retain(|(index, _)| stays(index)); }
+}
+
+    /// What a member learns of the present generation.
+    fn generation_for(&self, member: MemberId) -> Joined {
+        let info = |member: &Member| MemberInfo {
+            member: member.id,
+            consumer: member.consumer,
+            topics: member.join.topics.clone(),
+            owned: member.join.owned.clone(),
+        };
+        let is_leader = self.leader == Some(member);
+        let is_new = self.state == GroupState::CompletingRebalance;
+        Joined {
+            member,
+            generation: self.generation,
+            assignor: self.assignor.unwrap_or_else(|| self.choose_assignor()),
+            members: if is_leader && is_new {
+                self.members.iter().map(info).collect()
+            } else {
+                Vec::new()
+            },
+        }
+    }
+
+    /// The error for an unknown member or an outdated generation.
+    fn validate(&self, identity: Identity) -> Option<ErrorCode> {
+        if self.member(identity.member).is_none() {
+            Some(ErrorCode::UnknownMemberId)
+        } else if identity.generation != self.generation {
+            Some(ErrorCode::IllegalGeneration)
+        } else {
+            None
+        }
+    }
+
+fn member_mut(&mut self, id: MemberId) -> Option<&mut Member> {
         self.members.iter_mut().find(|member| member.id == id)
     }
 
-    pub(super) fn member(&self, id: MemberId) -> Option<&Member> {
+    fn member(&self, id: MemberId) -> Option<&Member> {
         self.members.iter().find(|member| member.id == id)
     }
 
     /// Whether everybody has joined.
-    pub(super) fn is_complete(&self) -> bool {
+    fn is_complete(&self) -> bool {
         self.members.iter().all(|member| member.joining.is_some())
     }
 
     /// The longest time that a member may take to come back to `poll()`.
-    pub(super) fn rebalance_timeout(&self) -> SimSpan {
+    fn rebalance_timeout(&self) -> SimSpan {
         let timeouts = self.members.iter().map(|member| member.join.rebalance);
         timeouts.max().unwrap_or(SimSpan::ZERO)
     }
 
     /// The assignor that everybody supports and most prefer; the first of the table when they
     /// agree on none, which Kafka refuses with `INCONSISTENT_GROUP_PROTOCOL`.
-    pub(super) fn choose_assignor(&self) -> Assignor {
+    fn choose_assignor(&self) -> Assignor {
         let supported = |assignor: &Assignor| {
             let mut members = self.members.iter();
             members.all(|member| member.join.assignors.contains(assignor))
@@ -140,7 +197,7 @@ impl Group {
     }
 
     /// Members that are in the group and read nothing.
-    pub(super) fn idle(&self) -> u32 {
+    fn idle(&self) -> u32 {
         let is_idle = |member: &&Member| member.assignment.is_empty();
         self.members.iter().filter(is_idle).count() as u32
     }

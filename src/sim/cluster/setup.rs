@@ -82,7 +82,7 @@ impl Cluster {
         let quorum = Quorum::new(&config.controllers, brokers.len(), config.seed);
         quorum.schedule(queue);
         Self {
-            controller: controller(config, &brokers, image),
+            controller: Controller::new(config, session_check_period(&brokers), image),
             fetchers: fetchers(&partitions, brokers.len()),
             brokers,
             partitions,
@@ -109,7 +109,7 @@ impl Cluster {
         self.quotas.make_room(producers);
         self.topics.resize(topics, Arc::default());
         Arc::make_mut(&mut self.topic_configs).resize(topics, Level::new());
-        let image = Arc::make_mut(&mut self.controller.image);
+        let image = Arc::make_mut(&mut self.controller.image());
         image.topics.resize(topics, TopicImage::default());
     }
 }
@@ -122,19 +122,6 @@ fn own_configs(topic: &TopicConfig) -> Level {
         .collect()
 }
 
-fn controller(config: &Config, brokers: &[Broker], image: Arc<Image>) -> Controller {
-    let count = brokers.len();
-    Controller {
-        image,
-        last_heartbeat: vec![SimTime::ZERO; count],
-        leaving: vec![false; count],
-        producer_ids: vec![0..0; count],
-        next_check: SimTime::ZERO + session_check_period(brokers),
-        blocks_given: 0,
-        first_producer_id: config.transactions.next_producer_id,
-        eligible: Eligible::of(config),
-    }
-}
 
 fn new_brokers(config: &Config, image: &Arc<Image>) -> Vec<Broker> {
     let clients = (config.producers.len(), config.consumers.len());

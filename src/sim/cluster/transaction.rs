@@ -232,24 +232,6 @@ impl Cluster {
         self.look_at_marker_waits(ctx, index);
     }
 
-    /// A timer of coordinators, or of those who talk to them, ran out.
-    pub(super) fn on_transaction_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
-        match event {
-            Event::Loopback(message) => self.on_loopback(ctx, message),
-            Event::PeerCallExpired(call) => self.on_peer_call_expired(ctx, call),
-            Event::StateAppendExpired(append) => self.on_state_append_expired(ctx, append),
-            Event::TransactionCompletion(place) => self.go_on_completing(ctx, place),
-            Event::TransactionScan {
-                broker,
-                incarnation,
-            } => self.on_transaction_scan(ctx, (broker, incarnation)),
-            Event::VerifyAgain(request) => self.on_verify_again(ctx, request),
-            Event::TransactionTermination { place, tries } => {
-                self.on_termination(ctx, place, tries);
-            }
-            _ => {}
-        }
-    }
 
     /// Who leads the partition of `__transaction_state` that an id belongs to, if anybody does.
     pub fn transaction_leader(&self, transactional_id: &str) -> Option<BrokerIndex> {

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{Assignor, FetchSettings, OffsetReset, TopicCreation};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
@@ -233,18 +234,14 @@ pub struct MemberInfo {
 /// All calls under way.
 #[derive(Clone, Debug, Default)]
 pub struct Calls {
-    slots: Vec<(u32, Option<Call>)>,
-    free: Vec<u32>,
+    slots: Pool<(u32, Option<Call>)>,
 }
 
 impl Calls {
     /// A new call.
     pub fn open(&mut self, wire: Wire, ask: Ask) -> CallId {
-        let slot = self.free.pop().unwrap_or_else(|| {
-            self.slots.push((0, None));
-            self.slots.len() as u32 - 1
-        });
-        let (uses, call) = &mut self.slots[slot as usize];
+        let slot = self.slots.acquire(Default::default);
+        let (uses, call) = &mut self.slots[slot];
         *uses += 1;
         *call = Some(Call {
             wire,
@@ -256,25 +253,25 @@ impl Calls {
 
     /// The call, while it is under way.
     pub fn get(&self, id: CallId) -> Option<&Call> {
-        let (uses, call) = &self.slots[id.slot as usize];
+        let (uses, call) = &self.slots[id.slot];
         call.as_ref().filter(|_| *uses == id.uses)
     }
 
     /// The call, to write its answer.
     pub fn get_mut(&mut self, id: CallId) -> Option<&mut Call> {
-        let (uses, call) = &mut self.slots[id.slot as usize];
+        let (uses, call) = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
     }
 
     /// Ends a call: gives it back if it was under way.
     pub fn take(&mut self, id: CallId) -> Option<Call> {
-        let (uses, call) = &mut self.slots[id.slot as usize];
+        let (uses, call) = &mut self.slots[id.slot];
         if *uses != id.uses {
             return None;
         }
         let taken = call.take();
         if taken.is_some() {
-            self.free.push(id.slot);
+            self.slots.release(id.slot);
         }
         taken
     }
@@ -282,6 +279,6 @@ impl Calls {
     /// Calls under way: a leak shows here.
     #[cfg(test)]
     pub fn live(&self) -> usize {
-        self.slots.len() - self.free.len()
+        self.slots.in_use()
     }
 }

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
@@ -117,8 +118,7 @@ pub struct Part {
 /// All requests under way.
 #[derive(Clone, Debug, Default)]
 pub struct Requests {
-    slots: Vec<Request>,
-    free: Vec<u32>,
+    slots: Pool<Request>,
 }
 
 impl Requests {
@@ -130,8 +130,8 @@ impl Requests {
         api: ApiKey,
         now: SimTime,
     ) -> RequestId {
-        let slot = self.free.pop().unwrap_or_else(|| self.grow());
-        let request = &mut self.slots[slot as usize];
+        let slot = self.slots.acquire(Self::blank);
+        let request = &mut self.slots[slot];
         request.parts.clear();
         request.topics.clear();
         (request.image, request.transaction) = (None, None);
@@ -150,13 +150,13 @@ impl Requests {
     /// The request.
     #[inline]
     pub fn get(&self, id: RequestId) -> &Request {
-        &self.slots[id.slot as usize]
+        &self.slots[id.slot]
     }
 
     /// The request, to write its answer or its size.
     #[inline]
     pub fn get_mut(&mut self, id: RequestId) -> &mut Request {
-        &mut self.slots[id.slot as usize]
+        &mut self.slots[id.slot]
     }
 
     /// Whether somebody still holds this very request.
@@ -183,23 +183,23 @@ impl Requests {
         );
         request.holders -= 1;
         if request.holders == 0 {
-            self.free.push(id.slot);
+            self.slots.release(id.slot);
         }
     }
 
     /// Requests that somebody holds: a leak shows here.
     #[cfg(test)]
     pub fn live(&self) -> usize {
-        self.slots.len() - self.free.len()
+        self.slots.in_use()
     }
 
-    fn grow(&mut self) -> u32 {
+    fn blank() -> Request {
         let nobody = Channel {
             producer: ProducerIndex(0),
             slot: 0,
             generation: 0,
         };
-        self.slots.push(Request {
+        Request {
             channel: nobody,
             broker: BrokerIndex(0),
             api: ApiKey::Produce,
@@ -220,7 +220,6 @@ impl Requests {
             transaction: None,
             holders: 0,
             uses: 0,
-        });
-        self.slots.len() as u32 - 1
+        }
     }
 }

@@ -25,7 +25,7 @@ impl Simulation {
         self.check_admin_at(self.now, command)
     }
 
-    fn check_admin_at(&self, at: SimTime, command: &Command) -> Result<(), String> {
+    pub(super) fn check_admin_at(&self, at: SimTime, command: &Command) -> Result<(), String> {
         let (cluster, config) = (&self.cluster, &*self.config);
         if !cluster.is_controlled_at((at, &self.network)) {
             return Err(NO_CONTROLLER.to_owned());
@@ -42,20 +42,6 @@ impl Simulation {
         }
     }
 
-    /// Carries such a command out.
-    pub(super) fn administer(&mut self, at: SimTime, command: &Command) -> Result<(), String> {
-        self.check_admin_at(at, command)?;
-        let (mut ctx, cluster, _) = self.split(at);
-        match command {
-            Command::SetBroker { broker, changes } => {
-                cluster.set_broker(&mut ctx, *broker, changes);
-            }
-            Command::CreateTopic(new) => cluster.create_topic(&mut ctx, new),
-            Command::DeleteTopic(name, _) => cluster.delete_topic(&mut ctx, name),
-            _ => {}
-        }
-        Ok(())
-    }
 
     /// The dynamic configuration of a broker, or the default of the cluster.
     pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {

@@ -45,7 +45,7 @@ impl Simulation {
                 let (mut ctx, consumers) = self.split_consumers(at);
                 consumers[consumer.index()].on_turn(&mut ctx, turn);
             }
-            Event::Command(number) => self.obey(at, number),
+            Event::Command(number) => self.run_action(at, number),
             Event::ReplayFetch { producer, load } => self.replay(at, producer, load),
             timer => {
                 let (mut ctx, cluster, _) = self.split(at);
@@ -142,219 +142,16 @@ impl Simulation {
         self.queue.push(arrives, Rank::broker(broker), event);
     }
 
-    #[cold]
-    fn obey(&mut self, at: SimTime, number: u32) {
-        self.barriers.pop_front();
-        match Action::clone(&self.actions[number as usize]) {
-            Action::Command(command) => self.apply_command(at, command),
-        }
-    }
 
-    fn apply_command(&mut self, at: SimTime, command: Command) {
-        let command = self.aimed(Arc::new(command));
-        let outcome = self.carry_out(at, &command);
-        let outcome = outcome.and_then(|()| self.show(at, &command));
-        if outcome.is_ok() {
-            for key in command.unsimulated_keys(&self.config) {
-                self.outbox.occurrence(
-                    at,
-                    Rank::CONTROLLER,
-                    Occurrence::ConfigNotSimulated(key.clone()),
-                );
-            }
-        }
-        let (mut ctx, ..) = self.split(at);
-        let fact = match outcome {
-            Ok(None) => Fact::CommandApplied(command),
-            Ok(Some(shown)) => shown,
-            Err(reason) => Fact::CommandRefused { command, reason },
-        };
-        ctx.fact(Rank::CONTROLLER, fact);
-    }
 
-    /// The command with what only this moment knows: who coordinates an id.
-    fn aimed(&self, command: Arc<Command>) -> Arc<Command> {
-        let Command::KillCoordinator(kill) = &*command else {
-            return command;
-        };
-        let found = self.cluster.transaction_leader(&kill.transactional_id);
-        let kill = kill.clone();
-        Arc::new(Command::KillCoordinator(CoordinatorKill { found, ..kill }))
-    }
 
-    /// What a tool shows that was asked by the timeline.
-    fn show(&self, at: SimTime, command: &Command) -> Result<Option<Fact>, Cow<'static, str>> {
-        let Command::Inquire(Inquiry::Transactions(inquiry)) = command else {
-            return Ok(None);
-        };
-        let here = (&*self.config, at);
-        let answer = self.cluster.transactions_answer(inquiry, here)?;
-        Ok(Some(Fact::TransactionsShown {
-            inquiry: inquiry.clone(),
-            answer: Arc::new(answer),
-        }))
-    }
 
-    fn carry_out(&mut self, at: SimTime, command: &Arc<Command>) -> Result<(), Cow<'static, str>> {
-        match **command {
-            Command::Link(a, b, fault) => Ok(self.change_links(at, (a, b), fault)?),
-            Command::AddPartitions { topic, partitions } => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.add_partitions(&mut ctx, topic, partitions)
-            }
-            Command::PlacePartitions {
-                topic,
-                ref replicas,
-            } => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.place_partitions(&mut ctx, topic, replicas)
-            }
-            Command::ElectLeaders {
-                election,
-                partition,
-            } => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.run_election(&mut ctx, election, partition)
-            }
-            Command::Reassign(ref reassign) => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.on_reassign(&mut ctx, reassign)
-            }
-            Command::AbortTransaction(ref abort) => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.abort_transaction(&mut ctx, abort)
-            }
-            Command::ForceTerminate(ref transactional_id) => {
-                let (mut ctx, cluster, _) = self.split(at);
-                cluster.force_terminate(&mut ctx, transactional_id)
-            }
-            Command::ResetOffsets(ref reset) => {
-                let config = Arc::clone(&self.config);
-                self.split(at).1.reset_offsets(&config, reset)
-            }
-            Command::DeleteOffsets { group, ref scope } => {
-                self.split(at).1.delete_offsets(group, scope)
-            }
-            Command::DeleteGroup(group) => self.split(at).1.delete_group(group),
-            Command::CloneProducer { original, clone } => {
-                self.start_clone(at, original, clone);
-                Ok(())
-            }
-            Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..) => {
-                Ok(self.administer(at, command)?)
-            }
-            _ => Ok(self.carry_out_fault(at, command)?),
-        }
-    }
 
-    fn carry_out_fault(&mut self, at: SimTime, command: &Command) -> Result<(), &'static str> {
-        match *command {
-            Command::Consumer(consumer, fault) => {
-                let (mut ctx, consumers) = self.split_consumers(at);
-                return consumers[consumer.index()].on_fault(&mut ctx, fault);
-            }
-            Command::Group(group, fault) => return self.change_group(at, group, fault),
-            Command::SetConsumerRate {
-                group,
-                micro_records_per_second,
-            } => return self.set_group_rate(at, group, micro_records_per_second),
-            _ => {}
-        }
-        let (mut ctx, cluster, producers) = self.split(at);
-        match command {
-            Command::Broker(broker, fault) => cluster.on_fault(&mut ctx, *broker, *fault),
-            Command::KillCoordinator(kill) => {
-                let found = kill.found.ok_or("nobody coordinates this id now")?;
-                let lose_tail_records = kill.lose_tail_records;
-                cluster.on_fault(&mut ctx, found, BrokerFault::Kill { lose_tail_records })
-            }
-            Command::SwallowResponses { broker, count } => {
-                cluster.swallow(*broker, *count);
-                Ok(())
-            }
-            Command::Inject {
-                error,
-                partition,
-                count,
-            } => {
-                let partition = cluster
-                    .find(*partition)
-                    .ok_or("there is no such partition yet")?;
-                cluster.inject(partition, *error, *count);
-                Ok(())
-            }
-            Command::Producer(producer, fault) => {
-                producers[producer.index()].on_fault(&mut ctx, *fault)
-            }
-            Command::SetClient {
-                producer,
-                key,
-                value,
-            } => {
-                producers[producer.index()].set_client(&mut ctx, (key, value))?;
-                if key == "client.id" {
-                    cluster.name_client(*producer, value);
-                }
-                Ok(())
-            }
-            Command::SetRate {
-                producer,
-                micro_records_per_second,
-            } => producers[producer.index()].set_rate(&mut ctx, *micro_records_per_second),
-            Command::SetQuota {
-                entity,
-                producer_byte_rate,
-            } => {
-                cluster.set_quota(entity, *producer_byte_rate);
-                Ok(())
-            }
-            Command::SetTopic { topic, changes } => cluster.set_topic(&mut ctx, *topic, changes),
-            // Everything else was carried out above.
-            _ => Ok(()),
-        }
-    }
 
-    /// The same befalls every member of a group; refused only if nothing could be done to any.
-    fn change_group(
-        &mut self,
-        at: SimTime,
-        group: GroupIndex,
-        fault: ConsumerFault,
-    ) -> Result<(), &'static str> {
-        self.each_member(at, group, |consumer, ctx| consumer.on_fault(ctx, fault))
-    }
 
-    /// Every member of a group processes that many records from now on.
-    fn set_group_rate(
-        &mut self,
-        at: SimTime,
-        group: GroupIndex,
-        micro_records_per_second: u64,
-    ) -> Result<(), &'static str> {
-        self.each_member(at, group, |consumer, ctx| {
-            consumer.set_rate(ctx, micro_records_per_second)
-        })
-    }
 
-    fn each_member(
-        &mut self,
-        at: SimTime,
-        group: GroupIndex,
-        mut act: impl FnMut(&mut Consumer, &mut Context<'_>) -> Result<(), &'static str>,
-    ) -> Result<(), &'static str> {
-        let config = Arc::clone(&self.config);
-        let (mut ctx, consumers) = self.split_consumers(at);
-        let mut outcome = Err("the group has no members");
-        for (consumer, of) in consumers.iter_mut().zip(&config.consumers) {
-            if of.group == group {
-                let this = act(consumer, &mut ctx);
-                outcome = if outcome.is_ok() { outcome } else { this };
-            }
-        }
-        outcome
-    }
 
-    fn change_links(
+    pub(super) fn change_links(
         &mut self,
         at: SimTime,
         (a, b): (Peer, Peer),

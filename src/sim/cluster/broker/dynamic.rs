@@ -104,7 +104,7 @@ impl Cluster {
         changes: &[(String, Option<String>)],
     ) -> Result<(), String> {
         broker.map_or(Ok(()), |broker| self.check_answers(broker))?;
-        let is_tracked = self.controller.eligible == Eligible::Tracked;
+        let is_tracked = self.controller.tracks_elr();
         for (_, value) in changes
             .iter()
             .filter(|(key, _)| is_tracked && key == MIN_ISR)
@@ -146,7 +146,7 @@ impl Cluster {
                     .unclean_leader_election = may;
             }
         }
-        self.publish(ctx, (*self.controller.image).clone());
+        self.publish(ctx, self.controller.image().clone());
     }
 
     /// A broker has the latest metadata: so it has the latest configuration, and so have the
@@ -170,7 +170,7 @@ impl Cluster {
         for (topic, partitions) in (0..).map(TopicIndex).zip(&self.topics) {
             let settings = self.settings_over(config, topic, &defaults);
             for &index in partitions.iter() {
-                if self.controller.image.partition(index).leader == Some(at) {
+                if self.controller.image().partition(index).leader == Some(at) {
                     self.partitions[index.index()].settings = settings.clone();
                 }
             }

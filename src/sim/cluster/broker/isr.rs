@@ -188,7 +188,7 @@ impl Cluster {
         for replica in &partition.replicas {
             let has_caught_up = replica.known_end_offset.is_some_and(|end| end >= needed);
             let is_alive = broker.image.unfenced[replica.broker.index()]
-                && !self.controller.leaving[replica.broker.index()];
+                && !self.controller.is_in_controlled_shutdown(replica.broker);
             let is_wanted = has_caught_up && is_alive && !partition.is_leaving(replica.broker);
             if is_wanted && !isr.contains(&replica.broker) {
                 isr.push(replica.broker);
@@ -232,15 +232,15 @@ impl Cluster {
         }
         let mut image: Option<Image> = None;
         for proposal in &broker.isr_requests.sent {
-            let current = image.as_ref().unwrap_or(&self.controller.image);
+            let current = image.as_ref().unwrap_or(self.controller.image());
             if !self.may_be_isr(current, at, proposal) {
                 continue;
             }
-            let image = image.get_or_insert_with(|| (*self.controller.image).clone());
+            let image = image.get_or_insert_with(|| self.controller.image().clone());
             let state = &mut image.partitions[proposal.partition.index()];
             let was = std::mem::replace(&mut state.isr, proposal.isr.clone());
             state.recovery = Recovery::Recovered;
-            self.track_eligible(image, proposal.partition, &was);
+            self.controller.track_eligible(&self.partitions, image, proposal.partition, &was);
             self.complete_reassignment(image, proposal.partition);
         }
         let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);
@@ -265,7 +265,7 @@ impl Cluster {
             && state.epoch == proposal.leader_epoch
             && joins.all(|broker| {
                 self.controller.fencing(broker) == Fencing::Unfenced
-                    && !self.controller.leaving[broker.index()]
+                    && !self.controller.is_in_controlled_shutdown(broker)
             })
     }
 
@@ -287,7 +287,7 @@ impl Cluster {
             if partition.serving != Some((at, proposal.leader_epoch)) {
                 continue;
             }
-            let state = self.controller.image.partition(index);
+            let state = self.controller.image().partition(index);
             partition.pending_isr = None;
             if state.leader == Some(at) && state.epoch == proposal.leader_epoch {
                 partition.isr.clone_from(&state.isr);

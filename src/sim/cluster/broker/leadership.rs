@@ -25,11 +25,11 @@ impl Cluster {
         incarnation: u32,
     ) {
         let broker = &mut self.brokers[at.index()];
-        let is_current = broker.image.version == self.controller.image.version;
+        let is_current = broker.image.version == self.controller.image().version;
         if broker.incarnation != incarnation || is_current || !broker.is_serving() {
             return;
         }
-        broker.image = self.controller.image.clone();
+        broker.image = self.controller.shared_image();
         self.apply_configs(ctx.config, at);
         self.apply_leaders(ctx, at);
         self.apply_followers(ctx, at);

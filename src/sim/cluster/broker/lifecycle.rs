@@ -212,8 +212,8 @@ impl Cluster {
 
     /// The controller lets a broker shut down: others lead what it led.
     pub(crate) fn give_up_offices(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
-        self.controller.leaving[at.index()] = true;
-        let mut image = (*self.controller.image).clone();
+        self.controller.begin_controlled_shutdown(at);
+        let mut image = self.controller.image().clone();
         self.retire(&mut image, at, Retirement::Clean);
         self.publish(ctx, image);
         let broker = &self.brokers[at.index()];
@@ -244,7 +244,7 @@ impl Cluster {
         self.end_process(ctx, at);
         self.brokers[at.index()].last_end = LastEnd::Clean;
         // A clean shutdown leaves no session behind that a restart would have to wait for.
-        self.controller.last_heartbeat[at.index()] = SimTime::ZERO;
+        self.controller.end_session(at);
         if is_controlled {
             self.fence(ctx, at);
         }
@@ -296,7 +296,7 @@ impl Cluster {
         self.quorum.starts(at, ready);
         let session = SimSpan::from_millis(settings.broker_session_timeout_ms);
         let heartbeat = SimSpan::from_millis(settings.broker_heartbeat_interval_ms.max(1));
-        let last = self.controller.last_heartbeat[at.index()];
+        let last = self.controller.last_heartbeat(at);
         let is_known = self.controller.fencing(at) == Fencing::Unfenced || last > SimTime::ZERO;
         let mut registered = ready;
         // It asks again every heartbeat interval.
@@ -324,7 +324,7 @@ impl Cluster {
         }
         let settings = broker.settings.controller;
         let session = SimSpan::from_millis(settings.broker_session_timeout_ms);
-        let last = self.controller.last_heartbeat[at.index()];
+        let last = self.controller.last_heartbeat(at);
         let is_known = self.controller.fencing(at) == Fencing::Unfenced;
         if !self.is_controlled(ctx) || is_known && ctx.now < last + session {
             // Nobody takes it, or another controller that believes in its earlier process.
@@ -342,7 +342,7 @@ impl Cluster {
         let broker = &mut self.brokers[at.index()];
         broker.process = Process::Up;
         let lag_time = broker.settings.replication.lag_time_max_ms;
-        self.controller.last_heartbeat[at.index()] = ctx.now;
+        self.controller.renew_session(at, ctx.now);
         let isr_check = ctx.now + SimSpan::from_millis((lag_time / 2).max(1));
         let (heartbeat, expiration) = (
             Event::Heartbeat {
@@ -361,7 +361,7 @@ impl Cluster {
             schedule_scan(ctx.queue, broker, ctx.now);
         }
         self.register(ctx, at);
-        self.brokers[at.index()].image = self.controller.image.clone();
+        self.brokers[at.index()].image = self.controller.shared_image();
         self.unfence(ctx, at);
         self.delete_replicas(at);
         let partitions = self.brokers[at.index()].replica_of.clone();
@@ -377,7 +377,7 @@ impl Cluster {
         if !crashed && self.controller.fencing(at) == Fencing::Fenced {
             return;
         }
-        let mut image = (*self.controller.image).clone();
+        let mut image = self.controller.image().clone();
         image.unfenced[at.index()] = false;
         let why = if crashed {
             Retirement::AfterCrash

@@ -40,10 +40,7 @@ impl Cluster {
         Arc::make_mut(&mut self.topic_configs)[topic.index()].clear();
         let stays = |index: &PartitionIndex| index.name().topic != topic;
         for group in &mut self.groups {
-            group.committed.retain(|index, _| stays(index));
-            for pending in group.pending_offsets.values_mut() {
-                pending.offsets.retain(|(index, _)| stays(index));
-            }
+            group.remove_topic(topic);
         }
         self.publish(ctx, image);
     }

@@ -8,6 +8,8 @@
 
 use std::borrow::Cow;
 
+use crate::sim::log::partition::Partition;
+use crate::sim::cluster::Controller;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
@@ -65,37 +67,17 @@ pub(crate) enum Retirement {
     AfterCrash,
 }
 
-impl Cluster {
-    /// Removes a broker from ISRs and moves its leaders.
-    pub(crate) fn retire(&self, image: &mut Image, broker: BrokerIndex, why: Retirement) {
-        for index in self.brokers[broker.index()].replica_of.clone() {
-            let state = &mut image.partitions[index.index()];
-            let was = state.isr.clone();
-            let is_tracked = self.controller.eligible == Eligible::Tracked;
-            if is_tracked || state.isr.len() > 1 {
-                state.isr.retain(|&member| member != broker);
-            }
-            self.track_eligible(image, index, &was);
-            let state = &mut image.partitions[index.index()];
-            if why == Retirement::AfterCrash && is_tracked {
-                state.elr.retain(|&member| member != broker);
-            }
-            if state.leader == Some(broker) {
-                self.elect(image, index, Election::Online);
-            }
-        }
-    }
-
+impl Controller {
     /// The ISR changed from `was`: below `min.insync.replicas` whoever left it stays eligible.
     pub(crate) fn track_eligible(
-        &self,
+        &self, partitions: &[Partition],
         image: &mut Image,
         index: PartitionIndex,
         was: &[BrokerIndex],
     ) {
-        let min_isr = self.partitions[index.index()].effective_min_isr();
+        let min_isr = partitions[index.index()].effective_min_isr();
         let state = &mut image.partitions[index.index()];
-        if self.controller.eligible == Eligible::Untracked || state.isr.len() >= min_isr {
+        if self.eligible == Eligible::Untracked || state.isr.len() >= min_isr {
             state.elr.clear();
             return;
         }
@@ -109,8 +91,8 @@ impl Cluster {
     }
 
     /// Elects a leader, or none. Whether one was found.
-    pub(crate) fn elect(&self, image: &mut Image, index: PartitionIndex, kind: Election) -> bool {
-        let found = self.candidate(image, index, kind);
+    pub(crate) fn elect(&self, partitions: &[Partition], image: &mut Image, index: PartitionIndex, kind: Election) -> bool {
+        let found = self.candidate(partitions, image, index, kind);
         let state = &mut image.partitions[index.index()];
         let before = state.leader;
         match found {
@@ -128,7 +110,7 @@ impl Cluster {
         state.leader = found.map(|(leader, _)| leader);
         if state.leader.is_some() {
             state.last_known_leader = None;
-        } else if before.is_some() && self.controller.eligible == Eligible::Tracked {
+        } else if before.is_some() && self.tracks_elr() {
             state.last_known_leader = before;
         }
         if state.leader != before {
@@ -139,16 +121,16 @@ impl Cluster {
 
     /// Who would lead; [`Recovery::Recovering`] if records may be lost by it.
     pub(crate) fn candidate(
-        &self,
+        &self, partitions: &[Partition],
         image: &Image,
         index: PartitionIndex,
         kind: Election,
     ) -> Option<(BrokerIndex, Recovery)> {
-        let partition = &self.partitions[index.index()];
+        let partition = &partitions[index.index()];
         let state = image.partition(index);
         let replicas = || partition.assignment();
         let may_lead =
-            |b: BrokerIndex| image.unfenced[b.index()] && !self.controller.leaving[b.index()];
+            |b: BrokerIndex| image.unfenced[b.index()] && !self.is_in_controlled_shutdown(b);
         let is_valid = |b: BrokerIndex| {
             let is_eligible = state.isr.is_empty() && state.elr.contains(&b);
             may_lead(b) && (state.isr.contains(&b) || is_eligible)
@@ -172,6 +154,32 @@ impl Cluster {
         let unclean = last_known.or_else(|| replicas().find(|&b| allowed && may_lead(b)));
         unclean.map(|leader| (leader, Recovery::Recovering))
     }
+
+}
+
+impl Cluster {
+    /// Removes a broker from ISRs and moves its leaders.
+    pub(crate) fn retire(&self, image: &mut Image, broker: BrokerIndex, why: Retirement) {
+        for index in self.brokers[broker.index()].replica_of.clone() {
+            let state = &mut image.partitions[index.index()];
+            let was = state.isr.clone();
+            let is_tracked = self.controller.tracks_elr();
+            if is_tracked || state.isr.len() > 1 {
+                state.isr.retain(|&member| member != broker);
+            }
+            self.controller.track_eligible(&self.partitions, image, index, &was);
+            let state = &mut image.partitions[index.index()];
+            if why == Retirement::AfterCrash && is_tracked {
+                state.elr.retain(|&member| member != broker);
+            }
+            if state.leader == Some(broker) {
+                self.controller.elect(&self.partitions, image, index, Election::Online);
+            }
+        }
+    }
+
+
+
 
     /// Leaders go back to preferred replicas that are in sync (`auto.leader.rebalance.enable`).
     pub(crate) fn on_leader_rebalance(&mut self, ctx: &mut Context<'_>) {
@@ -232,7 +240,7 @@ impl Cluster {
         }
         let mut image = (*self.controller.image).clone();
         for &index in partitions {
-            self.elect(&mut image, index, kind);
+            self.controller.elect(&self.partitions, &mut image, index, kind);
         }
         if image != *self.controller.image {
             self.publish(ctx, image);
@@ -278,7 +286,7 @@ impl Cluster {
         if !is_needed {
             return ElectionOutcome::NotNeeded;
         }
-        match self.candidate(image, index, kind) {
+        match self.controller.candidate(&self.partitions, image, index, kind) {
             Some((elected, _)) if Some(elected) != leader => ElectionOutcome::Elected,
             _ => failure,
         }

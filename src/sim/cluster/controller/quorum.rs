@@ -121,7 +121,7 @@ impl Cluster {
                     fetched: here.0,
                 };
             }
-            let fetched = self.controller.last_heartbeat[broker.index()];
+            let fetched = self.controller.last_heartbeat(broker);
             QuorumNode {
                 end_offset: end(self.brokers[broker.index()].image.version, fetched),
                 fetched,

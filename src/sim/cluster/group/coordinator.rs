@@ -140,7 +140,7 @@ impl Cluster {
             GroupState::Empty | GroupState::PreparingRebalance => true,
         };
         if !is_news {
-            let generation = self.generation_for(index, member);
+            let generation = self.groups[index.index()].generation_for(member);
             return self.answer_joined(ctx, id, generation);
         }
         let earlier = known.joining.replace(id);
@@ -304,33 +304,11 @@ impl Cluster {
             }
         }
         for (id, member) in joined {
-            let generation = self.generation_for(index, member);
+            let generation = self.groups[index.index()].generation_for(member);
             self.answer_joined(ctx, id, generation);
         }
     }
 
-    /// What a member learns of the present generation.
-    fn generation_for(&self, index: GroupIndex, member: MemberId) -> Joined {
-        let group = &self.groups[index.index()];
-        let info = |member: &Member| MemberInfo {
-            member: member.id,
-            consumer: member.consumer,
-            topics: member.join.topics.clone(),
-            owned: member.join.owned.clone(),
-        };
-        let is_leader = group.leader == Some(member);
-        let is_new = group.state == GroupState::CompletingRebalance;
-        Joined {
-            member,
-            generation: group.generation,
-            assignor: group.assignor.unwrap_or_else(|| group.choose_assignor()),
-            members: if is_leader && is_new {
-                group.members.iter().map(info).collect()
-            } else {
-                Vec::new()
-            },
-        }
-    }
 
     fn answer_joined(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
         let bytes = GROUP_RESPONSE_BYTES + MEMBER_BYTES * joined.members.len() as u32;
@@ -345,7 +323,7 @@ impl Cluster {
         identity: Identity,
         assignments: Vec<(MemberId, Vec<PartitionIndex>)>,
     ) {
-        if let Some(error) = self.refusal(identity) {
+        if let Some(error) = self.groups[identity.group.index()].validate(identity) {
             return self.refuse(ctx, id, error);
         }
         let group = &mut self.groups[identity.group.index()];
@@ -419,21 +397,10 @@ impl Cluster {
         self.answer_call(ctx, id, Answer::Assigned(assignment), bytes);
     }
 
-    /// Why a member's word does not count: it is not known, or of another generation.
-    fn refusal(&self, identity: Identity) -> Option<ErrorCode> {
-        let group = &self.groups[identity.group.index()];
-        if group.member(identity.member).is_none() {
-            Some(ErrorCode::UnknownMemberId)
-        } else if identity.generation != group.generation {
-            Some(ErrorCode::IllegalGeneration)
-        } else {
-            None
-        }
-    }
 
     /// `Heartbeat`.
     fn on_member_heartbeat(&mut self, ctx: &mut Context<'_>, id: CallId, identity: Identity) {
-        if let Some(error) = self.refusal(identity) {
+        if let Some(error) = self.groups[identity.group.index()].validate(identity) {
             return self.refuse(ctx, id, error);
         }
         let group = &mut self.groups[identity.group.index()];
@@ -454,7 +421,7 @@ impl Cluster {
         identity: Identity,
         offsets: &[(PartitionIndex, u64)],
     ) {
-        if let Some(error) = self.refusal(identity) {
+        if let Some(error) = self.groups[identity.group.index()].validate(identity) {
             return self.refuse(ctx, id, error);
         }
         let group = &mut self.groups[identity.group.index()];

@@ -35,9 +35,8 @@ impl Cluster {
             let answer = TxnAnswer::Error(ErrorCode::NotCoordinator);
             return self.reply(ctx, (at, id), answer);
         }
-        let pending = &self.groups[group.index()].pending_offsets;
         let (producer_id, epoch) = owner.producer;
-        let known = pending.get(&producer_id).map(|pending| pending.epoch);
+        let known = self.groups[group.index()].pending_epoch(producer_id);
         if known.is_some_and(|known| epoch < known) {
             let answer = TxnAnswer::Error(ErrorCode::InvalidProducerEpoch);
             return self.reply(ctx, (at, id), answer);
@@ -76,16 +75,10 @@ impl Cluster {
             ..
         }) = transaction.map(|transact| &transact.ask)
         {
-            let (producer_id, epoch) = owner.producer;
             let offsets = offsets.iter();
             let known = offsets.filter_map(|&(name, offset)| Some((self.find(name)?, offset)));
             let known: Vec<_> = known.collect();
-            let pending = &mut self.groups[group.index()].pending_offsets;
-            let pending = pending.entry(producer_id).or_default();
-            if pending.epoch != epoch {
-                (pending.epoch, pending.offsets) = (epoch, Vec::new());
-            }
-            pending.offsets.extend(known);
+            self.groups[group.index()].add_pending_offsets(owner.producer, known);
         }
         self.reply(ctx, (at, id), TxnAnswer::Done);
     }
@@ -101,12 +94,7 @@ impl Cluster {
         if self.coordinator_of(ctx.config, group) != Some(at) {
             return Err(ErrorCode::NotLeaderOrFollower);
         }
-        let group = &mut self.groups[group.index()];
-        if let Some(pending) = group.pending_offsets.remove(&producer_id)
-            && result == TransactionResult::Commit
-        {
-            group.committed.extend(pending.offsets);
-        }
+        self.groups[group.index()].end_transaction(producer_id, result);
         Ok(())
     }
 }

@@ -9,6 +9,7 @@
 
 use std::sync::Arc;
 
+use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionVersion};
 use crate::sim::cluster::Cluster;
@@ -33,8 +34,7 @@ const PART_BYTES: u32 = 30;
 /// All calls between brokers that are under way.
 #[derive(Clone, Debug, Default)]
 pub struct Peers {
-    slots: Vec<(u32, Option<PeerCall>)>,
-    free: Vec<u32>,
+    slots: Pool<(u32, Option<PeerCall>)>,
 }
 
 /// One call.
@@ -86,11 +86,8 @@ pub struct AddAsk {
 
 impl Peers {
     fn open(&mut self, call: PeerCall) -> PeerCallId {
-        let slot = self.free.pop().unwrap_or_else(|| {
-            self.slots.push((0, None));
-            self.slots.len() as u32 - 1
-        });
-        let (uses, place) = &mut self.slots[slot as usize];
+        let slot = self.slots.acquire(Default::default);
+        let (uses, place) = &mut self.slots[slot];
         *uses += 1;
         *place = Some(call);
         PeerCallId { slot, uses: *uses }
@@ -98,24 +95,24 @@ impl Peers {
 
     /// A call that is still under way.
     pub fn get(&self, id: PeerCallId) -> Option<&PeerCall> {
-        let (uses, call) = self.slots.get(id.slot as usize)?;
+        let (uses, call) = &self.slots[id.slot];
         call.as_ref().filter(|_| *uses == id.uses)
     }
 
     /// The same, to write its answers.
     pub fn get_mut(&mut self, id: PeerCallId) -> Option<&mut PeerCall> {
-        let (uses, call) = self.slots.get_mut(id.slot as usize)?;
+        let (uses, call) = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
     }
 
     fn take(&mut self, id: PeerCallId) -> Option<PeerCall> {
         self.get(id)?;
-        self.free.push(id.slot);
-        self.slots[id.slot as usize].1.take()
+        self.slots.release(id.slot);
+        self.slots[id.slot].1.take()
     }
 
     fn iter(&self) -> impl Iterator<Item = (PeerCallId, &PeerCall)> {
-        (0..).zip(&self.slots).filter_map(|(slot, (uses, call))| {
+        (0..).zip(self.slots.iter()).filter_map(|(slot, (uses, call))| {
             let id = PeerCallId { slot, uses: *uses };
             Some((id, call.as_ref()?))
         })

@@ -65,7 +65,7 @@ impl Cluster {
     }
 
     /// The tool asks for an epoch, the first time or again.
-    pub(super) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
+    pub(crate) fn on_termination(&mut self, ctx: &mut Context<'_>, place: IdPlace, tries: u16) {
         let home = self.transactions.id(place).partition;
         let Some(at) = self.answering_leader(home) else {
             return ask_again(ctx, place, tries);

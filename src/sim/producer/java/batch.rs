@@ -1,5 +1,6 @@
 //! One `ProducerBatch`, and the slab that holds all of a client's batches.
 
+use crate::sim::runtime::pool::Pool;
 use crate::kafka::size::BATCH_OVERHEAD;
 use crate::sim::time::SimTime;
 
@@ -116,8 +117,7 @@ impl Batch {
 /// All batches of a client.
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
-    slots: Vec<Batch>,
-    free: Vec<BatchId>,
+    slots: Pool<Batch>,
     opened: u64,
     splits: u64,
 }
@@ -158,31 +158,27 @@ impl Batches {
     }
 
     fn place(&mut self, batch: Batch) -> BatchId {
-        if let Some(id) = self.free.pop() {
-            self.slots[id as usize] = batch;
-            id
-        } else {
-            self.slots.push(batch);
-            self.slots.len() as BatchId - 1
-        }
+        let id = self.slots.acquire(|| batch);
+self.slots[id] = batch;
+id
     }
 
     /// A batch is done with.
     pub fn close(&mut self, id: BatchId) {
-        self.slots[id as usize].stage = Stage::Free;
-        self.free.push(id);
+        self.slots[id].stage = Stage::Free;
+        self.slots.release(id);
     }
 
     /// A batch.
     #[inline]
     pub fn get(&self, id: BatchId) -> &Batch {
-        &self.slots[id as usize]
+        &self.slots[id]
     }
 
     /// A batch, to change it.
     #[inline]
     pub fn get_mut(&mut self, id: BatchId) -> &mut Batch {
-        &mut self.slots[id as usize]
+        &mut self.slots[id]
     }
 
     /// All batches in use, in no meaningful order.
@@ -193,7 +189,7 @@ impl Batches {
     /// All batches in use with their places.
     pub fn in_use(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
         (0..)
-            .zip(&self.slots)
+            .zip(self.slots.iter())
             .filter(|(_, batch)| batch.stage != Stage::Free)
     }
 

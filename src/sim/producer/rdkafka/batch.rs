@@ -1,5 +1,6 @@
 //! Batches on their way: one in a request, in a slab that reuses its buffers.
 
+use crate::sim::runtime::pool::Pool;
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted};
 use crate::sim::time::SimTime;
 
@@ -106,28 +107,24 @@ impl Batch {
 /// All batches under way.
 #[derive(Clone, Debug, Default)]
 pub struct Batches {
-    list: Vec<Batch>,
-    free: Vec<BatchId>,
+    slots: Pool<Batch>,
 }
 
 impl Batches {
     /// An empty batch to fill, to be put back with [`Batches::put`].
     pub fn blank(&mut self) -> (BatchId, Batch) {
-        let id = self.free.pop().unwrap_or_else(|| {
-            self.list.push(Batch::default());
-            self.list.len() as BatchId - 1
-        });
+        let id = self.slots.acquire(Default::default);
         (id, self.take(id))
     }
 
     /// Puts a filled batch in its place.
     pub fn put(&mut self, id: BatchId, batch: Batch) {
-        self.list[id as usize] = batch;
+        self.slots[id] = batch;
     }
 
     /// Takes a batch out; its place is still taken.
     pub fn take(&mut self, id: BatchId) -> Batch {
-        std::mem::take(&mut self.list[id as usize])
+        std::mem::take(&mut self.slots[id])
     }
 
     /// A batch that is done gives its place and its buffers back.
@@ -136,11 +133,11 @@ impl Batches {
         batch.messages.shrink_to(KEPT_MESSAGES_MAX);
         batch.runs.clear();
         self.put(id, batch);
-        self.free.push(id);
+        self.slots.release(id);
     }
 
     /// Batches that are under way.
     pub fn in_use(&self) -> impl Iterator<Item = &Batch> {
-        self.list.iter().filter(|batch| !batch.messages.is_empty())
+        self.slots.iter().filter(|batch| !batch.messages.is_empty())
     }
 }

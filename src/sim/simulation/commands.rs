@@ -1,0 +1,148 @@
+//! Applies commands to the actors.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use crate::sim::command::{
+    BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault,
+};
+use crate::sim::config::Peer;
+use crate::sim::consumer::Consumer;
+use crate::sim::extension::{Action, Occurrence};
+use crate::sim::fact::{Fact, LinkState};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
+use crate::sim::protocol::PeerCallId;
+use crate::sim::protocol::consumer::{Answer, Ask, CallId};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::{Event, Message};
+use crate::sim::runtime::network::{Arrival, LinkIndex};
+use crate::sim::runtime::queue::Rank;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::{SimSpan, SimTime};
+
+impl Simulation {
+    #[cold]
+    pub(super) fn run_action(&mut self, at: SimTime, number: u32) {
+        self.barriers.pop_front();
+        match Action::clone(&self.actions[number as usize]) {
+            Action::Command(command) => self.apply_command(at, command),
+        }
+    }
+
+    fn apply_command(&mut self, at: SimTime, command: Command) {
+        let command = self.resolve_coordinator(Arc::new(command));
+        let outcome = self.execute(at, &command);
+        let outcome = outcome.and_then(|()| self.show(at, &command));
+        if outcome.is_ok() {
+            for key in command.unsimulated_keys(&self.config) {
+                self.outbox.occurrence(
+                    at,
+                    Rank::CONTROLLER,
+                    Occurrence::ConfigNotSimulated(key.clone()),
+                );
+            }
+        }
+        let (mut ctx, ..) = self.split(at);
+        let fact = match outcome {
+            Ok(None) => Fact::CommandApplied(command),
+            Ok(Some(shown)) => shown,
+            Err(reason) => Fact::CommandRefused { command, reason },
+        };
+        ctx.fact(Rank::CONTROLLER, fact);
+    }
+
+    /// Fills in the broker that currently coordinates a transactional id.
+    fn resolve_coordinator(&self, command: Arc<Command>) -> Arc<Command> {
+        let Command::KillCoordinator(kill) = &*command else {
+            return command;
+        };
+        let found = self.cluster.transaction_leader(&kill.transactional_id);
+        let kill = kill.clone();
+        Arc::new(Command::KillCoordinator(CoordinatorKill { found, ..kill }))
+    }
+
+    /// The output of a tool that the timeline runs.
+    fn show(&self, at: SimTime, command: &Command) -> Result<Option<Fact>, Cow<'static, str>> {
+        let Command::Inquire(Inquiry::Transactions(inquiry)) = command else {
+            return Ok(None);
+        };
+        let here = (&*self.config, at);
+        let answer = self.cluster.transactions_answer(inquiry, here)?;
+        Ok(Some(Fact::TransactionsShown {
+            inquiry: inquiry.clone(),
+            answer: Arc::new(answer),
+        }))
+    }
+
+    /// Applies `act` to every member of a group. Fails only if it fails for all of them.
+    fn each_member(
+        &mut self,
+        at: SimTime,
+        group: GroupIndex,
+        mut act: impl FnMut(&mut Consumer, &mut Context<'_>) -> Result<(), &'static str>,
+    ) -> Result<(), &'static str> {
+        let config = Arc::clone(&self.config);
+        let (mut ctx, consumers) = self.split_consumers(at);
+        let mut outcome = Err("the group has no members");
+        for (consumer, of) in consumers.iter_mut().zip(&config.consumers) {
+            if of.group == group {
+                let this = act(consumer, &mut ctx);
+                outcome = if outcome.is_ok() { outcome } else { this };
+            }
+        }
+        outcome
+    }
+
+
+#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+fn execute(&mut self, at: SimTime, command: &Command) -> Result<(), Cow<'static, str>> {
+if matches!(command, Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..)) { self.check_admin_at(at, command)?; }
+let (mut ctx, cluster, producers) = self.split(at);
+let ctx = &mut ctx;
+match command {
+Command::Link(a, b, fault) => self.change_links(at, (*a, *b), *fault)?,
+Command::Broker(broker, fault) => cluster.on_fault(ctx, *broker, *fault)?,
+Command::KillCoordinator(kill) => {
+let found = kill.found.ok_or("the transactional id has no coordinator")?;
+let lose_tail_records = kill.lose_tail_records;
+cluster.on_fault(ctx, found, BrokerFault::Kill { lose_tail_records })?;
+}
+Command::SwallowResponses { broker, count } => cluster.swallow(*broker, *count),
+Command::Inject { error, partition, count } => {
+let partition = cluster.find(*partition).ok_or("there is no such partition yet")?;
+cluster.inject(partition, *error, *count);
+}
+Command::SetBroker { broker, changes } => cluster.set_broker(ctx, *broker, changes),
+Command::SetQuota { entity, producer_byte_rate } => cluster.set_quota(entity, *producer_byte_rate),
+
+Command::CreateTopic(new) => cluster.create_topic(ctx, new),
+Command::DeleteTopic(name, _) => cluster.delete_topic(ctx, name),
+Command::SetTopic { topic, changes } => cluster.set_topic(ctx, *topic, changes)?,
+Command::AddPartitions { topic, partitions } => { cluster.add_partitions(ctx, *topic, *partitions)?; }
+Command::PlacePartitions { topic, replicas } => { cluster.place_partitions(ctx, *topic, replicas)?; }
+Command::ElectLeaders { election, partition } => cluster.run_election(ctx, *election, *partition)?,
+Command::Reassign(reassign) => cluster.on_reassign(ctx, reassign)?,
+Command::AbortTransaction(abort) => cluster.abort_transaction(ctx, abort)?,
+Command::ForceTerminate(id) => cluster.force_terminate(ctx, id)?,
+
+Command::Producer(producer, fault) => { producers[producer.index()].on_fault(ctx, *fault)?; }
+Command::CloneProducer { original, clone } => self.start_clone(at, *original, *clone),
+Command::SetClient { producer, key, value } => {
+producers[producer.index()].set_client(ctx, (key, value))?;
+if key == "client.id" { cluster.name_client(*producer, value); }
+}
+Command::SetRate { producer, micro_records_per_second: rate } => producers[producer.index()].set_rate(ctx, *rate)?,
+
+Command::Consumer(consumer, fault) => {
+let (mut ctx, consumers) = self.split_consumers(at);
+consumers[consumer.index()].on_fault(&mut ctx, *fault)?;
+}
+Command::Group(group, fault) => { self.each_member(at, *group, |member, ctx| member.on_fault(ctx, *fault))?; }
+Command::SetConsumerRate { group, micro_records_per_second: rate } => self.each_member(at, *group, |member, ctx| member.set_rate(ctx, *rate))?,
+Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
+Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
+Command::DeleteGroup(group) => cluster.delete_group(*group)?,
+
+Command::Inquire(_) => {}
+}
+Ok(())
+}}
