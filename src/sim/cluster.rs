@@ -115,7 +115,7 @@ impl Cluster {
     }
 
     /// Handles an expired timer.
-#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+    #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
     pub fn on_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
         match event {
             Event::RequestHandled {
@@ -167,7 +167,7 @@ impl Cluster {
             } => {
                 self.on_shutdown_done(ctx, broker, incarnation);
             }
-            
+
             Event::CallHandled {
                 broker,
                 incarnation,
@@ -176,7 +176,7 @@ impl Cluster {
             Event::FetchExpired(call) => self.on_fetch_expired(ctx, call),
             Event::GroupSession { group, member } => self.on_group_session(ctx, group, member),
             Event::GroupRebalance { group, turn } => self.on_group_rebalance(ctx, group, turn),
-            
+
             Event::Loopback(message) => self.on_loopback(ctx, message),
             Event::PeerCallExpired(call) => self.on_peer_call_expired(ctx, call),
             Event::StateAppendExpired(append) => self.on_state_append_expired(ctx, append),
@@ -189,7 +189,7 @@ impl Cluster {
             Event::TransactionTermination { place, tries } => {
                 self.on_termination(ctx, place, tries);
             }
-            
+
             Event::AlterPartition {
                 broker,
                 incarnation,
@@ -220,8 +220,11 @@ impl Cluster {
             } => {
                 self.on_replication_quota(ctx, broker, incarnation);
             }
-            Event::Run { .. } | Event::Deliver(_) | Event::ConsumerTurn { .. } | Event::Command(_) | Event::ReplayFetch { .. } => unreachable!("dispatched by the simulation"),
+            Event::Run { .. }
+            | Event::Deliver(_)
+            | Event::ConsumerTurn { .. }
+            | Event::Command(_)
+            | Event::ReplayFetch { .. } => unreachable!("dispatched by the simulation"),
         }
     }
-
 }

@@ -4,7 +4,6 @@ pub(super) mod context;
 pub(super) mod event;
 pub(super) mod network;
 pub(super) mod output;
+pub(super) mod pool;
 pub(super) mod queue;
 pub(super) mod rng;
-pub(super) mod pool;
-

@@ -182,3 +182,17 @@ fn diff_runs_until_the_given_time_even_from_a_pipe() {
         .json();
     assert_eq!(report["a"]["simulated_seconds"], 20.0, "{report}");
 }
+
+#[test]
+fn metadata_of_a_wide_topic_arrives_promptly() {
+    // 10,000 partitions of 42 bytes are 420 kB, or 3.4 ms at 1 Gbit/s. Allowing 100 ms for the
+    // start leaves 0.9 s at 100 records/s.
+    let sandbox = Sandbox::of("import");
+    sandbox.write(
+        "wide.toml",
+        "extends = 'base.toml'\n[scenario]\nduration = '1s'\n\
+        [[topic]]\nname = 't'\npartitions = 10000\n\
+        [[expect]]\nmetric = 'ledger.records-sent'\nabove = 90",
+    );
+    sandbox.run("run wide.toml", 0);
+}

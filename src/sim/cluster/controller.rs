@@ -16,11 +16,11 @@ pub(super) mod reassign;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::sim::config::Config;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
 use crate::sim::cluster::controller::election::{Election, Eligible, Retirement};
 use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
+use crate::sim::config::Config;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::protocol::metadata::Image;
@@ -50,28 +50,51 @@ pub struct Controller {
 }
 
 impl Controller {
-pub(super) fn new(config: &Config, first_check: SimSpan, image: Arc<Image>) -> Self {
-let brokers = config.brokers.len();
-Self { image, last_heartbeat: vec![SimTime::ZERO; brokers], leaving: vec![false; brokers], producer_ids: vec![0..0; brokers], next_check: SimTime::ZERO + first_check, blocks_given: 0, first_producer_id: config.transactions.next_producer_id, eligible: Eligible::of(config) }
-}
+    pub(super) fn new(config: &Config, first_check: SimSpan, image: Arc<Image>) -> Self {
+        let brokers = config.brokers.len();
+        Self {
+            image,
+            last_heartbeat: vec![SimTime::ZERO; brokers],
+            leaving: vec![false; brokers],
+            producer_ids: vec![0..0; brokers],
+            next_check: SimTime::ZERO + first_check,
+            blocks_given: 0,
+            first_producer_id: config.transactions.next_producer_id,
+            eligible: Eligible::of(config),
+        }
+    }
 
-/// Whether eligible leader replicas are tracked (KIP-966).
-pub(super) fn tracks_elr(&self) -> bool { self.eligible == Eligible::Tracked }
+    /// Whether eligible leader replicas are tracked (KIP-966).
+    pub(super) fn tracks_elr(&self) -> bool {
+        self.eligible == Eligible::Tracked
+    }
 
-/// Zero if the broker has no session.
-pub(super) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime { self.last_heartbeat[broker.index()] }
+    /// Zero if the broker has no session.
+    pub(super) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime {
+        self.last_heartbeat[broker.index()]
+    }
 
-pub(super) fn renew_session(&mut self, broker: BrokerIndex, now: SimTime) { self.last_heartbeat[broker.index()] = now; }
+    pub(super) fn renew_session(&mut self, broker: BrokerIndex, now: SimTime) {
+        self.last_heartbeat[broker.index()] = now;
+    }
 
-pub(super) fn end_session(&mut self, broker: BrokerIndex) { self.last_heartbeat[broker.index()] = SimTime::ZERO; }
+    pub(super) fn end_session(&mut self, broker: BrokerIndex) {
+        self.last_heartbeat[broker.index()] = SimTime::ZERO;
+    }
 
-/// The broker may neither lead nor join an ISR until it is unfenced again.
-pub(super) fn begin_controlled_shutdown(&mut self, broker: BrokerIndex) { self.leaving[broker.index()] = true; }
+    /// The broker may neither lead nor join an ISR until it is unfenced again.
+    pub(super) fn begin_controlled_shutdown(&mut self, broker: BrokerIndex) {
+        self.leaving[broker.index()] = true;
+    }
 
-pub(super) fn is_in_controlled_shutdown(&self, broker: BrokerIndex) -> bool { self.leaving[broker.index()] }
+    pub(super) fn is_in_controlled_shutdown(&self, broker: BrokerIndex) -> bool {
+        self.leaving[broker.index()]
+    }
 
-/// The latest metadata, for a broker to keep.
-pub(super) fn shared_image(&self) -> Arc<Image> { Arc::clone(&self.image) }
+    /// The latest metadata, for a broker to keep.
+    pub(super) fn shared_image(&self) -> Arc<Image> {
+        Arc::clone(&self.image)
+    }
 
     /// The latest metadata.
     pub fn image(&self) -> &Image {
@@ -147,7 +170,9 @@ impl Cluster {
         self.controller.renew_session(at, ctx.now);
         if self.controller.fencing(at) == Fencing::Fenced && broker.process == Process::Up {
             self.unfence(ctx, at);
-        } else if broker.process == Process::ShuttingDown && !self.controller.is_in_controlled_shutdown(at) {
+        } else if broker.process == Process::ShuttingDown
+            && !self.controller.is_in_controlled_shutdown(at)
+        {
             self.give_up_offices(ctx, at);
         } else if broker.image.version < self.controller.image.version {
             self.send_metadata(ctx, at);
@@ -221,7 +246,8 @@ impl Cluster {
         self.controller.leaving[broker.index()] = false;
         for index in self.brokers[broker.index()].replica_of.clone() {
             if image.partition(index).leader.is_none() {
-                self.controller.elect(&self.partitions, &mut image, index, Election::Online);
+                self.controller
+                    .elect(&self.partitions, &mut image, index, Election::Online);
             }
         }
         ctx.fact(

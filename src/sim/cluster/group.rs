@@ -8,9 +8,9 @@ mod tool;
 
 use std::collections::BTreeMap;
 
-use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::Assignor;
+use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
@@ -101,26 +101,40 @@ impl Group {
     }
 
     /// The producer epoch of a transaction's uncommitted offsets.
-pub(super) fn pending_epoch(&self, producer_id: i64) -> Option<i16> { Some(self.pending_offsets.get(&producer_id)?.epoch) }
+    pub(super) fn pending_epoch(&self, producer_id: i64) -> Option<i16> {
+        Some(self.pending_offsets.get(&producer_id)?.epoch)
+    }
 
-/// Adds offsets to an open transaction, replacing those of another epoch.
-pub(super) fn add_pending_offsets(&mut self, (producer_id, epoch): ProducerIdAndEpoch, offsets: Vec<(PartitionIndex, u64)>) {
-let pending = self.pending_offsets.entry(producer_id).or_default();
-if pending.epoch != epoch { (pending.epoch, pending.offsets) = (epoch, Vec::new()); }
-pending.offsets.extend(offsets);
-}
+    /// Adds offsets to an open transaction, replacing those of another epoch.
+    pub(super) fn add_pending_offsets(
+        &mut self,
+        (producer_id, epoch): ProducerIdAndEpoch,
+        offsets: Vec<(PartitionIndex, u64)>,
+    ) {
+        let pending = self.pending_offsets.entry(producer_id).or_default();
+        if pending.epoch != epoch {
+            (pending.epoch, pending.offsets) = (epoch, Vec::new());
+        }
+        pending.offsets.extend(offsets);
+    }
 
-/// Commits or discards a transaction's offsets.
-pub(super) fn end_transaction(&mut self, producer_id: i64, result: TransactionResult) {
-if let Some(pending) = self.pending_offsets.remove(&producer_id) && result == TransactionResult::Commit { self.committed.extend(pending.offsets); }
-}
+    /// Commits or discards a transaction's offsets.
+    pub(super) fn end_transaction(&mut self, producer_id: i64, result: TransactionResult) {
+        if let Some(pending) = self.pending_offsets.remove(&producer_id)
+            && result == TransactionResult::Commit
+        {
+            self.committed.extend(pending.offsets);
+        }
+    }
 
-/// Drops the offsets of a deleted topic.
-pub(super) fn remove_topic(&mut self, topic: TopicIndex) {
-let stays = |index: &PartitionIndex| index.name().topic != topic;
-self.committed.retain(|index, _| stays(index));
-for pending in self.pending_offsets.values_mut() { pending.offsets.retain(|(index, _)| stays(index)); }
-}
+    /// Drops the offsets of a deleted topic.
+    pub(super) fn remove_topic(&mut self, topic: TopicIndex) {
+        let stays = |index: &PartitionIndex| index.name().topic != topic;
+        self.committed.retain(|index, _| stays(index));
+        for pending in self.pending_offsets.values_mut() {
+            pending.offsets.retain(|(index, _)| stays(index));
+        }
+    }
 
     /// What a member learns of the present generation.
     fn generation_for(&self, member: MemberId) -> Joined {
@@ -155,7 +169,7 @@ for pending in self.pending_offsets.values_mut() { pending.offsets.retain(|(inde
         }
     }
 
-fn member_mut(&mut self, id: MemberId) -> Option<&mut Member> {
+    fn member_mut(&mut self, id: MemberId) -> Option<&mut Member> {
         self.members.iter_mut().find(|member| member.id == id)
     }
 

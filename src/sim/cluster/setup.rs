@@ -122,7 +122,6 @@ fn own_configs(topic: &TopicConfig) -> Level {
         .collect()
 }
 
-
 fn new_brokers(config: &Config, image: &Arc<Image>) -> Vec<Broker> {
     let clients = (config.producers.len(), config.consumers.len());
     let brokers = config.brokers.iter();

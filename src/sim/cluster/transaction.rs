@@ -232,7 +232,6 @@ impl Cluster {
         self.look_at_marker_waits(ctx, index);
     }
 
-
     /// Who leads the partition of `__transaction_state` that an id belongs to, if anybody does.
     pub fn transaction_leader(&self, transactional_id: &str) -> Option<BrokerIndex> {
         let partition = self.transactions.partition_of(transactional_id)?;

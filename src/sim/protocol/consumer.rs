@@ -6,12 +6,12 @@
 
 use std::sync::Arc;
 
-use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{Assignor, FetchSettings, OffsetReset, TopicCreation};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::network::Lane;
+use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimSpan;
 
 /// A call's place in the slab, and how often that place was used.

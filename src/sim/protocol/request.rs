@@ -6,13 +6,13 @@
 
 use std::sync::Arc;
 
-use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::transaction::Transact;
 use crate::sim::runtime::event::Channel;
+use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
 /// A request's place in the slab, and how often that place was used.

@@ -42,7 +42,6 @@ impl Simulation {
         }
     }
 
-
     /// The dynamic configuration of a broker, or the default of the cluster.
     pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
         self.cluster.broker_configs(broker)

@@ -1,7 +1,5 @@
 //! Applies commands to the actors.
 
-use std::borrow::Cow;
-use std::sync::Arc;
 use crate::sim::command::{
     BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault,
 };
@@ -18,6 +16,8 @@ use crate::sim::runtime::network::{Arrival, LinkIndex};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
+use std::borrow::Cow;
+use std::sync::Arc;
 
 impl Simulation {
     #[cold]
@@ -92,57 +92,96 @@ impl Simulation {
         outcome
     }
 
+    #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+    fn execute(&mut self, at: SimTime, command: &Command) -> Result<(), Cow<'static, str>> {
+        if matches!(
+            command,
+            Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..)
+        ) {
+            self.check_admin_at(at, command)?;
+        }
+        let (mut ctx, cluster, producers) = self.split(at);
+        let ctx = &mut ctx;
+        match command {
+            Command::Link(a, b, fault) => self.change_links(at, (*a, *b), *fault)?,
+            Command::Broker(broker, fault) => cluster.on_fault(ctx, *broker, *fault)?,
+            Command::KillCoordinator(kill) => {
+                let found = kill
+                    .found
+                    .ok_or("the transactional id has no coordinator")?;
+                let lose_tail_records = kill.lose_tail_records;
+                cluster.on_fault(ctx, found, BrokerFault::Kill { lose_tail_records })?;
+            }
+            Command::SwallowResponses { broker, count } => cluster.swallow(*broker, *count),
+            Command::Inject {
+                error,
+                partition,
+                count,
+            } => {
+                let partition = cluster
+                    .find(*partition)
+                    .ok_or("there is no such partition yet")?;
+                cluster.inject(partition, *error, *count);
+            }
+            Command::SetBroker { broker, changes } => cluster.set_broker(ctx, *broker, changes),
+            Command::SetQuota {
+                entity,
+                producer_byte_rate,
+            } => cluster.set_quota(entity, *producer_byte_rate),
 
-#[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-fn execute(&mut self, at: SimTime, command: &Command) -> Result<(), Cow<'static, str>> {
-if matches!(command, Command::SetBroker { .. } | Command::CreateTopic(_) | Command::DeleteTopic(..)) { self.check_admin_at(at, command)?; }
-let (mut ctx, cluster, producers) = self.split(at);
-let ctx = &mut ctx;
-match command {
-Command::Link(a, b, fault) => self.change_links(at, (*a, *b), *fault)?,
-Command::Broker(broker, fault) => cluster.on_fault(ctx, *broker, *fault)?,
-Command::KillCoordinator(kill) => {
-let found = kill.found.ok_or("the transactional id has no coordinator")?;
-let lose_tail_records = kill.lose_tail_records;
-cluster.on_fault(ctx, found, BrokerFault::Kill { lose_tail_records })?;
-}
-Command::SwallowResponses { broker, count } => cluster.swallow(*broker, *count),
-Command::Inject { error, partition, count } => {
-let partition = cluster.find(*partition).ok_or("there is no such partition yet")?;
-cluster.inject(partition, *error, *count);
-}
-Command::SetBroker { broker, changes } => cluster.set_broker(ctx, *broker, changes),
-Command::SetQuota { entity, producer_byte_rate } => cluster.set_quota(entity, *producer_byte_rate),
+            Command::CreateTopic(new) => cluster.create_topic(ctx, new),
+            Command::DeleteTopic(name, _) => cluster.delete_topic(ctx, name),
+            Command::SetTopic { topic, changes } => cluster.set_topic(ctx, *topic, changes)?,
+            Command::AddPartitions { topic, partitions } => {
+                cluster.add_partitions(ctx, *topic, *partitions)?;
+            }
+            Command::PlacePartitions { topic, replicas } => {
+                cluster.place_partitions(ctx, *topic, replicas)?;
+            }
+            Command::ElectLeaders {
+                election,
+                partition,
+            } => cluster.run_election(ctx, *election, *partition)?,
+            Command::Reassign(reassign) => cluster.on_reassign(ctx, reassign)?,
+            Command::AbortTransaction(abort) => cluster.abort_transaction(ctx, abort)?,
+            Command::ForceTerminate(id) => cluster.force_terminate(ctx, id)?,
 
-Command::CreateTopic(new) => cluster.create_topic(ctx, new),
-Command::DeleteTopic(name, _) => cluster.delete_topic(ctx, name),
-Command::SetTopic { topic, changes } => cluster.set_topic(ctx, *topic, changes)?,
-Command::AddPartitions { topic, partitions } => { cluster.add_partitions(ctx, *topic, *partitions)?; }
-Command::PlacePartitions { topic, replicas } => { cluster.place_partitions(ctx, *topic, replicas)?; }
-Command::ElectLeaders { election, partition } => cluster.run_election(ctx, *election, *partition)?,
-Command::Reassign(reassign) => cluster.on_reassign(ctx, reassign)?,
-Command::AbortTransaction(abort) => cluster.abort_transaction(ctx, abort)?,
-Command::ForceTerminate(id) => cluster.force_terminate(ctx, id)?,
+            Command::Producer(producer, fault) => {
+                producers[producer.index()].on_fault(ctx, *fault)?;
+            }
+            Command::CloneProducer { original, clone } => self.start_clone(at, *original, *clone),
+            Command::SetClient {
+                producer,
+                key,
+                value,
+            } => {
+                producers[producer.index()].set_client(ctx, (key, value))?;
+                if key == "client.id" {
+                    cluster.name_client(*producer, value);
+                }
+            }
+            Command::SetRate {
+                producer,
+                micro_records_per_second: rate,
+            } => producers[producer.index()].set_rate(ctx, *rate)?,
 
-Command::Producer(producer, fault) => { producers[producer.index()].on_fault(ctx, *fault)?; }
-Command::CloneProducer { original, clone } => self.start_clone(at, *original, *clone),
-Command::SetClient { producer, key, value } => {
-producers[producer.index()].set_client(ctx, (key, value))?;
-if key == "client.id" { cluster.name_client(*producer, value); }
-}
-Command::SetRate { producer, micro_records_per_second: rate } => producers[producer.index()].set_rate(ctx, *rate)?,
+            Command::Consumer(consumer, fault) => {
+                let (mut ctx, consumers) = self.split_consumers(at);
+                consumers[consumer.index()].on_fault(&mut ctx, *fault)?;
+            }
+            Command::Group(group, fault) => {
+                self.each_member(at, *group, |member, ctx| member.on_fault(ctx, *fault))?;
+            }
+            Command::SetConsumerRate {
+                group,
+                micro_records_per_second: rate,
+            } => self.each_member(at, *group, |member, ctx| member.set_rate(ctx, *rate))?,
+            Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
+            Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
+            Command::DeleteGroup(group) => cluster.delete_group(*group)?,
 
-Command::Consumer(consumer, fault) => {
-let (mut ctx, consumers) = self.split_consumers(at);
-consumers[consumer.index()].on_fault(&mut ctx, *fault)?;
+            Command::Inquire(_) => {}
+        }
+        Ok(())
+    }
 }
-Command::Group(group, fault) => { self.each_member(at, *group, |member, ctx| member.on_fault(ctx, *fault))?; }
-Command::SetConsumerRate { group, micro_records_per_second: rate } => self.each_member(at, *group, |member, ctx| member.set_rate(ctx, *rate))?,
-Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
-Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
-Command::DeleteGroup(group) => cluster.delete_group(*group)?,
-
-Command::Inquire(_) => {}
-}
-Ok(())
-}}

@@ -142,15 +142,6 @@ impl Simulation {
         self.queue.push(arrives, Rank::broker(broker), event);
     }
 
-
-
-
-
-
-
-
-
-
     pub(super) fn change_links(
         &mut self,
         at: SimTime,

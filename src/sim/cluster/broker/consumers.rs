@@ -52,7 +52,6 @@ enum WireState {
 }
 
 impl Cluster {
-
     /// The end of a consumer's connection, if it still is that one.
     fn wire_end(&mut self, wire: Wire) -> Option<&mut WireEnd> {
         let end = &mut self.brokers[wire.broker().index()].wires[wire.place()];

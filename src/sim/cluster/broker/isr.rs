@@ -240,7 +240,8 @@ impl Cluster {
             let state = &mut image.partitions[proposal.partition.index()];
             let was = std::mem::replace(&mut state.isr, proposal.isr.clone());
             state.recovery = Recovery::Recovered;
-            self.controller.track_eligible(&self.partitions, image, proposal.partition, &was);
+            self.controller
+                .track_eligible(&self.partitions, image, proposal.partition, &was);
             self.complete_reassignment(image, proposal.partition);
         }
         let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);

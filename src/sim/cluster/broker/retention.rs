@@ -33,6 +33,7 @@ impl Cluster {
                 let Some(records) = partition.delete_old_segments(limit, ctx.now) else {
                     continue;
                 };
+                partition.trim_transaction_index();
                 let fact = Fact::SegmentsDeleted {
                     partition: index,
                     log_start_offset: partition.log.start_offset(),

@@ -8,14 +8,14 @@
 
 use std::borrow::Cow;
 
-use crate::sim::log::partition::Partition;
-use crate::sim::cluster::Controller;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
+use crate::sim::cluster::Controller;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
 use crate::sim::command::ElectionType;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
+use crate::sim::log::partition::Partition;
 use crate::sim::protocol::metadata::{Image, Recovery};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -70,7 +70,8 @@ pub(crate) enum Retirement {
 impl Controller {
     /// The ISR changed from `was`: below `min.insync.replicas` whoever left it stays eligible.
     pub(crate) fn track_eligible(
-        &self, partitions: &[Partition],
+        &self,
+        partitions: &[Partition],
         image: &mut Image,
         index: PartitionIndex,
         was: &[BrokerIndex],
@@ -91,7 +92,13 @@ impl Controller {
     }
 
     /// Elects a leader, or none. Whether one was found.
-    pub(crate) fn elect(&self, partitions: &[Partition], image: &mut Image, index: PartitionIndex, kind: Election) -> bool {
+    pub(crate) fn elect(
+        &self,
+        partitions: &[Partition],
+        image: &mut Image,
+        index: PartitionIndex,
+        kind: Election,
+    ) -> bool {
         let found = self.candidate(partitions, image, index, kind);
         let state = &mut image.partitions[index.index()];
         let before = state.leader;
@@ -121,7 +128,8 @@ impl Controller {
 
     /// Who would lead; [`Recovery::Recovering`] if records may be lost by it.
     pub(crate) fn candidate(
-        &self, partitions: &[Partition],
+        &self,
+        partitions: &[Partition],
         image: &Image,
         index: PartitionIndex,
         kind: Election,
@@ -154,7 +162,6 @@ impl Controller {
         let unclean = last_known.or_else(|| replicas().find(|&b| allowed && may_lead(b)));
         unclean.map(|leader| (leader, Recovery::Recovering))
     }
-
 }
 
 impl Cluster {
@@ -167,19 +174,18 @@ impl Cluster {
             if is_tracked || state.isr.len() > 1 {
                 state.isr.retain(|&member| member != broker);
             }
-            self.controller.track_eligible(&self.partitions, image, index, &was);
+            self.controller
+                .track_eligible(&self.partitions, image, index, &was);
             let state = &mut image.partitions[index.index()];
             if why == Retirement::AfterCrash && is_tracked {
                 state.elr.retain(|&member| member != broker);
             }
             if state.leader == Some(broker) {
-                self.controller.elect(&self.partitions, image, index, Election::Online);
+                self.controller
+                    .elect(&self.partitions, image, index, Election::Online);
             }
         }
     }
-
-
-
 
     /// Leaders go back to preferred replicas that are in sync (`auto.leader.rebalance.enable`).
     pub(crate) fn on_leader_rebalance(&mut self, ctx: &mut Context<'_>) {
@@ -240,7 +246,8 @@ impl Cluster {
         }
         let mut image = (*self.controller.image).clone();
         for &index in partitions {
-            self.controller.elect(&self.partitions, &mut image, index, kind);
+            self.controller
+                .elect(&self.partitions, &mut image, index, kind);
         }
         if image != *self.controller.image {
             self.publish(ctx, image);
@@ -286,7 +293,10 @@ impl Cluster {
         if !is_needed {
             return ElectionOutcome::NotNeeded;
         }
-        match self.controller.candidate(&self.partitions, image, index, kind) {
+        match self
+            .controller
+            .candidate(&self.partitions, image, index, kind)
+        {
             Some((elected, _)) if Some(elected) != leader => ElectionOutcome::Elected,
             _ => failure,
         }

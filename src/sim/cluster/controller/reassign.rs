@@ -147,7 +147,8 @@ impl Cluster {
                 .leader
                 .is_some_and(|leader| !reassignment.original.contains(&leader))
             {
-                self.controller.elect(&self.partitions, &mut image, index, Election::Online);
+                self.controller
+                    .elect(&self.partitions, &mut image, index, Election::Online);
             }
             self.partitions[index.index()].arrange(&reassignment.original);
         }
@@ -210,7 +211,8 @@ impl Cluster {
         state.isr.retain(|member| target.contains(member));
         state.elr.retain(|member| target.contains(member));
         if state.leader.is_some_and(|leader| !target.contains(&leader)) {
-            self.controller.elect(&self.partitions, image, index, Election::Online);
+            self.controller
+                .elect(&self.partitions, image, index, Election::Online);
         }
     }
 

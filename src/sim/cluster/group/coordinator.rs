@@ -309,7 +309,6 @@ impl Cluster {
         }
     }
 
-
     fn answer_joined(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
         let bytes = GROUP_RESPONSE_BYTES + MEMBER_BYTES * joined.members.len() as u32;
         self.answer_call(ctx, id, Answer::Joined(Box::new(joined)), bytes);
@@ -396,7 +395,6 @@ impl Cluster {
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * assignment.len() as u32;
         self.answer_call(ctx, id, Answer::Assigned(assignment), bytes);
     }
-
 
     /// `Heartbeat`.
     fn on_member_heartbeat(&mut self, ctx: &mut Context<'_>, id: CallId, identity: Identity) {

@@ -9,7 +9,6 @@
 
 use std::sync::Arc;
 
-use crate::sim::runtime::pool::Pool;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionVersion};
 use crate::sim::cluster::Cluster;
@@ -22,6 +21,7 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
@@ -112,10 +112,12 @@ impl Peers {
     }
 
     fn iter(&self) -> impl Iterator<Item = (PeerCallId, &PeerCall)> {
-        (0..).zip(self.slots.iter()).filter_map(|(slot, (uses, call))| {
-            let id = PeerCallId { slot, uses: *uses };
-            Some((id, call.as_ref()?))
-        })
+        (0..)
+            .zip(self.slots.iter())
+            .filter_map(|(slot, (uses, call))| {
+                let id = PeerCallId { slot, uses: *uses };
+                Some((id, call.as_ref()?))
+            })
     }
 }
 

@@ -18,6 +18,13 @@ impl Partition {
         self.transactions.as_deref()
     }
 
+    /// Drops the transaction index of deleted segments.
+    pub(crate) fn trim_transaction_index(&mut self) {
+        if let Some(states) = &mut self.transactions {
+            states.remove_before(self.log.start_offset());
+        }
+    }
+
     fn transactions_mut(&mut self) -> &mut ProducerStates {
         self.transactions.get_or_insert_default()
     }

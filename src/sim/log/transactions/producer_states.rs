@@ -18,15 +18,19 @@ use crate::sim::protocol::request::Part;
 use crate::sim::time::SimTime;
 use crate::sim::view::{EntryKind, TransactionalEntry};
 
-/// Transactional batches and markers that a partition remembers one by one at most. Who reads what
-/// is older is given markers as records, and aborted records as committed ones.
+use index::{Span, TransactionIndex};
+
+/// How many of the latest transactional batches and markers keep their sequence numbers and sizes.
+/// What consumers read does not depend on this limit.
 pub const ENTRIES_KEPT_MAX: usize = 50_000;
 
 /// All transactional producers of one partition.
 #[derive(Clone, Debug, Default)]
 pub struct ProducerStates {
-    /// What was forgotten amounts to this.
+    /// The state before the first of `entries`.
     base: States,
+    base_end_offset: u64,
+    index: TransactionIndex,
     entries: VecDeque<Entry>,
     /// `base` and `entries` together.
     now: States,
@@ -69,8 +73,6 @@ struct States {
     producers: BTreeMap<i64, State>,
     /// Transactions whose marker may not be replicated yet.
     ended: Vec<Ended>,
-    /// In order of their markers.
-    aborted: VecDeque<AbortedTransaction>,
 }
 
 /// `ProducerStateEntry`.
@@ -84,14 +86,6 @@ struct State {
 
 #[derive(Clone, Copy, Debug)]
 struct Ended {
-    first_offset: u64,
-    marker_offset: u64,
-}
-
-/// `AbortedTxn`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct AbortedTransaction {
-    producer_id: i64,
     first_offset: u64,
     marker_offset: u64,
 }
@@ -287,17 +281,30 @@ impl ProducerStates {
     }
 
     fn enter(&mut self, entry: Entry) {
+        self.index.push(entry.span());
+        if let Entry::Marker(marker) = &entry
+            && marker.result == TransactionResult::Abort
+            && let Some(state) = self.now.producers.get(&marker.producer.0)
+            && let Some(first_offset) = state.open_since
+        {
+            self.index.abort(first_offset, marker);
+        }
         self.now.enter(&entry);
         self.entries.push_back(entry);
         if self.entries.len() > ENTRIES_KEPT_MAX
             && let Some(oldest) = self.entries.pop_front()
         {
             self.base.enter(&oldest);
-            // What is as old as that is replicated, and nobody asks for it any more.
+            // Markers this old count as replicated.
             self.base.ended.clear();
-            self.base.forget_aborted_before(oldest.end_offset());
-            self.now.forget_aborted_before(oldest.end_offset());
+            self.base_end_offset = oldest.span().offsets().end;
         }
+    }
+
+    /// Retention deleted the records before `log_start_offset`.
+    pub(crate) fn remove_before(&mut self, log_start_offset: u64) {
+        self.index
+            .remove_before(log_start_offset.min(self.base_end_offset));
     }
 
     /// Everything from an offset on is gone.
@@ -307,6 +314,11 @@ impl ProducerStates {
             .partition_point(|entry| entry.offset() < offset);
         self.entries.truncate(kept);
         self.verifying.clear();
+        self.index.truncate(offset);
+        if offset < self.base_end_offset {
+            self.base = States::rebuild(self.index.spans(0..offset));
+            self.base_end_offset = offset;
+        }
         self.now = self.base.clone();
         for entry in &self.entries {
             self.now.enter(entry);
@@ -348,26 +360,25 @@ impl ProducerStates {
 
     /// The marker at an offset.
     pub fn marker_at(&self, offset: u64) -> Option<Marker> {
-        match self.entry_over(offset)? {
-            Entry::Marker(marker) => Some(*marker),
-            Entry::Data(_) => None,
+        match self.span_at(offset)? {
+            Span::Marker(marker) => Some(*marker),
+            Span::Records(..) => None,
         }
     }
 
     /// What became of the record at an offset, and whose it is; nothing where it is in no
-    /// transaction, or is too old.
+    /// transaction.
     pub fn fate(&self, offset: u64) -> Option<(ProducerIdAndEpoch, Fate)> {
-        let Entry::Data(batch) = self.entry_over(offset)? else {
+        let Span::Records(_, producer) = *self.span_at(offset)? else {
             return None;
         };
-        let producer = (batch.part.producer_id, batch.part.epoch);
         let state = self.now.producers.get(&producer.0);
         let is_open = state
             .and_then(|state| state.open_since)
             .is_some_and(|first| first <= offset);
         let fate = if is_open {
             Fate::Open
-        } else if self.now.is_aborted(producer.0, offset) {
+        } else if self.index.is_aborted(producer.0, offset) {
             Fate::Aborted
         } else {
             Fate::Committed
@@ -385,38 +396,27 @@ impl ProducerStates {
         self.entries.iter().rev().map(Entry::view)
     }
 
-    fn entry_over(&self, offset: u64) -> Option<&Entry> {
-        let after = self
-            .entries
-            .partition_point(|entry| entry.offset() <= offset);
-        let entry = self.entries.get(after.checked_sub(1)?)?;
-        (offset < entry.end_offset()).then_some(entry)
+    fn span_at(&self, offset: u64) -> Option<&Span> {
+        self.index.spans(offset..offset.saturating_add(1)).next()
     }
 
     /// Stretches of offsets that a reader is not given: markers, and with `aborted` the records of
     /// aborted transactions, too. In order.
     pub fn hidden(&self, from: u64, to: u64, aborted: Hide) -> Vec<(u64, u64)> {
-        let first = self
-            .entries
-            .partition_point(|entry| entry.end_offset() <= from);
         let mut hidden: Vec<(u64, u64)> = Vec::new();
-        for entry in self.entries.range(first..) {
-            if entry.offset() >= to {
-                break;
-            }
-            let is_hidden = match entry {
-                Entry::Marker(_) => true,
-                Entry::Data(batch) => {
+        for span in self.index.spans(from..to) {
+            let offsets = span.offsets();
+            let is_hidden = match span {
+                Span::Marker(_) => true,
+                Span::Records(_, (producer_id, _)) => {
                     aborted == Hide::MarkersAndAborted
-                        && self
-                            .now
-                            .is_aborted(batch.part.producer_id, batch.base_offset)
+                        && self.index.is_aborted(*producer_id, offsets.start)
                 }
             };
             if !is_hidden {
                 continue;
             }
-            let stretch = (entry.offset().max(from), entry.end_offset().min(to));
+            let stretch = (offsets.start.max(from), offsets.end.min(to));
             match hidden.last_mut() {
                 Some(last) if last.1 == stretch.0 => last.1 = stretch.1,
                 _ => hidden.push(stretch),
@@ -436,6 +436,18 @@ pub enum Hide {
 }
 
 impl Entry {
+    fn span(&self) -> Span {
+        match self {
+            Self::Data(DataBatch {
+                base_offset, part, ..
+            }) => Span::Records(
+                *base_offset..base_offset + u64::from(part.records),
+                (part.producer_id, part.epoch),
+            ),
+            Self::Marker(marker) => Span::Marker(*marker),
+        }
+    }
+
     fn view(&self) -> TransactionalEntry {
         match self {
             Self::Data(batch) => TransactionalEntry {
@@ -461,16 +473,34 @@ impl Entry {
             Self::Marker(marker) => marker.offset,
         }
     }
-
-    fn end_offset(&self) -> u64 {
-        match self {
-            Self::Data(batch) => batch.base_offset + u64::from(batch.part.records),
-            Self::Marker(marker) => marker.offset + 1,
-        }
-    }
 }
 
 impl States {
+    /// Recovers epochs and open transactions from the index, which has no sequence numbers.
+    fn rebuild<'a>(spans: impl Iterator<Item = &'a Span>) -> Self {
+        let mut states = Self::default();
+        for span in spans {
+            match span {
+                Span::Records(offsets, producer) => {
+                    let state = states.producer(*producer);
+                    state.batches.move_to(producer.1);
+                    state.open_since.get_or_insert(offsets.start);
+                }
+                Span::Marker(marker) => states.enter_marker(marker),
+            }
+        }
+        states.ended.clear();
+        states
+    }
+
+    fn producer(&mut self, producer: ProducerIdAndEpoch) -> &mut State {
+        self.producers.entry(producer.0).or_insert_with(|| State {
+            batches: ProducerState::new(producer),
+            coordinator_epoch: None,
+            open_since: None,
+        })
+    }
+
     fn enter(&mut self, entry: &Entry) {
         match entry {
             Entry::Data(batch) => self.enter_data(batch),
@@ -480,27 +510,15 @@ impl States {
 
     fn enter_data(&mut self, batch: &DataBatch) {
         let part = &batch.part;
-        let state = self
-            .producers
-            .entry(part.producer_id)
-            .or_insert_with(|| State {
-                batches: ProducerState::new((part.producer_id, part.epoch)),
-                coordinator_epoch: None,
-                open_since: None,
-            });
+        let state = self.producer((part.producer_id, part.epoch));
         state.batches.append(part, batch.base_offset);
         state.batches.note_write(batch.at);
         state.open_since.get_or_insert(batch.base_offset);
     }
 
     fn enter_marker(&mut self, marker: &Marker) {
-        let (producer_id, epoch) = marker.producer;
-        let state = self.producers.entry(producer_id).or_insert_with(|| State {
-            batches: ProducerState::new(marker.producer),
-            coordinator_epoch: None,
-            open_since: None,
-        });
-        state.batches.move_to(epoch);
+        let state = self.producer(marker.producer);
+        state.batches.move_to(marker.producer.1);
         state.batches.note_write(marker.at);
         state.coordinator_epoch = Some(marker.coordinator_epoch);
         let Some(first_offset) = state.open_since.take() else {
@@ -511,34 +529,10 @@ impl States {
             first_offset,
             marker_offset,
         });
-        if marker.result == TransactionResult::Abort {
-            self.aborted.push_back(AbortedTransaction {
-                producer_id,
-                first_offset,
-                marker_offset,
-            });
-        }
-    }
-
-    fn forget_aborted_before(&mut self, offset: u64) {
-        while let Some(oldest) = self.aborted.front()
-            && oldest.marker_offset < offset
-        {
-            self.aborted.pop_front();
-        }
-    }
-
-    fn is_aborted(&self, producer_id: i64, offset: u64) -> bool {
-        let first = self
-            .aborted
-            .partition_point(|aborted| aborted.marker_offset < offset);
-        // The first marker of this producer behind the record is the one that ended it.
-        let mut later = self.aborted.range(first..);
-        let ended = later.find(|aborted| aborted.producer_id == producer_id);
-        ended.is_some_and(|aborted| aborted.first_offset <= offset)
     }
 }
 
 mod active;
+mod index;
 #[cfg(test)]
 mod tests;

@@ -1,7 +1,7 @@
 //! One `ProducerBatch`, and the slab that holds all of a client's batches.
 
-use crate::sim::runtime::pool::Pool;
 use crate::kafka::size::BATCH_OVERHEAD;
+use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
 /// A batch's place in the slab.
@@ -159,8 +159,8 @@ impl Batches {
 
     fn place(&mut self, batch: Batch) -> BatchId {
         let id = self.slots.acquire(|| batch);
-self.slots[id] = batch;
-id
+        self.slots[id] = batch;
+        id
     }
 
     /// A batch is done with.

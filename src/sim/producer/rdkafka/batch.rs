@@ -1,7 +1,7 @@
 //! Batches on their way: one in a request, in a slab that reuses its buffers.
 
-use crate::sim::runtime::pool::Pool;
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted};
+use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
 /// A batch's place in the slab.

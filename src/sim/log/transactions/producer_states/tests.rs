@@ -147,3 +147,47 @@ fn a_second_marker_of_the_same_epoch_is_a_retry_and_an_older_coordinator_is_fenc
     let fenced = Err(ErrorCode::TransactionCoordinatorFenced);
     assert_eq!(later.check_marker((P, 4), 0, two), fenced);
 }
+
+/// [`classic`], followed by enough committed transactions to evict its entries twice over.
+fn long_log() -> ProducerStates {
+    let mut states = classic(2);
+    for number in 0..ENTRIES_KEPT_MAX {
+        let offset = 44 + 2 * number as u64;
+        states.append(&part((P, 2), 1 + number as i32), (offset, SimTime::ZERO));
+        states.recall_marker(marker(offset + 1, 2, TransactionResult::Commit));
+    }
+    assert_eq!(states.entries().count(), ENTRIES_KEPT_MAX);
+    states
+}
+
+#[test]
+fn aborted_records_and_markers_stay_hidden_however_old_they_are() {
+    let mut states = long_log();
+    states.remove_before(40);
+    assert_eq!(
+        states.hidden(40, 44, Hide::MarkersAndAborted),
+        [(40, 42), (43, 44)]
+    );
+    assert_eq!(states.fate(40), Some(((P, 0), Fate::Aborted)));
+    assert_eq!(
+        states.hidden(0, u64::MAX, Hide::Markers).len(),
+        2 + ENTRIES_KEPT_MAX
+    );
+}
+
+#[test]
+fn truncation_past_the_kept_entries_reopens_the_transaction() {
+    let mut states = long_log();
+    states.truncate(43);
+    assert_eq!(states.first_unstable_offset(43), Some(42));
+    states.recall_marker(marker(43, 3, TransactionResult::Abort));
+    assert_eq!(states.hidden(0, 100, Hide::MarkersAndAborted), [(40, 44)]);
+}
+
+#[test]
+fn retention_frees_only_the_deleted_part_of_the_index() {
+    let mut states = long_log();
+    states.remove_before(10_000);
+    assert_eq!(states.fate(40), None);
+    assert_eq!(states.fate(10_000), Some(((P, 2), Fate::Committed)));
+}
