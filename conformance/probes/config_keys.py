@@ -20,7 +20,9 @@ def run(lab: Lab) -> None:
         for line in list_keys(release):
             component, name, *definition = line.split("\t")
             cases.setdefault(f"{component}-{release}", {})[name] = definition
-    lab.golden({"releases": RELEASES, "columns": ["type", "validator", "update"]}, cases)
+    lab.golden(
+        {"releases": RELEASES, "columns": ["type", "validator", "update"]}, cases
+    )
 
 
 def list_keys(release: str) -> list[str]:
