@@ -85,7 +85,12 @@ impl Cluster {
             formats.push("broker configuration");
         }
         if formats.is_empty() {
-            return Err("unknown format; expected the output of `kafka-topics.sh --describe`, `kcat -L` or `kafka-consumer-groups.sh --describe`, Strimzi resources, or server.properties".to_owned());
+            return Err(
+                "unknown format; expected the output of `kafka-topics.sh --describe`, `kcat \
+                 -L` or `kafka-consumer-groups.sh --describe`, Strimzi resources, or \
+                 server.properties"
+                    .to_owned(),
+            );
         }
         if self.brokers.len() > BROKERS_MAX {
             return Err(format!("a cluster has at most {BROKERS_MAX} brokers"));

@@ -276,7 +276,8 @@ fn mismatch(entries: &[Entry], syntax: Syntax, role: Component) -> String {
     let role_word = layout::role_word(role);
     if role != Component::Broker && sections::broker_keys(&entries) > 0 {
         return format!(
-            "this is a broker's configuration, not a {role_word}'s; use it with `kdrill new --describe`, or as `config-file` in [cluster]"
+            "this is a broker's configuration, not a {role_word}'s; use it with `kdrill new \
+             --describe`, or as `config-file` in [cluster]"
         );
     }
     let ignored = if entries.is_empty() {
@@ -306,7 +307,11 @@ impl Imported {
             ));
         }
         if syntax == Syntax::Python && is_kafka_python(section) {
-            self.notes.push("kafka-python and aiokafka are not simulated, and their defaults differ from the simulated client's".to_owned());
+            self.notes.push(
+                "kafka-python and aiokafka are not simulated, and their defaults differ from \
+                 the simulated client's"
+                    .to_owned(),
+            );
         }
         let variables = placeholders::Variables::of(entries);
         // The client itself judges unknown keys of a plain file, unless detection chose the client.
@@ -359,7 +364,11 @@ impl Imported {
                 && pattern!(r"^spring\.kafka(\.producer)?(\.properties)?$").is_match(&prefix)
                 && Component::Producer.simulates(key)
             {
-                self.notes.push(format!("line {}: `{}` does not reach the client in Spring Boot; write spring.kafka.producer.properties.{key}", entry.line, entry.key));
+                self.notes.push(format!(
+                    "line {}: `{}` does not reach the client in Spring Boot; write \
+                     spring.kafka.producer.properties.{key}",
+                    entry.line, entry.key
+                ));
             }
         }
     }

@@ -312,9 +312,19 @@ impl KeyReader {
         let empty = self.empty_lines.filter(|count| *count > 0);
         let notes = [
             self.note.clone(),
-            empty.map(|count| format!("empty lines skipped: {count}; to read them as empty keys set {FLAG} to lines")),
-            self.has_null_text.then(|| "`null` is hashed as text; if it means no key, pass --null-marker null or set `null-marker`".to_owned()),
-            self.has_trailer.then(|| format!("this looks like console consumer output; set {FLAG} to console")),
+            empty.map(|count| {
+                format!(
+                    "empty lines skipped: {count}; to read them as empty keys set {FLAG} to \
+                 lines"
+                )
+            }),
+            self.has_null_text.then(|| {
+                "`null` is hashed as text; if it means no key, pass --null-marker null or \
+                 set `null-marker`"
+                    .to_owned()
+            }),
+            self.has_trailer
+                .then(|| format!("this looks like console consumer output; set {FLAG} to console")),
         ];
         notes.into_iter().flatten().collect()
     }

@@ -31,7 +31,8 @@ pub fn protect_inputs<'a>(
     });
     if handles.any(|input| input == target) {
         print_error(&format!(
-            "error: the output {} is also an input and would be overwritten\n\nchoose another output file",
+            "error: the output {} is also an input and would be overwritten\n\nchoose \
+             another output file",
             escaped(&output.to_string_lossy())
         ));
         return Err(Exit::Usage);

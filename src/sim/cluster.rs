@@ -22,7 +22,7 @@ use crate::sim::cluster::group::Group;
 use crate::sim::cluster::transaction::Transactions;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
-use crate::sim::protocol::consumer::Ask;
+use crate::sim::protocol::consumer::ConsumerRequest;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use broker::dynamic::Dynamic;
@@ -46,7 +46,8 @@ pub struct Cluster {
     recompression: Recompression,
     transactions: Transactions,
     quorum: Quorum,
-    /// The places of partitions that went with their topics; a namesake takes its place again.
+    /// The places of partitions that went with their topics; a recreated topic takes its place
+    /// again.
     deleted: BTreeMap<TopicPartition, PartitionIndex>,
     /// By topic: what was set on it.
     topic_configs: Arc<Vec<Level>>,
@@ -90,7 +91,7 @@ impl Cluster {
     pub fn on_message(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, message: Message) {
         // Connections are taken by the kernel, whatever the process does.
         let is_wish_to_connect = matches!(message, Message::Call(id)
-            if ctx.calls.get(id).is_some_and(|call| matches!(call.ask, Ask::Connect)));
+            if ctx.calls.get(id).is_some_and(|call| matches!(call.ask, ConsumerRequest::Connect)));
         if !is_wish_to_connect && self.brokers[broker.index()].stalls(message) {
             return;
         }
@@ -101,13 +102,13 @@ impl Cluster {
             Message::Fetch(fetcher) => self.on_fetch(ctx, fetcher),
             Message::Fetched(fetcher) => self.on_fetched(ctx, fetcher),
             Message::Call(id) => self.on_call(ctx, id),
-            Message::WireClosed(wire) => self.on_wire_closed(ctx, wire),
+            Message::ConsumerClosed(wire) => self.on_consumer_closed(ctx, wire),
             Message::PeerRequest(id) => self.on_peer_request(ctx, id),
             Message::PeerResponse(id) => self.on_peer_response(ctx, id),
             Message::Accepted(_)
-            | Message::Answer(_)
+            | Message::ConsumerResponse(_)
             | Message::Refusal(_)
-            | Message::WireReset(_)
+            | Message::ConsumerReset(_)
             | Message::Refused(_)
             | Message::Reset(_)
             | Message::Response(_) => {}

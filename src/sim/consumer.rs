@@ -25,7 +25,7 @@ mod view;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::sim::protocol::consumer::{Answer, Ask, Leaving};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
 
 use crate::kafka::settings::ConsumerSettings;
 use crate::sim::command::ConsumerFault;
@@ -203,7 +203,7 @@ impl Consumer {
     fn end_process(&mut self, ctx: &mut Context<'_>, state: ProcessState) {
         self.hang_up_all(ctx);
         for message in std::mem::take(&mut self.stalled) {
-            if let Message::Answer(id) | Message::Refusal(id) = message {
+            if let Message::ConsumerResponse(id) | Message::Refusal(id) = message {
                 ctx.calls.take(id);
             }
         }
@@ -243,7 +243,7 @@ impl Consumer {
 
     fn take_message(&mut self, ctx: &mut Context<'_>, message: Message) {
         match message {
-            Message::Answer(id) | Message::Refusal(id) => {
+            Message::ConsumerResponse(id) | Message::Refusal(id) => {
                 let Some(call) = ctx.calls.take(id) else {
                     return;
                 };
@@ -253,7 +253,7 @@ impl Consumer {
                 let sent = self.sent.remove(at);
                 self.on_answer(ctx, sent, call);
             }
-            Message::WireReset(wire) if self.is_current(wire) => {
+            Message::ConsumerReset(wire) if self.is_current(wire) => {
                 self.disconnect(ctx, wire.broker(), wire.lane());
             }
             _ => {}
@@ -268,18 +268,22 @@ impl Consumer {
     ) {
         let took = ctx.now.since(sent.at);
         match (sent.about, call.answer) {
-            (About::Connect, Answer::Accepted) => self.on_accepted(ctx, sent),
+            (About::Connect, ConsumerResponse::Accepted) => self.on_accepted(ctx, sent),
             (About::Connect, _) => self.disconnect(ctx, sent.broker, sent.lane),
             (About::ApiVersions, _) => self.on_ready(sent),
-            (About::Metadata, Answer::Metadata(image)) => self.on_metadata(ctx, &image),
+            (About::Metadata, ConsumerResponse::Metadata(image)) => self.on_metadata(ctx, &image),
             (About::Metadata, _) => self.on_metadata_failed(ctx),
             (About::Fetch, _) => {
-                if let Ask::Fetch(fetch) = call.ask {
+                if let ConsumerRequest::Fetch(fetch) = call.ask {
                     self.on_fetched(ctx, &fetch, took);
                 }
             }
-            (About::ListOffsets, Answer::Offsets(offsets)) => self.on_list_offsets(ctx, &offsets),
-            (About::Committed, Answer::Offsets(offsets)) => self.on_committed(ctx, &offsets),
+            (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
+                self.on_list_offsets(ctx, &offsets)
+            }
+            (About::Committed, ConsumerResponse::Offsets(offsets)) => {
+                self.on_committed(ctx, &offsets)
+            }
             (About::Commit, answer) => self.on_commit_answer(ctx, sent, &answer),
             (_, answer) => self.on_group_answer(ctx, sent, answer),
         }
@@ -319,7 +323,7 @@ impl Consumer {
             }
             (_, ProcessState::NotStarted) => return Err("the consumer has not started yet"),
             (_, ProcessState::Closed | ProcessState::Exited) => {
-                return Err("the consumer's process is gone already");
+                return Err("the consumer has already exited");
             }
             (ConsumerFault::Crash, _) => self.end_process(ctx, ProcessState::Exited),
             (ConsumerFault::Close, ProcessState::Paused) => {
@@ -352,7 +356,7 @@ impl Consumer {
         micro_records_per_second: u64,
     ) -> Result<(), &'static str> {
         if micro_records_per_second == 0 {
-            return Err("a consumer's rate is above 0: pause it instead");
+            return Err("the rate must be above 0; pause the consumer instead");
         }
         self.micro_records_per_second = Some(micro_records_per_second);
         self.act(ctx);

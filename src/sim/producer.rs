@@ -396,7 +396,7 @@ impl Producer {
             (ProducerFault::Resume, _) => return Err("the producer is not paused"),
             (_, ProcessState::NotStarted) => return Err("the producer has not started yet"),
             (ProducerFault::Crash, ProcessState::Exited) => {
-                return Err("the producer's process is gone already");
+                return Err("the producer has already exited");
             }
             (ProducerFault::Crash, _) => self.end_process(ctx, ProcessState::Exited),
             (ProducerFault::Restart, state) => {
@@ -471,7 +471,7 @@ impl Producer {
         self.settings = self
             .settings
             .with(&given)
-            .ok_or("the client refuses this configuration")?;
+            .ok_or("the client rejects this configuration")?;
         self.given = given;
         if self.state == ProcessState::Running
             && let Some(client) = &mut self.client

@@ -59,7 +59,12 @@ pub(crate) fn traffic(
             unmatched.push(format!("{topic}-{partition}"));
             continue;
         };
-        let records = last.checked_sub(*first).ok_or_else(|| format!("the offset of {topic}-{partition} falls from {first} to {last}; give the earlier file first"))?;
+        let records = last.checked_sub(*first).ok_or_else(|| {
+            format!(
+                "the offset of {topic}-{partition} falls from {first} to {last}; give the \
+             earlier file first"
+            )
+        })?;
         traffic
             .entry(topic.clone())
             .or_default()

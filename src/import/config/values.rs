@@ -131,7 +131,11 @@ impl Imported {
                 .get("partitioner.class")
                 .is_some_and(|it| it.ends_with("internals.DefaultPartitioner"))
         {
-            self.notes.push("no `Kafka version` line; assuming 3.2, the last that defaults to DefaultPartitioner".to_owned());
+            self.notes.push(
+                "no `Kafka version` line; assuming 3.2, the last that defaults to \
+                 DefaultPartitioner"
+                    .to_owned(),
+            );
             self.version = Some(KafkaVersion::new(3, 2, 0));
         }
         let (component, version) = (

@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::settings::BrokerSettings;
-use crate::sim::cluster::broker::consumers::WireEnd;
+use crate::sim::cluster::broker::consumers::ConsumerSocket;
 use crate::sim::cluster::broker::isr::IsrRequests;
 use crate::sim::cluster::broker::quotas::ShareKey;
 use crate::sim::cluster::controller::reassign::ReplicationQuota;
@@ -55,7 +55,7 @@ pub struct Broker {
     pub(super) stalled_handled: VecDeque<RequestId>,
     pub(super) stalled_calls: Vec<CallId>,
     /// Connections of consumers, two of each.
-    pub(super) wires: Vec<WireEnd>,
+    pub(super) consumer_sockets: Vec<ConsumerSocket>,
     /// The metadata that this broker has applied.
     pub(super) image: Arc<Image>,
     /// Partitions of which it holds a replica.
@@ -173,7 +173,7 @@ impl Broker {
             stalled: VecDeque::new(),
             stalled_handled: VecDeque::new(),
             stalled_calls: Vec::new(),
-            wires: vec![WireEnd::default(); consumers * 2],
+            consumer_sockets: vec![ConsumerSocket::default(); consumers * 2],
             image,
             replica_of: Vec::new(),
             swallow: 0,

@@ -69,6 +69,13 @@ impl Controller {
         self.eligible == Eligible::Tracked
     }
 
+    /// Extends the metadata to `count` topics; the new ones have no partitions.
+    pub(super) fn reserve_topics(&mut self, count: usize) {
+        Arc::make_mut(&mut self.image)
+            .topics
+            .resize_with(count, Default::default);
+    }
+
     /// Zero if the broker has no session.
     pub(super) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime {
         self.last_heartbeat[broker.index()]
@@ -173,7 +180,7 @@ impl Cluster {
         } else if broker.process == Process::ShuttingDown
             && !self.controller.is_in_controlled_shutdown(at)
         {
-            self.give_up_offices(ctx, at);
+            self.transfer_leadership(ctx, at);
         } else if broker.image.version < self.controller.image.version {
             self.send_metadata(ctx, at);
         }
@@ -207,7 +214,7 @@ impl Cluster {
         ctx.queue.push(at, Rank::CONTROLLER, Event::SessionCheck);
     }
 
-    /// A controller takes office: it has heard of no heartbeat yet, and gives each broker a whole
+    /// A controller becomes leader: it has heard of no heartbeat yet, and gives each broker a whole
     /// session.
     pub(super) fn begin_sessions(&mut self, ctx: &mut Context<'_>) {
         for broker in 0..self.brokers.len() as u16 {

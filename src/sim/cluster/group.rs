@@ -1,7 +1,7 @@
 //! One consumer group, as its coordinator keeps it.
 //!
 //! Source: `ClassicGroup`. What is here is in `__consumer_offsets` in Kafka, so it outlives its
-//! coordinator; what waits for an answer does not.
+//! coordinator; what waits for a response does not.
 
 mod coordinator;
 mod tool;

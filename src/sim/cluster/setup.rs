@@ -109,8 +109,7 @@ impl Cluster {
         self.quotas.make_room(producers);
         self.topics.resize(topics, Arc::default());
         Arc::make_mut(&mut self.topic_configs).resize(topics, Level::new());
-        let image = Arc::make_mut(&mut self.controller.image());
-        image.topics.resize(topics, TopicImage::default());
+        self.controller.reserve_topics(topics);
     }
 }
 

@@ -50,7 +50,7 @@ use metadata::{Participant, TransactionMetadata};
 use peers::Peers;
 pub(super) use timeouts::{schedule_scan, schedule_scans};
 
-/// All coordinators of a cluster, with what they have under way.
+/// All coordinators of a cluster, with what they have in flight.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Transactions {
     /// The partitions of `__transaction_state` by number; none where there is no such topic.
@@ -60,7 +60,7 @@ pub(super) struct Transactions {
     /// Records of `__transaction_state` that wait for their replicas.
     appends: Vec<StateAppend>,
     appended: u32,
-    /// Transactions whose markers are under way.
+    /// Transactions whose markers are in flight.
     completions: Vec<Completion>,
     queues: BTreeMap<(BrokerIndex, BrokerIndex), MarkerQueue>,
     /// Markers that wait for their replicas.

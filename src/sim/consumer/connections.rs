@@ -9,7 +9,7 @@
 
 use crate::sim::consumer::Consumer;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::protocol::consumer::{Ask, CallId, Identity, Wire};
+use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, Identity};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Lane, Way};
@@ -93,9 +93,9 @@ impl Consumer {
             .any(|sent| sent.about == about && sent.broker == broker)
     }
 
-    fn wire(&self, broker: BrokerIndex, lane: Lane) -> Wire {
+    fn wire(&self, broker: BrokerIndex, lane: Lane) -> ConnectionId {
         let generation = self.connections[place(broker, lane)].generation;
-        Wire::new(self.me, (broker, lane), generation)
+        ConnectionId::new(self.me, (broker, lane), generation)
     }
 
     /// Whether a connection is ready; begins to make it if it may be made, or remembers when.
@@ -126,7 +126,7 @@ impl Consumer {
                 self.call(
                     ctx,
                     (broker, lane),
-                    (About::Connect, Ask::Connect),
+                    (About::Connect, ConsumerRequest::Connect),
                     SEGMENT_BYTES,
                 );
             }
@@ -139,7 +139,7 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         (broker, lane): (BrokerIndex, Lane),
-        (about, ask): (About, Ask),
+        (about, ask): (About, ConsumerRequest),
         bytes: u32,
     ) {
         let timeout = match about {
@@ -183,7 +183,7 @@ impl Consumer {
         let connection = &mut self.connections[place(sent.broker, sent.lane)];
         connection.state = ConnectionState::CheckingApiVersions;
         let bytes = crate::kafka::wire::api_versions_request_bytes(self.client_id_bytes());
-        let ask = (About::ApiVersions, Ask::ApiVersions);
+        let ask = (About::ApiVersions, ConsumerRequest::ApiVersions);
         self.call(ctx, (sent.broker, sent.lane), ask, bytes);
     }
 
@@ -219,7 +219,7 @@ impl Consumer {
         let transit = ctx
             .network
             .transmit((link, lane), Way::Forth, ctx.now, SEGMENT_BYTES);
-        let event = Event::Deliver(Message::WireClosed(wire));
+        let event = Event::Deliver(Message::ConsumerClosed(wire));
         ctx.queue.push(transit.arrives, self.rank, event);
     }
 
@@ -257,7 +257,7 @@ impl Consumer {
     }
 
     /// Whether an answer came on the connection that it was asked on.
-    pub(super) fn is_current(&self, wire: Wire) -> bool {
+    pub(super) fn is_current(&self, wire: ConnectionId) -> bool {
         self.connections[place(wire.broker(), wire.lane())].generation == wire.generation
     }
 

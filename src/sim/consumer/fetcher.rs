@@ -7,7 +7,7 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::{Ask, Fetch, FetchPart};
+use crate::sim::protocol::consumer::{ConsumerRequest, Fetch, FetchPart};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
@@ -170,7 +170,7 @@ impl Consumer {
         let bytes = FETCH_REQUEST_BYTES + FETCH_REQUEST_PARTITION_BYTES * parts.len() as u32;
         let limits = self.settings.fetch;
         let hidden = Vec::new();
-        let ask = Ask::Fetch(Fetch {
+        let ask = ConsumerRequest::Fetch(Fetch {
             limits,
             parts,
             hidden,

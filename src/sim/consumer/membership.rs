@@ -12,7 +12,9 @@ use crate::sim::consumer::assignor::assign;
 use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::consumer::fetcher::Assigned;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::protocol::consumer::{Answer, Ask, Identity, Join, Joined, Leaving, MemberId};
+use crate::sim::protocol::consumer::{
+    ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
+};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
@@ -157,7 +159,10 @@ impl Consumer {
             return;
         };
         if self.approach(ctx, broker, Lane::Regular) {
-            let ask = (About::FindCoordinator, Ask::FindCoordinator(self.group));
+            let ask = (
+                About::FindCoordinator,
+                ConsumerRequest::FindCoordinator(self.group),
+            );
             self.call(ctx, (broker, Lane::Regular), ask, GROUP_BYTES);
         }
     }
@@ -230,7 +235,7 @@ impl Consumer {
         self.membership.stage = MemberStage::Joining;
         self.membership.rejoin = Rejoin::No;
         let bytes = GROUP_BYTES + partitions * GROUP_PARTITION_BYTES;
-        let ask = (About::Join, Ask::Join(Box::new(join)));
+        let ask = (About::Join, ConsumerRequest::Join(Box::new(join)));
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
     }
 
@@ -245,7 +250,10 @@ impl Consumer {
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
             self.schedule_heartbeat(ctx);
             self.membership.last_heartbeat = ctx.now;
-            let ask = (About::Heartbeat, Ask::Heartbeat(self.identity()));
+            let ask = (
+                About::Heartbeat,
+                ConsumerRequest::Heartbeat(self.identity()),
+            );
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
         }
     }
@@ -277,7 +285,7 @@ impl Consumer {
             return;
         };
         if self.membership.member != 0 && self.approach(ctx, coordinator, Lane::Bootstrap) {
-            let ask = (About::Leave, Ask::Leave(self.identity(), why));
+            let ask = (About::Leave, ConsumerRequest::Leave(self.identity(), why));
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
         }
     }
@@ -299,29 +307,36 @@ impl Consumer {
     }
 
     /// The coordinator answered.
-    pub(super) fn on_group_answer(&mut self, ctx: &mut Context<'_>, sent: Sent, answer: Answer) {
+    pub(super) fn on_group_answer(
+        &mut self,
+        ctx: &mut Context<'_>,
+        sent: Sent,
+        answer: ConsumerResponse,
+    ) {
         let took = ctx.now.since(sent.at);
         match (sent.about, answer) {
-            (About::FindCoordinator, Answer::Coordinator(Some(broker))) => {
+            (About::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
                 self.membership.coordinator = Some(broker);
                 self.membership.failed_attempts = 0;
             }
             (About::FindCoordinator, _) => self.back_off_group(ctx),
-            (About::Join, Answer::MemberIdRequired(member)) => {
+            (About::Join, ConsumerResponse::MemberIdRequired(member)) => {
                 self.membership.member = member;
                 self.membership.stage = MemberStage::Unjoined;
             }
-            (About::Join, Answer::Joined(joined)) => {
+            (About::Join, ConsumerResponse::Joined(joined)) => {
                 self.metrics.joined(took, ctx.now);
                 self.send_sync(ctx, &joined);
             }
-            (About::Sync, Answer::Assigned(partitions)) => self.on_assigned(ctx, partitions),
-            (About::Heartbeat, Answer::Nothing) => self.metrics.heartbeat(took, ctx.now),
-            (About::Join | About::Sync, Answer::Error(error)) => {
+            (About::Sync, ConsumerResponse::Assigned(partitions)) => {
+                self.on_assigned(ctx, partitions)
+            }
+            (About::Heartbeat, ConsumerResponse::Nothing) => self.metrics.heartbeat(took, ctx.now),
+            (About::Join | About::Sync, ConsumerResponse::Error(error)) => {
                 self.membership.stage = MemberStage::Unjoined;
                 self.on_group_error(ctx, sent, error);
             }
-            (_, Answer::Error(error)) => self.on_group_error(ctx, sent, error),
+            (_, ConsumerResponse::Error(error)) => self.on_group_error(ctx, sent, error),
             _ => {}
         }
     }
@@ -397,7 +412,10 @@ impl Consumer {
         let bytes = GROUP_BYTES
             + GROUP_MEMBER_BYTES * assignments.len() as u32
             + GROUP_PARTITION_BYTES * partitions as u32;
-        let ask = (About::Sync, Ask::Sync(self.identity(), assignments));
+        let ask = (
+            About::Sync,
+            ConsumerRequest::Sync(self.identity(), assignments),
+        );
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);
     }
 

@@ -10,7 +10,7 @@ use crate::sim::consumer::Consumer;
 use crate::sim::consumer::connections::About;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::Ask;
+use crate::sim::protocol::consumer::ConsumerRequest;
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -84,7 +84,7 @@ impl Consumer {
             .map(|topic| ctx.config.topics[topic.index()].name.len() as u32)
             .collect();
         let bytes = metadata_request_bytes(self.client_id_bytes(), &name_bytes);
-        let ask = Ask::Metadata(self.topics.clone(), self.settings.topic_creation);
+        let ask = ConsumerRequest::Metadata(self.topics.clone(), self.settings.topic_creation);
         self.call(ctx, (broker, Lane::Regular), (About::Metadata, ask), bytes);
     }
 

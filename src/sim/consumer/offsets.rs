@@ -12,7 +12,7 @@ use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::consumer::fetcher::Position;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::{Answer, Ask};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
@@ -70,7 +70,7 @@ impl Consumer {
         };
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * unknown.len() as u32;
-            let ask = Ask::Committed(self.group, unknown);
+            let ask = ConsumerRequest::Committed(self.group, unknown);
             let to = (coordinator, Lane::Bootstrap);
             self.call(ctx, to, (About::Committed, ask), bytes);
         }
@@ -92,7 +92,7 @@ impl Consumer {
             .collect();
         if !here.is_empty() && self.approach(ctx, broker, Lane::Regular) {
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * here.len() as u32;
-            let ask = Ask::ListOffsets(self.settings.offset_reset, here);
+            let ask = ConsumerRequest::ListOffsets(self.settings.offset_reset, here);
             self.call(
                 ctx,
                 (broker, Lane::Regular),
@@ -218,16 +218,21 @@ impl Consumer {
             assigned.committed = assigned.next_offset();
         }
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * offsets.len() as u32;
-        let ask = Ask::Commit(identity, offsets);
+        let ask = ConsumerRequest::Commit(identity, offsets);
         let to = (coordinator, Lane::Bootstrap);
         self.call(ctx, to, (About::Commit, ask), bytes);
         true
     }
 
     /// A commit was answered.
-    pub(super) fn on_commit_answer(&mut self, ctx: &mut Context<'_>, sent: Sent, answer: &Answer) {
+    pub(super) fn on_commit_answer(
+        &mut self,
+        ctx: &mut Context<'_>,
+        sent: Sent,
+        answer: &ConsumerResponse,
+    ) {
         let took = ctx.now.since(sent.at);
-        let Answer::Error(error) = *answer else {
+        let ConsumerResponse::Error(error) = *answer else {
             self.metrics.committed(took, ctx.now);
             return self.go_on_joining(ctx);
         };

@@ -99,7 +99,7 @@ impl Stamp {
 
 /// What a fetch gets of a log whose next batch is larger than its limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Least {
+pub enum FetchMinimum {
     /// That batch (`minOneMessage`); within what is folded, one record.
     OneBatch,
     /// Nothing: another log was first.
@@ -254,7 +254,12 @@ impl Log {
 
     /// What a consumer's fetch takes from `from` on, below `to`: the offset that it ends before,
     /// and the bytes.
-    pub fn read(&self, (from, to): (u64, u64), limit_bytes: u64, least: Least) -> (u64, u64) {
+    pub fn read(
+        &self,
+        (from, to): (u64, u64),
+        limit_bytes: u64,
+        least: FetchMinimum,
+    ) -> (u64, u64) {
         if from >= to {
             return (from, 0);
         }
@@ -268,8 +273,8 @@ impl Log {
             (end, bytes) = (to, self.sums.bytes_before(to).saturating_sub(before));
         }
         match least {
-            Least::Nothing if bytes > limit_bytes => (from, 0),
-            Least::Nothing | Least::OneBatch => (end, bytes),
+            FetchMinimum::Nothing if bytes > limit_bytes => (from, 0),
+            FetchMinimum::Nothing | FetchMinimum::OneBatch => (end, bytes),
         }
     }
 
@@ -393,9 +398,9 @@ mod tests {
     fn a_fetch_that_has_something_already_leaves_a_batch_above_its_limit() {
         let mut log = Log::new(0, HistoryDetail::Sums);
         log.append(batch(10), 0);
-        assert_eq!(log.read((0, 10), 999, Least::OneBatch), (10, 1_000));
-        assert_eq!(log.read((0, 10), 999, Least::Nothing), (0, 0));
-        assert_eq!(log.read((0, 10), 1_000, Least::Nothing), (10, 1_000));
+        assert_eq!(log.read((0, 10), 999, FetchMinimum::OneBatch), (10, 1_000));
+        assert_eq!(log.read((0, 10), 999, FetchMinimum::Nothing), (0, 0));
+        assert_eq!(log.read((0, 10), 1_000, FetchMinimum::Nothing), (10, 1_000));
     }
 
     #[test]
@@ -406,7 +411,10 @@ mod tests {
         }
         assert_eq!(log.delete_before(60), 20);
         assert_eq!((log.start_offset(), log.oldest_remembered()), (60, 60));
-        assert_eq!(log.read((60, 80), u64::MAX, Least::OneBatch), (80, 2_000));
+        assert_eq!(
+            log.read((60, 80), u64::MAX, FetchMinimum::OneBatch),
+            (80, 2_000)
+        );
     }
 
     #[test]
@@ -418,8 +426,14 @@ mod tests {
         let dirty = log.take_below(30);
         assert_eq!(dirty.len(), 3);
         log.note_cleaned(30, &[(7, 100), (29, 100)]);
-        assert_eq!(log.read((0, 40), u64::MAX, Least::OneBatch), (40, 1_200));
-        assert_eq!(log.read((30, 40), u64::MAX, Least::OneBatch), (40, 1_000));
+        assert_eq!(
+            log.read((0, 40), u64::MAX, FetchMinimum::OneBatch),
+            (40, 1_200)
+        );
+        assert_eq!(
+            log.read((30, 40), u64::MAX, FetchMinimum::OneBatch),
+            (40, 1_000)
+        );
     }
 
     #[test]
@@ -428,7 +442,10 @@ mod tests {
         log.append(batch(10), 0);
         log.append(batch(10), 0);
         log.truncate(14);
-        assert_eq!(log.read((0, 14), u64::MAX, Least::OneBatch), (14, 1_400));
+        assert_eq!(
+            log.read((0, 14), u64::MAX, FetchMinimum::OneBatch),
+            (14, 1_400)
+        );
         assert_eq!(log.sums.bytes_before(14), 1_400);
         log.append(batch(1), 0);
         assert_eq!(log.sums.bytes_before(15), 1_500);

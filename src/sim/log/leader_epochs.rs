@@ -1,5 +1,4 @@
-//! Which leader epoch began at which offset: how a follower finds out where its log left the
-//! leader's.
+//! The leader epoch cache, which shows where a follower's log diverges.
 //!
 //! Source: `LeaderEpochFileCache`.
 
@@ -35,7 +34,7 @@ impl LeaderEpochs {
         }])
     }
 
-    /// A leader takes office: its epoch begins here. Epochs that got no record are forgotten.
+    /// A leader becomes leader: its epoch begins here. Epochs that got no record are forgotten.
     pub fn begin(&mut self, epoch: u32, start_offset: u64) {
         self.0
             .retain(|start| start.start_offset < start_offset && start.epoch < epoch);

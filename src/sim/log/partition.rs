@@ -1,8 +1,8 @@
 //! One partition: its log, how far each replica is, and what its leader remembers of producers.
 //!
-//! The log is one history, that of the broker which took office last. What other replicas hold
+//! The log is one history, that of the broker which became leader last. What other replicas hold
 //! beyond the point where they left it is a line of its own (`lines`); a leader that has lost its
-//! office without knowing it goes on there (`stale`).
+//! leadership without knowing it goes on there (`stale`).
 
 mod lines;
 mod memory;
@@ -63,7 +63,7 @@ pub struct Partition {
     pub stale: Vec<StaleLeader>,
     /// In-sync replicas as the leader knows them committed.
     pub isr: Vec<BrokerIndex>,
-    /// In-sync replicas that the leader asked the controller for, while it waits for the answer.
+    /// In-sync replicas that the leader asked the controller for, while it waits for the response.
     pub pending_isr: Option<Vec<BrokerIndex>>,
     /// Where it moves to.
     pub reassignment: Option<Reassignment>,
@@ -84,7 +84,7 @@ pub struct Partition {
     pub(crate) transactions: Option<Box<ProducerStates>>,
 }
 
-/// How long decompressing takes a reader, on average over all that was appended.
+/// How long decompressing takes a consumer, on average over all that was appended.
 ///
 /// Simplification: batches of several codecs or depths in one partition all take this average.
 #[derive(Clone, Copy, Debug, Default)]
@@ -247,7 +247,7 @@ impl Partition {
         base_offset
     }
 
-    /// A batch was appended, which readers will decompress.
+    /// A batch was appended, which consumers will decompress.
     pub(crate) fn note_compression(&mut self, part: &Part) {
         self.decompression.add(self.settings.compression, part);
     }
@@ -284,7 +284,7 @@ impl Partition {
         base_offset
     }
 
-    /// How long a reader takes to decompress so many bytes of this log.
+    /// How long a consumer takes to decompress so many bytes of this log.
     pub fn decompression_time(&self, bytes: u64) -> SimSpan {
         let Decompression {
             stored_bytes,

@@ -1,4 +1,4 @@
-//! A log in segments: when one is closed, and which are too old or too many.
+//! Segment rolling and deletion.
 //!
 //! Source: `LogSegment.shouldRoll`, `UnifiedLog.deleteOldSegments`. Simplifications: segments are
 //! as old as their appends; `segment.jitter.ms` is 0; no index is ever full.

@@ -1,4 +1,4 @@
-//! Where in a log so many bytes are, however long ago its batches were folded.
+//! A sparse index from offsets to byte positions, for batches that are no longer kept.
 //!
 //! A long log remembers its tail only. Readers that are far behind still have to be told how many
 //! bytes lie between two offsets, so a log keeps a bounded number of marks, pairs of an offset and

@@ -1,6 +1,6 @@
-//! Requests of consumers on their way to a broker and back, in one slab.
+//! Consumer requests and responses in flight.
 //!
-//! A call belongs to the world: link, broker, coordinator. It is freed when its answer is handed
+//! A call belongs to the world: link, broker, coordinator. It is freed when its response is handed
 //! over, or when it is lost with its connection; a consumer keeps only its name and recognises
 //! answers that it no longer waits for.
 
@@ -23,7 +23,7 @@ pub struct CallId {
 
 /// One TCP connection of a consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wire {
+pub struct ConnectionId {
     /// Whose.
     pub consumer: ConsumerIndex,
     /// Broker and lane in one number: events are small.
@@ -32,7 +32,7 @@ pub struct Wire {
     pub generation: u32,
 }
 
-impl Wire {
+impl ConnectionId {
     /// The connection of a consumer to a broker on a lane, made for the `generation`th time.
     pub fn new(
         consumer: ConsumerIndex,
@@ -80,20 +80,20 @@ pub struct Identity {
     pub generation: i32,
 }
 
-/// One request and, later, its answer.
+/// One request and, later, its response.
 #[derive(Clone, Debug)]
 pub struct Call {
     /// On which connection.
-    pub wire: Wire,
+    pub wire: ConnectionId,
     /// What is asked.
-    pub ask: Ask,
+    pub ask: ConsumerRequest,
     /// What is answered.
-    pub answer: Answer,
+    pub answer: ConsumerResponse,
 }
 
 /// What a consumer asks.
 #[derive(Clone, Debug)]
-pub enum Ask {
+pub enum ConsumerRequest {
     /// TCP SYN.
     Connect,
     /// `ApiVersions`, first on every connection.
@@ -116,7 +116,7 @@ pub enum Ask {
     Committed(GroupIndex, Vec<PartitionIndex>),
     /// `ListOffsets`.
     ListOffsets(OffsetReset, Vec<PartitionIndex>),
-    /// `Fetch`; the answer is written into its parts.
+    /// `Fetch`; the response is written into its parts.
     Fetch(Fetch),
 }
 
@@ -148,15 +148,15 @@ pub struct Join {
     pub rebalance: SimSpan,
 }
 
-/// A `Fetch` request and its answer.
+/// A `Fetch` request and its response.
 #[derive(Clone, Debug)]
 pub struct Fetch {
     /// Its limits.
     pub limits: FetchSettings,
     /// Partitions asked for.
     pub parts: Vec<FetchPart>,
-    /// Offsets within the answer that the application is not given: control records, and of
-    /// committed readers aborted ones. Stretches in order, partition after partition.
+    /// Offsets within the response that the application is not given: control records, and of
+    /// committed consumers aborted ones. Stretches in order, partition after partition.
     pub hidden: Vec<(PartitionIndex, u64, u64)>,
 }
 
@@ -167,14 +167,14 @@ pub struct FetchPart {
     pub partition: PartitionIndex,
     /// First offset wanted.
     pub from: u64,
-    /// Offset after the last record in the answer.
+    /// Offset after the last record in the response.
     pub to: u64,
-    /// Bytes of records in the answer.
+    /// Bytes of records in the response.
     pub bytes: u64,
     /// How long the consumer takes to decompress them.
     pub decompression: SimSpan,
-    /// The first offset that this reader may not read yet: the leader's high watermark, or its last
-    /// stable offset.
+    /// The first offset that this consumer may not read yet: the leader's high watermark, or its
+    /// last stable offset.
     pub high_watermark: u64,
     /// What went wrong.
     pub error: Option<ErrorCode>,
@@ -182,7 +182,7 @@ pub struct FetchPart {
 
 /// What a broker answers.
 #[derive(Clone, Debug)]
-pub enum Answer {
+pub enum ConsumerResponse {
     /// Not yet, or nothing but that it arrived.
     Nothing,
     /// The connection stands.
@@ -205,7 +205,7 @@ pub enum Answer {
     Error(ErrorCode),
 }
 
-/// The answer to `JoinGroup`.
+/// The response to `JoinGroup`.
 #[derive(Clone, Debug)]
 pub struct Joined {
     /// Who.
@@ -231,7 +231,7 @@ pub struct MemberInfo {
     pub owned: Vec<PartitionIndex>,
 }
 
-/// All calls under way.
+/// All calls in flight.
 #[derive(Clone, Debug, Default)]
 pub struct Calls {
     slots: Pool<(u32, Option<Call>)>,
@@ -239,31 +239,31 @@ pub struct Calls {
 
 impl Calls {
     /// A new call.
-    pub fn open(&mut self, wire: Wire, ask: Ask) -> CallId {
+    pub fn open(&mut self, wire: ConnectionId, ask: ConsumerRequest) -> CallId {
         let slot = self.slots.acquire(Default::default);
         let (uses, call) = &mut self.slots[slot];
         *uses += 1;
         *call = Some(Call {
             wire,
             ask,
-            answer: Answer::Nothing,
+            answer: ConsumerResponse::Nothing,
         });
         CallId { slot, uses: *uses }
     }
 
-    /// The call, while it is under way.
+    /// The call, while it is in flight.
     pub fn get(&self, id: CallId) -> Option<&Call> {
         let (uses, call) = &self.slots[id.slot];
         call.as_ref().filter(|_| *uses == id.uses)
     }
 
-    /// The call, to write its answer.
+    /// The call, to write its response.
     pub fn get_mut(&mut self, id: CallId) -> Option<&mut Call> {
         let (uses, call) = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
     }
 
-    /// Ends a call: gives it back if it was under way.
+    /// Ends a call: gives it back if it was in flight.
     pub fn take(&mut self, id: CallId) -> Option<Call> {
         let (uses, call) = &mut self.slots[id.slot];
         if *uses != id.uses {
@@ -276,7 +276,7 @@ impl Calls {
         taken
     }
 
-    /// Calls under way: a leak shows here.
+    /// Calls in flight: a leak shows here.
     #[cfg(test)]
     pub fn live(&self) -> usize {
         self.slots.in_use()

@@ -1,4 +1,4 @@
-//! Requests of clients on their way to a broker and back, in one slab that reuses their buffers.
+//! Producer requests and responses in flight.
 //!
 //! A request has two holders: the client, until it is completed or given up, and the world (link,
 //! broker), until its response is handed over or lost. It is freed when neither holds it, so a
@@ -72,7 +72,7 @@ pub struct Request {
     pub producer_id: (i64, i16),
     /// Produce with acks=all: batches that still wait for replicas.
     pub waiting: u16,
-    /// `throttle_time_ms` of the answer.
+    /// `throttle_time_ms` of the response.
     pub throttle_ms: u32,
     /// What a transactional producer asks with it, and is answered.
     pub transaction: Option<Box<Transact>>,
@@ -80,7 +80,7 @@ pub struct Request {
     uses: u32,
 }
 
-/// One batch of a produce request and its answer.
+/// One batch of a produce request and its response.
 #[derive(Clone, Copy, Debug)]
 pub struct Part {
     /// Where to.
@@ -105,7 +105,7 @@ pub struct Part {
     pub codec: CompressionType,
     /// Ordinal of the first record.
     pub first_ordinal: u64,
-    /// The answer: nothing is success.
+    /// The response: nothing is success.
     pub error: Option<ErrorCode>,
     /// Whom a broker that does not lead names as leader, and since which epoch (KIP-951).
     pub current_leader: Option<(BrokerIndex, u32)>,
@@ -115,7 +115,7 @@ pub struct Part {
     pub required_offset: u64,
 }
 
-/// All requests under way.
+/// All requests in flight.
 #[derive(Clone, Debug, Default)]
 pub struct Requests {
     slots: Pool<Request>,
@@ -153,7 +153,7 @@ impl Requests {
         &self.slots[id.slot]
     }
 
-    /// The request, to write its answer or its size.
+    /// The request, to write its response or its size.
     #[inline]
     pub fn get_mut(&mut self, id: RequestId) -> &mut Request {
         &mut self.slots[id.slot]

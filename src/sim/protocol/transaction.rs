@@ -1,4 +1,4 @@
-//! What a transactional producer asks of brokers, and what they answer.
+//! Transactional requests and responses.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What every actor gets with an event: the moment, and the means to act on others.
+//! The current time, queue, network and output that an actor gets with each event.
 //!
 //! Actors never call each other: they send messages over links, schedule events and say what
 //! happened.
@@ -27,9 +27,9 @@ pub struct Context<'a> {
     pub config: &'a Config,
     /// All links.
     pub network: &'a mut Network,
-    /// Requests under way.
+    /// Requests in flight.
     pub requests: &'a mut Requests,
-    /// Requests of consumers under way.
+    /// Requests of consumers in flight.
     pub calls: &'a mut Calls,
     /// What will happen.
     pub queue: &'a mut EventQueue<Event>,

@@ -2,7 +2,7 @@
 
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::protocol::PeerCallId;
-use crate::sim::protocol::consumer::{CallId, Wire};
+use crate::sim::protocol::consumer::{CallId, ConnectionId};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::network::Lane;
 
@@ -175,19 +175,20 @@ pub enum Message {
     Fetch(Fetcher),
     /// The fetched records, towards the follower.
     Fetched(Fetcher),
-    /// A consumer's request, or its wish to connect, towards the broker.
+    /// A consumer's request, or its connection attempt, towards the broker.
     Call(CallId),
-    /// The answer, towards the consumer.
-    Answer(CallId),
-    /// The answer to a wish to connect that a firewall refused: the only one that still passes.
+    /// The response, towards the consumer.
+    ConsumerResponse(CallId),
+    /// The response to a connection attempt that a firewall refused: the only one that still
+    /// passes.
     Refusal(CallId),
     /// A consumer's connection is reset, from the broker's side.
-    WireReset(Wire),
+    ConsumerReset(ConnectionId),
     /// A consumer closed its end of a connection.
-    WireClosed(Wire),
+    ConsumerClosed(ConnectionId),
     /// What a broker asks another.
     PeerRequest(PeerCallId),
-    /// The answer, or the news that there will be none.
+    /// The response, or the news that there will be none.
     PeerResponse(PeerCallId),
 }
 

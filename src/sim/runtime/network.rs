@@ -299,7 +299,7 @@ impl Network {
         self.links[link.0 as usize].now.latency
     }
 
-    /// A new connection on a lane: this end does not wait for what an earlier one has under way.
+    /// A new connection on a lane: this end does not wait for what an earlier one has in flight.
     pub fn connect(&mut self, (link, lane): (LinkIndex, Lane), way: Way) {
         let direction = &mut self.directions[link.0 as usize * 2 + way as usize];
         direction.last_arrival[lane as usize] = SimTime::ZERO;
@@ -351,7 +351,7 @@ impl Network {
                 Message::Refused(_)
                 | Message::Reset(_)
                 | Message::Refusal(_)
-                | Message::WireReset(_) => Arrival::Passes,
+                | Message::ConsumerReset(_) => Arrival::Passes,
                 _ => Arrival::Stays,
             },
         }
@@ -368,7 +368,7 @@ impl Network {
     }
 
     /// Whether a connection over this link is lost by now: it was reset, or nothing passed for as
-    /// long as its ends wait for an answer.
+    /// long as its ends wait for a response.
     pub fn has_broken(&self, link: LinkIndex, now: SimTime, patience: SimSpan) -> bool {
         let link = &self.links[link.0 as usize];
         match link.passing {

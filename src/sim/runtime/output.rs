@@ -1,4 +1,4 @@
-//! What the engine says: facts and flows on their way out, and the digest over all of them.
+//! Buffers facts and flows, and computes their digest.
 //!
 //! Every entity chains a digest over its own facts and flows in its own order; the run's digest
 //! chains the entities' digests by rank. So it proves the order that matters and does not depend

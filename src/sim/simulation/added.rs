@@ -1,4 +1,4 @@
-//! Room for the producers and topics that commands bring, and the start of a clone.
+//! Allocates the producers and topics that commands add, and starts clones.
 
 use std::sync::Arc;
 

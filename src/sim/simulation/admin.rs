@@ -1,5 +1,4 @@
-//! Topics that are made and deleted, brokers that are configured: what the controller would say to
-//! a tool, and the deed. Simplification: tools reach it at once and through no link.
+//! Validates admin requests. Simplification: they reach the controller without network delay.
 
 use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::NO_CONTROLLER;
@@ -47,7 +46,7 @@ impl Simulation {
         self.cluster.broker_configs(broker)
     }
 
-    /// Why a tool gets no answer from a broker now.
+    /// Why a tool gets no response from a broker now.
     pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         self.cluster.check_answers(broker)
     }

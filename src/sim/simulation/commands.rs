@@ -9,7 +9,7 @@ use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::protocol::PeerCallId;
-use crate::sim::protocol::consumer::{Answer, Ask, CallId};
+use crate::sim::protocol::consumer::{CallId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Arrival, LinkIndex};
@@ -120,7 +120,7 @@ impl Simulation {
             } => {
                 let partition = cluster
                     .find(*partition)
-                    .ok_or("there is no such partition yet")?;
+                    .ok_or("the partition does not exist")?;
                 cluster.inject(partition, *error, *count);
             }
             Command::SetBroker { broker, changes } => cluster.set_broker(ctx, *broker, changes),
@@ -180,7 +180,7 @@ impl Simulation {
             Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
             Command::DeleteGroup(group) => cluster.delete_group(*group)?,
 
-            Command::Inquire(_) => {}
+            Command::Inquire(_) | Command::Follow { .. } => {}
         }
         Ok(())
     }

@@ -12,7 +12,7 @@ use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::protocol::PeerCallId;
-use crate::sim::protocol::consumer::{Answer, Ask, CallId};
+use crate::sim::protocol::consumer::{CallId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Arrival, LinkIndex};
@@ -20,7 +20,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How long a fetcher waits for an answer (`replica.socket.timeout.ms`).
+/// How long a fetcher waits for a response (`replica.socket.timeout.ms`).
 const REPLICA_SOCKET_TIMEOUT: SimSpan = SimSpan::from_seconds(30);
 
 /// Who gets a message.
@@ -117,7 +117,7 @@ impl Simulation {
             Message::Request(request) | Message::Response(request) => {
                 self.requests.release(request);
             }
-            Message::Call(id) | Message::Answer(id) => self.bounce_call(at, id, link),
+            Message::Call(id) | Message::ConsumerResponse(id) => self.bounce_call(at, id, link),
             Message::PeerRequest(id) | Message::PeerResponse(id) => {
                 let (mut ctx, cluster, _) = self.split(at);
                 cluster.lose_peer_call(&mut ctx, id);
@@ -126,16 +126,16 @@ impl Simulation {
         }
     }
 
-    /// A consumer's call on a link that refuses: a wish to connect is refused, the rest is lost.
+    /// A consumer's call on a link that refuses: a connection attempt is refused, the rest is lost.
     fn bounce_call(&mut self, at: SimTime, id: CallId, link: LinkIndex) {
         let Some(call) = self.calls.get_mut(id) else {
             return;
         };
-        if !matches!(call.ask, Ask::Connect) {
+        if !matches!(call.ask, ConsumerRequest::Connect) {
             self.calls.take(id);
             return;
         }
-        call.answer = Answer::Refused;
+        call.answer = ConsumerResponse::Refused;
         let broker = call.wire.broker();
         let arrives = at + self.network.latency(link);
         let event = Event::Deliver(Message::Refusal(id));
@@ -150,7 +150,7 @@ impl Simulation {
     ) -> Result<(), &'static str> {
         let links = self.network.between(a, b);
         let Some(&first) = links.first() else {
-            return Err("no link joins these two");
+            return Err("there is no link between these hosts");
         };
         if fault == LinkFault::Reset {
             return self.reset_clients(at, &links);
@@ -192,7 +192,7 @@ impl Simulation {
     /// Something between clients and brokers forgets their connections and tells both ends, which
     /// hear of it at once: where on the way it stands is not said.
     fn reset_clients(&mut self, at: SimTime, links: &[LinkIndex]) -> Result<(), &'static str> {
-        let mut outcome = Err("no client's connections go over an open link between these two");
+        let mut outcome = Err("there is no open client link between these hosts");
         for &link in links {
             let (end, Peer::Broker(broker)) = self.network.ends(link) else {
                 continue;
@@ -209,11 +209,11 @@ impl Simulation {
                     closed.into_iter().map(Message::Reset).collect()
                 }
                 Peer::Member(group, number) => {
-                    let closed = cluster.close_wires(&mut ctx, broker, |other| {
+                    let closed = cluster.close_consumers(&mut ctx, broker, |other| {
                         let consumer = &config.consumers[other.index()];
                         (consumer.group, consumer.number) == (group, number)
                     });
-                    closed.into_iter().map(Message::WireReset).collect()
+                    closed.into_iter().map(Message::ConsumerReset).collect()
                 }
                 _ => continue,
             };
@@ -245,7 +245,7 @@ impl Simulation {
                     let consumer = &config.consumers[other.index()];
                     (consumer.group, consumer.number) == (group, number)
                 };
-                cluster.reset_wires(&mut ctx, broker, is_it);
+                cluster.reset_consumers(&mut ctx, broker, is_it);
             }
             _ => {}
         }
@@ -273,12 +273,12 @@ impl Simulation {
                 Some(call) => Rank::consumer(&self.config, call.wire.consumer),
                 None => Rank::CONTROLLER,
             },
-            (Message::WireClosed(wire), _) => Rank::consumer(&self.config, wire.consumer),
-            (Message::Answer(id) | Message::Refusal(id), _) => match self.calls.get(id) {
+            (Message::ConsumerClosed(wire), _) => Rank::consumer(&self.config, wire.consumer),
+            (Message::ConsumerResponse(id) | Message::Refusal(id), _) => match self.calls.get(id) {
                 Some(call) => Rank::broker(call.wire.broker()),
                 None => Rank::CONTROLLER,
             },
-            (Message::WireReset(wire), _) => Rank::broker(wire.broker()),
+            (Message::ConsumerReset(wire), _) => Rank::broker(wire.broker()),
             (Message::PeerRequest(id), _) => self.rank_of_peer(id, |(from, _)| from),
             (Message::PeerResponse(id), _) => self.rank_of_peer(id, |(_, to)| to),
             (Message::Request(_) | Message::Response(_), _) => Rank::CONTROLLER,
@@ -354,16 +354,16 @@ impl Simulation {
                 let link = self.network.consumer(wire.consumer, wire.broker());
                 (Receiver::Broker(wire.broker()), link)
             }
-            Message::Answer(id) | Message::Refusal(id) => {
+            Message::ConsumerResponse(id) | Message::Refusal(id) => {
                 let wire = self.calls.get(id)?.wire;
                 let link = self.network.consumer(wire.consumer, wire.broker());
                 (Receiver::Consumer(wire.consumer), link)
             }
-            Message::WireClosed(wire) => {
+            Message::ConsumerClosed(wire) => {
                 let link = self.network.consumer(wire.consumer, wire.broker());
                 (Receiver::Broker(wire.broker()), link)
             }
-            Message::WireReset(wire) => {
+            Message::ConsumerReset(wire) => {
                 let link = self.network.consumer(wire.consumer, wire.broker());
                 (Receiver::Consumer(wire.consumer), link)
             }

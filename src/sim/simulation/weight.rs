@@ -2,7 +2,7 @@
 //! run are kept, and nothing else.
 //!
 //! Counted is what a clone copies and what grows with the run: remembered batches, marks of long
-//! logs, what clients buffer, events and requests under way. The rest is a sum per actor. Chunks
+//! logs, what clients buffer, events and requests in flight. The rest is a sum per actor. Chunks
 //! that clones share count nothing.
 
 use crate::sim::ids::ProducerIndex;
@@ -18,8 +18,8 @@ const PARTITION_BYTES: usize = 1 << 10;
 const BATCH_BYTES: usize = 160;
 /// A message in a queue of librdkafka, in bytes.
 const MESSAGE_BYTES: usize = 24;
-/// An event, or a request under way, in bytes.
-const UNDER_WAY_BYTES: usize = 256;
+/// An event, or a request in flight, in bytes.
+const IN_FLIGHT_BYTES: usize = 256;
 
 impl Simulation {
     /// Bytes that a clone of this state does not share with it, within a factor of two or so.
@@ -40,6 +40,6 @@ impl Simulation {
         logs + buffered
             + clients * CLIENT_BYTES
             + self.config.brokers.len() * BROKER_BYTES
-            + self.queue.len() * UNDER_WAY_BYTES
+            + self.queue.len() * IN_FLIGHT_BYTES
     }
 }

@@ -1,4 +1,4 @@
-//! Stories: which partition a record goes to.
+//! Tests: which partition a record goes to.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Stories: what a producer and its cluster do, a few lines each.
+//! Tests: what a producer and its cluster do, a few lines each.
 
 use proptest::prelude::*;
 

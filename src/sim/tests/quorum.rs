@@ -1,4 +1,4 @@
-//! Stories: brokers that are controllers, too, and fail.
+//! Tests: brokers that are controllers, too, and fail.
 
 use crate::sim::command::{BrokerFault, Command, ElectionType, LinkFault};
 use crate::sim::config::{Config, Peer};

@@ -1,4 +1,4 @@
-//! Stories: what a librdkafka producer and its cluster do, a few lines each.
+//! Tests: what a librdkafka producer and its cluster do, a few lines each.
 
 use std::sync::Arc;
 

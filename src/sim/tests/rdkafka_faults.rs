@@ -1,4 +1,4 @@
-//! Stories: how a librdkafka producer fares when something breaks, a few lines each.
+//! Tests: how a librdkafka producer fares when something breaks, a few lines each.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;

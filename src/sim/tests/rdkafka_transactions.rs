@@ -1,4 +1,4 @@
-//! Transactions of librdkafka, told as short stories.
+//! librdkafka transactions.
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{RdkafkaIdempotence, RdkafkaProducerSettings};

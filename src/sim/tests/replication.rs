@@ -1,4 +1,4 @@
-//! Stories: replicas that part and come together again.
+//! Log divergence and recovery.
 
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{

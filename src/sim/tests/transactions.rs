@@ -1,4 +1,4 @@
-//! Transactions from `initTransactions()` to the markers, told as short stories.
+//! Transactions, from `initTransactions()` to the markers.
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction::{TransactionState, TransactionVersion};

@@ -8,7 +8,8 @@
 //! Simplifications: a record is read when `poll()` returns it, however long the application then
 //! takes; what is read again after a rebalance or a crash was judged when it was first read. Only
 //! topics with `history = "records"` that some group reads are watched, and only records that are
-//! remembered, which are [`RECORDS_NOTED_MAX`](crate::sim::tracking::records::RECORDS_NOTED_MAX) at most.
+//! remembered, which are [`RECORDS_NOTED_MAX`](crate::sim::tracking::records::RECORDS_NOTED_MAX) at
+//! most.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

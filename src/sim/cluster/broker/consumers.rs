@@ -12,9 +12,11 @@ use crate::kafka::wire::API_VERSIONS_RESPONSE_BYTES;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log::batches::Least;
+use crate::sim::log::batches::FetchMinimum;
 use crate::sim::log::transactions::producer_states::Hide;
-use crate::sim::protocol::consumer::{Answer, Ask, CallId, Fetch, Wire};
+use crate::sim::protocol::consumer::{
+    CallId, ConnectionId, ConsumerRequest, ConsumerResponse, Fetch,
+};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Lane, Way};
@@ -25,25 +27,25 @@ use std::collections::VecDeque;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
-/// Bytes of an answer to a fetch without records, and of each partition that has any.
+/// Bytes of a response to a fetch without records, and of each partition that has any.
 const FETCH_RESPONSE_BYTES: u32 = 60;
 const FETCH_RESPONSE_PARTITION_BYTES: u32 = 45;
 /// Bytes of a small answer.
 const SMALL_RESPONSE_BYTES: u32 = 50;
-/// Bytes of a partition in an answer about offsets.
+/// Bytes of a partition in a response about offsets.
 const OFFSET_BYTES: u32 = 26;
 
 /// One connection of a consumer, at its broker.
 #[derive(Clone, Debug, Default)]
-pub struct WireEnd {
+pub struct ConsumerSocket {
     generation: u32,
-    state: WireState,
+    state: ConsumerSocketState,
     pending: VecDeque<CallId>,
 }
 
 /// What a connection does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum WireState {
+enum ConsumerSocketState {
     #[default]
     Closed,
     Idle,
@@ -53,13 +55,13 @@ enum WireState {
 
 impl Cluster {
     /// The end of a consumer's connection, if it still is that one.
-    fn wire_end(&mut self, wire: Wire) -> Option<&mut WireEnd> {
-        let end = &mut self.brokers[wire.broker().index()].wires[wire.place()];
-        let is_it = end.generation == wire.generation && end.state != WireState::Closed;
+    fn consumer_socket(&mut self, wire: ConnectionId) -> Option<&mut ConsumerSocket> {
+        let end = &mut self.brokers[wire.broker().index()].consumer_sockets[wire.place()];
+        let is_it = end.generation == wire.generation && end.state != ConsumerSocketState::Closed;
         is_it.then_some(end)
     }
 
-    /// A consumer's request, or its wish to connect, is there.
+    /// A consumer's request, or its connection attempt, is there.
     pub(crate) fn on_call(&mut self, ctx: &mut Context<'_>, id: CallId) {
         let Some(call) = ctx.calls.get(id) else {
             return;
@@ -69,47 +71,47 @@ impl Cluster {
             self.brokers[wire.broker().index()].process,
             Process::Down | Process::Starting
         );
-        if matches!(call.ask, Ask::Connect) {
-            return self.on_wire_connect(ctx, id, wire);
+        if matches!(call.ask, ConsumerRequest::Connect) {
+            return self.on_consumer_connect(ctx, id, wire);
         }
-        let Some(end) = self.wire_end(wire) else {
+        let Some(end) = self.consumer_socket(wire) else {
             ctx.calls.take(id);
             if is_gone {
                 send_reset(ctx, wire);
             }
             return;
         };
-        if end.state == WireState::Muted {
+        if end.state == ConsumerSocketState::Muted {
             end.pending.push_back(id);
         } else {
-            end.state = WireState::Muted;
+            end.state = ConsumerSocketState::Muted;
             self.start_call(ctx, wire.broker(), id);
         }
     }
 
-    fn on_wire_connect(&mut self, ctx: &mut Context<'_>, id: CallId, wire: Wire) {
+    fn on_consumer_connect(&mut self, ctx: &mut Context<'_>, id: CallId, wire: ConnectionId) {
         let broker = &mut self.brokers[wire.broker().index()];
         if matches!(broker.process, Process::Down | Process::Starting) {
-            return transmit(ctx, id, Answer::Refused, SEGMENT_BYTES);
+            return transmit(ctx, id, ConsumerResponse::Refused, SEGMENT_BYTES);
         }
-        let end = WireEnd {
+        let end = ConsumerSocket {
             generation: wire.generation,
-            state: WireState::Idle,
+            state: ConsumerSocketState::Idle,
             pending: VecDeque::new(),
         };
-        let earlier = std::mem::replace(&mut broker.wires[wire.place()], end);
+        let earlier = std::mem::replace(&mut broker.consumer_sockets[wire.place()], end);
         for lost in earlier.pending {
             ctx.calls.take(lost);
         }
         let link = ctx.network.consumer(wire.consumer, wire.broker());
         ctx.network.connect((link, wire.lane()), Way::Back);
-        transmit(ctx, id, Answer::Accepted, SEGMENT_BYTES);
+        transmit(ctx, id, ConsumerResponse::Accepted, SEGMENT_BYTES);
     }
 
     /// A consumer closed its end.
-    pub(crate) fn on_wire_closed(&mut self, ctx: &mut Context<'_>, wire: Wire) {
-        if let Some(end) = self.wire_end(wire) {
-            end.state = WireState::Closed;
+    pub(crate) fn on_consumer_closed(&mut self, ctx: &mut Context<'_>, wire: ConnectionId) {
+        if let Some(end) = self.consumer_socket(wire) {
+            end.state = ConsumerSocketState::Closed;
             for id in std::mem::take(&mut end.pending) {
                 ctx.calls.take(id);
             }
@@ -117,33 +119,33 @@ impl Cluster {
     }
 
     /// Resets the connections of some consumers at a broker.
-    pub fn reset_wires(
+    pub fn reset_consumers(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
         whose: impl Fn(ConsumerIndex) -> bool,
     ) {
-        for wire in self.close_wires(ctx, at, whose) {
+        for wire in self.close_consumers(ctx, at, whose) {
             send_reset(ctx, wire);
         }
     }
 
     /// Closes a broker's ends of the connections of some consumers, and returns which they were;
     /// nobody is told.
-    pub fn close_wires(
+    pub fn close_consumers(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
         whose: impl Fn(ConsumerIndex) -> bool,
-    ) -> Vec<Wire> {
+    ) -> Vec<ConnectionId> {
         let mut closed = Vec::new();
-        let ends = &mut self.brokers[at.index()].wires;
+        let ends = &mut self.brokers[at.index()].consumer_sockets;
         for (place, end) in ends.iter_mut().enumerate() {
             let consumer = ConsumerIndex((place / 2) as u16);
-            if end.state == WireState::Closed || !whose(consumer) {
+            if end.state == ConsumerSocketState::Closed || !whose(consumer) {
                 continue;
             }
-            end.state = WireState::Closed;
+            end.state = ConsumerSocketState::Closed;
             for id in std::mem::take(&mut end.pending) {
                 ctx.calls.take(id);
             }
@@ -152,7 +154,7 @@ impl Cluster {
             } else {
                 Lane::Bootstrap
             };
-            closed.push(Wire::new(consumer, (at, lane), end.generation));
+            closed.push(ConnectionId::new(consumer, (at, lane), end.generation));
         }
         closed
     }
@@ -168,7 +170,7 @@ impl Cluster {
                 }
             }
         }
-        self.reset_wires(ctx, at, |_| true);
+        self.reset_consumers(ctx, at, |_| true);
     }
 
     /// A handler takes the request; it takes no time unless the broker is slowed down.
@@ -209,7 +211,7 @@ impl Cluster {
             return;
         };
         let at = call.wire.broker();
-        if let Ask::Fetch(fetch) = &mut call.ask {
+        if let ConsumerRequest::Fetch(fetch) = &mut call.ask {
             let mut fetch = Fetch {
                 limits: fetch.limits,
                 parts: std::mem::take(&mut fetch.parts),
@@ -217,18 +219,25 @@ impl Cluster {
             };
             return self.on_consumer_fetch(ctx, (at, id), &mut fetch);
         }
-        match std::mem::replace(&mut call.ask, Ask::ApiVersions) {
-            Ask::Metadata(topics, creation) => self.tell_metadata(ctx, id, &topics, creation),
-            Ask::FindCoordinator(group) => {
-                let coordinator = self.coordinator_of(ctx.config, group);
-                let answer = Answer::Coordinator(coordinator);
-                self.answer_call(ctx, id, answer, SMALL_RESPONSE_BYTES);
+        match std::mem::replace(&mut call.ask, ConsumerRequest::ApiVersions) {
+            ConsumerRequest::Metadata(topics, creation) => {
+                self.tell_metadata(ctx, id, &topics, creation)
             }
-            Ask::ListOffsets(reset, partitions) => {
+            ConsumerRequest::FindCoordinator(group) => {
+                let coordinator = self.coordinator_of(ctx.config, group);
+                let answer = ConsumerResponse::Coordinator(coordinator);
+                self.respond_to_consumer(ctx, id, answer, SMALL_RESPONSE_BYTES);
+            }
+            ConsumerRequest::ListOffsets(reset, partitions) => {
                 self.tell_offsets(ctx, (at, id), reset, &partitions);
             }
-            Ask::ApiVersions | Ask::Connect | Ask::Fetch(_) => {
-                self.answer_call(ctx, id, Answer::Nothing, API_VERSIONS_RESPONSE_BYTES);
+            ConsumerRequest::ApiVersions | ConsumerRequest::Connect | ConsumerRequest::Fetch(_) => {
+                self.respond_to_consumer(
+                    ctx,
+                    id,
+                    ConsumerResponse::Nothing,
+                    API_VERSIONS_RESPONSE_BYTES,
+                );
             }
             ask => self.on_group_request(ctx, at, (id, ask)),
         }
@@ -249,7 +258,7 @@ impl Cluster {
         if creation == TopicCreation::Allowed {
             self.auto_create(ctx, topics);
         }
-        self.answer_call(ctx, id, Answer::Metadata(image), bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Metadata(image), bytes);
     }
 
     /// `ListOffsets`: the first offset kept, or the one after the last that is committed.
@@ -280,7 +289,7 @@ impl Cluster {
             })
             .collect();
         let bytes = SMALL_RESPONSE_BYTES + OFFSET_BYTES * partitions.len() as u32;
-        self.answer_call(ctx, id, Answer::Offsets(offsets), bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Offsets(offsets), bytes);
     }
 
     /// A fetch is answered at once if it finds enough or must not wait, or else waits.
@@ -294,7 +303,7 @@ impl Cluster {
         let is_refused = fetch.parts.iter().any(|part| part.error.is_some());
         let is_enough = bytes >= u64::from(fetch.limits.min_bytes);
         if is_enough || is_refused || fetch.limits.max_wait_ms == 0 {
-            return answer_fetch(self, ctx, id, fetch);
+            return respond_to_fetch(self, ctx, id, fetch);
         }
         for part in &fetch.parts {
             self.partitions[part.partition.index()].readers.push(id);
@@ -331,9 +340,9 @@ impl Cluster {
             }
             let limit = room.min(u64::from(fetch.limits.max_partition_bytes));
             let least = if total == 0 {
-                Least::OneBatch
+                FetchMinimum::OneBatch
             } else {
-                Least::Nothing
+                FetchMinimum::Nothing
             };
             let reach = (part.from, readable_end);
             (part.to, part.bytes) = log.read(reach, limit, least);
@@ -353,7 +362,7 @@ impl Cluster {
     }
 
     /// The high watermark of a partition moved, or its leader is gone: waiting fetches may be done.
-    pub(crate) fn wake_readers(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
+    pub(crate) fn wake_fetches(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         if self.partitions[index.index()].readers.is_empty() {
             return;
         }
@@ -363,7 +372,7 @@ impl Cluster {
                 continue;
             };
             let at = call.wire.broker();
-            let Ask::Fetch(fetch) = &mut call.ask else {
+            let ConsumerRequest::Fetch(fetch) = &mut call.ask else {
                 continue;
             };
             let mut fetch = Fetch {
@@ -375,7 +384,7 @@ impl Cluster {
             let is_refused = fetch.parts.iter().any(|part| part.error.is_some());
             if is_refused || bytes >= u64::from(fetch.limits.min_bytes) {
                 self.forget_fetch(id, &fetch);
-                answer_fetch(self, ctx, id, &mut fetch);
+                respond_to_fetch(self, ctx, id, &mut fetch);
             } else {
                 put_back(ctx, id, &mut fetch);
             }
@@ -399,7 +408,7 @@ impl Cluster {
             return;
         };
         let at = call.wire.broker();
-        let Ask::Fetch(fetch) = &mut call.ask else {
+        let ConsumerRequest::Fetch(fetch) = &mut call.ask else {
             return;
         };
         let is_waiting = fetch.parts.first().is_some_and(|part| {
@@ -422,28 +431,28 @@ impl Cluster {
         };
         self.read(at, &mut fetch);
         self.forget_fetch(id, &fetch);
-        answer_fetch(self, ctx, id, &mut fetch);
+        respond_to_fetch(self, ctx, id, &mut fetch);
     }
 
     /// Answers a consumer and reads its connection's next request.
-    pub(crate) fn answer_call(
+    pub(crate) fn respond_to_consumer(
         &mut self,
         ctx: &mut Context<'_>,
         id: CallId,
-        answer: Answer,
+        answer: ConsumerResponse,
         bytes: u32,
     ) {
         let Some(wire) = ctx.calls.get(id).map(|call| call.wire) else {
             return;
         };
-        let Some(end) = self.wire_end(wire) else {
+        let Some(end) = self.consumer_socket(wire) else {
             ctx.calls.take(id);
             return;
         };
-        end.state = WireState::Idle;
+        end.state = ConsumerSocketState::Idle;
         let next = end.pending.pop_front();
         if next.is_some() {
-            end.state = WireState::Muted;
+            end.state = ConsumerSocketState::Muted;
         }
         transmit(ctx, id, answer, bytes);
         if let Some(next) = next {
@@ -452,7 +461,7 @@ impl Cluster {
     }
 }
 
-fn answer_fetch(cluster: &mut Cluster, ctx: &mut Context<'_>, id: CallId, fetch: &mut Fetch) {
+fn respond_to_fetch(cluster: &mut Cluster, ctx: &mut Context<'_>, id: CallId, fetch: &mut Fetch) {
     let mut bytes = u64::from(FETCH_RESPONSE_BYTES);
     for part in &fetch.parts {
         if part.to > part.from || part.error.is_some() {
@@ -461,34 +470,34 @@ fn answer_fetch(cluster: &mut Cluster, ctx: &mut Context<'_>, id: CallId, fetch:
     }
     put_back(ctx, id, fetch);
     let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
-    cluster.answer_call(ctx, id, Answer::Nothing, bytes);
+    cluster.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, bytes);
 }
 
 /// Gives a fetch that was looked at back to its call.
 fn put_back(ctx: &mut Context<'_>, id: CallId, fetch: &mut Fetch) {
     if let Some(call) = ctx.calls.get_mut(id)
-        && let Ask::Fetch(kept) = &mut call.ask
+        && let ConsumerRequest::Fetch(kept) = &mut call.ask
     {
         kept.parts = std::mem::take(&mut fetch.parts);
         kept.hidden = std::mem::take(&mut fetch.hidden);
     }
 }
 
-/// Sends an answer.
-fn transmit(ctx: &mut Context<'_>, id: CallId, answer: Answer, bytes: u32) {
+/// Sends a response.
+fn transmit(ctx: &mut Context<'_>, id: CallId, answer: ConsumerResponse, bytes: u32) {
     let Some(call) = ctx.calls.get_mut(id) else {
         return;
     };
     call.answer = answer;
     let wire = call.wire;
-    deliver(ctx, wire, Message::Answer(id), bytes);
+    deliver(ctx, wire, Message::ConsumerResponse(id), bytes);
 }
 
-fn send_reset(ctx: &mut Context<'_>, wire: Wire) {
-    deliver(ctx, wire, Message::WireReset(wire), SEGMENT_BYTES);
+fn send_reset(ctx: &mut Context<'_>, wire: ConnectionId) {
+    deliver(ctx, wire, Message::ConsumerReset(wire), SEGMENT_BYTES);
 }
 
-fn deliver(ctx: &mut Context<'_>, wire: Wire, message: Message, bytes: u32) {
+fn deliver(ctx: &mut Context<'_>, wire: ConnectionId, message: Message, bytes: u32) {
     let link = ctx.network.consumer(wire.consumer, wire.broker());
     let transit = ctx
         .network

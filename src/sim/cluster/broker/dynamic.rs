@@ -1,4 +1,4 @@
-//! Brokers whose configuration changes while they run.
+//! Dynamic broker configuration.
 //!
 //! A topic's own word comes first, then the broker's dynamic one, the dynamic default of the
 //! cluster, and the broker's file. A change takes effect with the metadata that brings it.
@@ -88,7 +88,7 @@ impl Cluster {
         &self.dynamic.levels[place(broker)]
     }
 
-    /// Why a tool gets no answer from a broker; a real one tries for a while first.
+    /// Why a tool gets no response from a broker; a real one tries for a while first.
     pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         if self.brokers[broker.index()].is_serving() {
             return Ok(());

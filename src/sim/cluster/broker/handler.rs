@@ -1,4 +1,4 @@
-//! Requests of clients: connections, purgatory, answers.
+//! Producer connections, request handling and the produce purgatory.
 //!
 //! Source: `SocketServer.Processor`, `KafkaApis.handleProduceRequest`, `ReplicaManager`,
 //! `DelayedProduce`.
@@ -123,7 +123,7 @@ impl Cluster {
         }
         match ctx.requests.get(id).api {
             ApiKey::ApiVersions => self.answer(ctx, at, id, API_VERSIONS_RESPONSE_BYTES),
-            ApiKey::Metadata => self.answer_metadata(ctx, at, id),
+            ApiKey::Metadata => self.respond_to_metadata(ctx, at, id),
             ApiKey::InitProducerId => {
                 let producer_id = self.controller.next_producer_id(at);
                 ctx.requests.get_mut(id).producer_id = (producer_id, 0);
@@ -135,7 +135,7 @@ impl Cluster {
     }
 
     #[cold]
-    fn answer_metadata(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
+    fn respond_to_metadata(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let image = self.brokers[at.index()].image.clone();
         let topics = ctx.requests.get(id).topics.clone();
         let bytes = self.metadata_bytes(ctx.config, &image, &topics);
@@ -144,7 +144,7 @@ impl Cluster {
         self.answer(ctx, at, id, bytes);
     }
 
-    /// Bytes of an answer about these topics.
+    /// Bytes of a response about these topics.
     pub(crate) fn metadata_bytes(
         &self,
         config: &Config,
@@ -176,7 +176,7 @@ impl Cluster {
 
     /// The high watermark of a partition moved, or its leader is gone: requests may be done.
     pub(crate) fn check_purgatory(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
-        self.wake_readers(ctx, index);
+        self.wake_fetches(ctx, index);
         if self.transactions.waits_for_replicas() {
             self.look_at_own_appends(ctx, index);
         }
@@ -199,7 +199,7 @@ impl Cluster {
         self.partitions[index.index()].purgatory = purgatory;
         for request in done {
             let at = ctx.requests.get(request).broker;
-            self.answer_produce(ctx, at, request);
+            self.respond_to_produce(ctx, at, request);
         }
     }
 
@@ -219,12 +219,12 @@ impl Cluster {
             committed(waiting, high_watermark, has_enough)
         });
         for request in done {
-            self.answer_produce(ctx, at, request);
+            self.respond_to_produce(ctx, at, request);
         }
     }
 
     /// A deposed leader hears of it: all who wait at it do, too.
-    pub(crate) fn end_stale_office(
+    pub(crate) fn end_stale_leadership(
         &mut self,
         ctx: &mut Context<'_>,
         (at, index): (BrokerIndex, PartitionIndex),
@@ -235,9 +235,9 @@ impl Cluster {
         let refused = |_: &Waiting, _| Some(End::Failed(ErrorCode::NotLeaderOrFollower));
         let done = leave(ctx, &mut leader.purgatory, refused);
         for request in done {
-            self.answer_produce(ctx, at, request);
+            self.respond_to_produce(ctx, at, request);
         }
-        self.wake_readers(ctx, index);
+        self.wake_fetches(ctx, index);
     }
 
     /// `timeoutMs` of an acks=all request is over: what is not replicated is reported as such and
@@ -248,7 +248,7 @@ impl Cluster {
         }
         self.leave_purgatory(ctx, id, ErrorCode::RequestTimedOut);
         let at = ctx.requests.get(id).broker;
-        self.answer_produce(ctx, at, id);
+        self.respond_to_produce(ctx, at, id);
     }
 
     /// Takes a request out of every purgatory it waits in.
@@ -273,7 +273,12 @@ impl Cluster {
         request.waiting = 0;
     }
 
-    pub(crate) fn answer_produce(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
+    pub(crate) fn respond_to_produce(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        id: RequestId,
+    ) {
         let request = ctx.requests.get_mut(id);
         let image = &self.brokers[at.index()].image;
         let is_named = ctx.config.moved_leader == MovedLeader::Named;

@@ -1,7 +1,7 @@
-//! In-sync replicas: who leaves, who joins, and how the controller is asked.
+//! ISR shrinks and expansions, and `AlterPartition`.
 //!
-//! A leader proposes a whole new ISR. One request of each broker is under way, with all partitions
-//! that waited for it; until the answer is there a partition's ISR cannot change again, and a
+//! A leader proposes a whole new ISR. One request of each broker is in flight, with all partitions
+//! that waited for it; until the response is there a partition's ISR cannot change again, and a
 //! replica that is on its way in or out counts as a member.
 //! Source: `Partition.maybeShrinkIsr`, `maybeExpandIsr`, `AlterPartitionManager`,
 //! `ReplicationControlManager.alterPartition`.
@@ -37,7 +37,7 @@ pub(crate) enum IsrChange {
 /// A broker's requests to change ISRs.
 #[derive(Clone, Debug, Default)]
 pub struct IsrRequests {
-    /// Partitions in the request under way; none if there is no request.
+    /// Partitions in the request in flight; none if there is no request.
     sent: Vec<Proposal>,
     /// Partitions that go with the next one.
     waiting: Vec<Proposal>,

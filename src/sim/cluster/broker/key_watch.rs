@@ -1,4 +1,4 @@
-//! Keys on their way into logs, in topics whose records are remembered one by one.
+//! Tracks appended keys in topics with `history = "records"`.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Brokers that take office, lose it, or follow somebody else, when metadata reaches them.
+//! Leader and follower transitions when a broker applies metadata.
 //!
 //! Source: `ReplicaManager.applyDelta`, `Partition.makeLeader` and `makeFollower`.
 //!
@@ -86,11 +86,11 @@ impl Cluster {
             partition.vacate();
             self.check_purgatory(ctx, index);
         } else if partition.leads(at) {
-            self.end_stale_office(ctx, (at, index));
+            self.end_stale_leadership(ctx, (at, index));
         }
     }
 
-    /// Takes office: the partition's log is this replica's, and followers fetch from here.
+    /// Takes leadership: the partition's log is this replica's, and followers fetch from here.
     fn make_leader(
         &mut self,
         ctx: &mut Context<'_>,
@@ -138,8 +138,8 @@ impl Cluster {
         say_truncated(ctx, index, gone);
     }
 
-    /// A broker's process is gone, and its offices with it.
-    pub(crate) fn leave_offices(&mut self, at: BrokerIndex) {
+    /// A broker's process is gone, and its leaderships with it.
+    pub(crate) fn resign_leadership(&mut self, at: BrokerIndex) {
         for index in self.brokers[at.index()].replica_of.clone() {
             let partition = &mut self.partitions[index.index()];
             partition.step_down(at);

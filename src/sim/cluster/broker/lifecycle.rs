@@ -1,4 +1,4 @@
-//! Brokers that die, stop, hang and return.
+//! Broker crashes, controlled shutdown, pauses and restarts.
 //!
 //! Source: `BrokerLifecycleManager`.
 
@@ -46,8 +46,8 @@ impl Cluster {
             }
             (BrokerFault::Slow(by), _) => broker.slowed_by = by,
             (BrokerFault::Start, Process::Down) => self.start(ctx, at),
-            (BrokerFault::Start, _) => return Err("the broker's process already runs"),
-            (_, Process::Down) => return Err("the broker's process does not run"),
+            (BrokerFault::Start, _) => return Err("the broker is already running"),
+            (_, Process::Down) => return Err("the broker is not running"),
             (BrokerFault::Kill { lose_tail_records }, _) => self.kill(ctx, at, lose_tail_records),
             (BrokerFault::Stop, Process::Up) => self.stop(ctx, at),
             (BrokerFault::Stop, _) => return Err("the broker cannot shut down now"),
@@ -59,7 +59,7 @@ impl Cluster {
             (BrokerFault::Resume, Process::Paused) => self.resume(ctx, at),
             (BrokerFault::Resume, _) => return Err("the broker is not paused"),
             (BrokerFault::Fence, _) if self.controller.fencing(at) == Fencing::Fenced => {
-                return Err("the broker is fenced already");
+                return Err("the broker is already fenced");
             }
             (BrokerFault::Fence, _) if !self.is_controlled(ctx) => return Err(NO_CONTROLLER),
             (BrokerFault::Fence, _) => self.fence(ctx, at),
@@ -113,7 +113,7 @@ impl Cluster {
         }
         self.reset_connections(ctx, at, |_| true);
         self.drop_fetchers(at);
-        self.leave_offices(at);
+        self.resign_leadership(at);
     }
 
     /// Resets the connections of some producers at a broker.
@@ -206,12 +206,12 @@ impl Cluster {
         self.brokers[at.index()].process = Process::ShuttingDown;
         self.say(ctx, at);
         if self.is_controlled(ctx) {
-            self.give_up_offices(ctx, at);
+            self.transfer_leadership(ctx, at);
         } // Else its heartbeats ask for it once somebody answers.
     }
 
     /// The controller lets a broker shut down: others lead what it led.
-    pub(crate) fn give_up_offices(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+    pub(crate) fn transfer_leadership(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         self.controller.begin_controlled_shutdown(at);
         let mut image = self.controller.image().clone();
         self.retire(&mut image, at, Retirement::Clean);
@@ -260,7 +260,7 @@ impl Cluster {
         let calls = std::mem::take(&mut broker.stalled_calls);
         let incarnation = broker.incarnation;
         if broker.heartbeats == Heartbeats::Stopped {
-            // The one that was under way is answered; the next follows after the usual interval.
+            // The one that was in flight is answered; the next follows after the usual interval.
             broker.heartbeats = Heartbeats::Regular;
             let interval = broker.settings.controller.broker_heartbeat_interval_ms;
             let next = ctx.now + SimSpan::from_millis(interval.max(1));

@@ -1,4 +1,4 @@
-//! The produce path: what a leader says to each batch of a request, and what it appends.
+//! Validates and appends the batches of a Produce request.
 //!
 //! Source: `KafkaApis.handleProduceRequest`, `ReplicaManager.appendRecords`, `UnifiedLog.append`.
 
@@ -65,7 +65,7 @@ impl Cluster {
         if acks == 0 {
             self.finish_unanswered(ctx, at, id, is_refused);
         } else if waiting == 0 {
-            self.answer_produce(ctx, at, id);
+            self.respond_to_produce(ctx, at, id);
         } else {
             let deadline = ctx.now + SimSpan::from_millis(u64::from(request.timeout_ms));
             ctx.queue
@@ -73,18 +73,18 @@ impl Cluster {
         }
         self.kick_followers(ctx, at, id);
         if !ctx.config.consumers.is_empty() {
-            self.wake_readers_of(ctx, id);
+            self.wake_fetches_of(ctx, id);
         }
     }
 
     /// What was appended may be readable at once.
-    fn wake_readers_of(&mut self, ctx: &mut Context<'_>, id: RequestId) {
+    fn wake_fetches_of(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         if !ctx.requests.is_live(id) {
             return;
         }
         for place in 0..ctx.requests.get(id).parts.len() {
             let partition = ctx.requests.get(id).parts[place].partition;
-            self.wake_readers(ctx, partition);
+            self.wake_fetches(ctx, partition);
         }
     }
 

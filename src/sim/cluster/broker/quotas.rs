@@ -1,4 +1,4 @@
-//! Byte-rate quotas: who is over, and for how long brokers do not read what it sends.
+//! Byte-rate quotas and throttling.
 //!
 //! Every broker counts by itself, the whole request, when it is handled; a client that is over is
 //! answered at once, with the time for which its connection stays unread (KIP-219).

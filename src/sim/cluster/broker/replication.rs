@@ -38,7 +38,7 @@ pub struct FetcherState {
     arrived: SimTime,
     /// Partitions that the next request brings in.
     joining: Vec<PartitionIndex>,
-    /// Partitions that the request under way brings in.
+    /// Partitions that the request in flight brings in.
     brought: Vec<PartitionIndex>,
     /// Partitions with records that the follower lacks.
     dirty: Vec<PartitionIndex>,
@@ -163,7 +163,7 @@ impl Cluster {
         }
     }
 
-    /// The partitions that join go with the next request: now, if there is none under way; when
+    /// The partitions that join go with the next request: now, if there is none in flight; when
     /// the one that waits has waited long enough; or else when it is back.
     fn bring_in(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
@@ -241,7 +241,7 @@ impl Cluster {
         } = fetcher;
         let place = self.fetcher_place(follower, leader);
         let partition = &mut self.partitions[index.index()];
-        let office = partition.office_of(leader);
+        let office = partition.leadership_of(leader);
         let source = partition.replica(follower).map(|replica| replica.source);
         let Some(Source::Joining(from, epoch)) = source else {
             return;
@@ -387,7 +387,7 @@ impl Cluster {
         self.respond(ctx, fetcher.follower, fetcher.leader);
     }
 
-    // === The answer at the follower
+    // === The response at the follower
 
     /// Records reach a follower: its disk takes them. Tails that its leader does not have go first.
     pub(crate) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {

@@ -1,5 +1,4 @@
-//! What leaders forget: segments over `retention.ms` or `retention.bytes`, and producers that have
-//! not written for `producer.id.expiration.ms`.
+//! Log retention and producer id expiration.
 //!
 //! Source: `LogManager.cleanupLogs`, `UnifiedLog.deleteOldSegments`, `removeExpiredProducers`.
 //! Simplifications: all brokers look at the same moments, by the settings of the first one; a log
@@ -42,7 +41,7 @@ impl Cluster {
                 };
                 ctx.fact(Rank::broker(leader), fact);
                 // Whoever waits for records that are gone learns it at once.
-                self.wake_readers(ctx, index);
+                self.wake_fetches(ctx, index);
             }
         }
     }

@@ -35,7 +35,7 @@ impl Cluster {
             let defaults = self.log_defaults(ctx.config, leader);
             let partition = &mut self.partitions[index.index()];
             partition.settings = altered(ctx.config.kafka, &partition.settings, &defaults, changes)
-                .map_err(|_| "the broker refuses this configuration")?;
+                .map_err(|_| "the broker rejects this configuration")?;
             // A lower min.insync.replicas may commit what waited for it.
             if partition.advance_high_watermark() {
                 self.check_purgatory(ctx, index);

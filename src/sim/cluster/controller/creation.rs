@@ -1,4 +1,4 @@
-//! Topics that are made while the cluster runs.
+//! Topic creation.
 //!
 //! Source: `ReplicationControlManager.createTopics`. Leaders serve when the metadata reaches them.
 //!

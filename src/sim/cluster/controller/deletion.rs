@@ -3,8 +3,9 @@
 //! Source: `ReplicationControlManager.deleteTopic`, `ReplicaManager.stopPartitions`.
 //!
 //! Simplifications: all replicas go at once, also on brokers that hear of it later, and only what
-//! brokers tell clients follows the metadata; leader epochs of a namesake count on, where Kafka's
-//! begin at 0 under another topic id; as after retention, the ledger counts no record as lost.
+//! brokers tell clients follows the metadata; leader epochs of a recreated topic count on, where
+//! Kafka's begin at 0 under another topic id; as after retention, the ledger counts no record as
+//! lost.
 
 use std::sync::Arc;
 
@@ -38,7 +39,7 @@ impl Cluster {
         let mut image = self.remove_partitions(ctx, topic);
         image.topics[topic.index()].deletions += 1;
         Arc::make_mut(&mut self.topic_configs)[topic.index()].clear();
-        let stays = |index: &PartitionIndex| index.name().topic != topic;
+
         for group in &mut self.groups {
             group.remove_topic(topic);
         }
@@ -71,7 +72,7 @@ impl Cluster {
     /// Whoever waits at a partition hears that nobody leads it; then its log is gone.
     fn remove_partition(&mut self, ctx: &mut Context<'_>, index: PartitionIndex) {
         while let Some(stale) = self.partitions[index.index()].stale.first() {
-            self.end_stale_office(ctx, (stale.broker, index));
+            self.end_stale_leadership(ctx, (stale.broker, index));
         }
         self.partitions[index.index()].vacate();
         self.check_purgatory(ctx, index);

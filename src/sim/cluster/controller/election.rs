@@ -1,4 +1,4 @@
-//! Who leads a partition.
+//! Leader election and eligible leader replicas.
 //!
 //! A replica may lead if it is alive and in the ISR or, when that is empty, eligible (KIP-966): a
 //! replica that left the ISR while fewer than `min.insync.replicas` remained still has everything
@@ -58,7 +58,7 @@ pub enum Election {
     Unclean,
 }
 
-/// Why a broker leaves ISRs and offices.
+/// Why a broker leaves ISRs and leaderships.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Retirement {
     /// It is fenced, or shuts down in order.

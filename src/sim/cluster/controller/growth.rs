@@ -24,7 +24,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
 
 /// Nobody who lives shall have a replica.
-const NOBODY_ALIVE: &str = "none of the brokers that are named for a partition is alive";
+const NOBODY_ALIVE: &str = "every broker assigned to one of the partitions is offline";
 
 impl Cluster {
     /// The partition of this name, if it exists; `__transaction_state` comes behind all topics.

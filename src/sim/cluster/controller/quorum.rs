@@ -1,9 +1,9 @@
 //! The controller quorum, where brokers are controllers too (`process.roles=broker,controller`).
 //!
 //! The active controller decides nothing without a majority. The others fetch from it; who has had
-//! no answer for `controller.quorum.fetch.timeout.ms` asks for votes. A new controller knows of no
-//! heartbeats: every session begins anew when it takes office.
-//! Source: `KafkaRaftClient`, `FollowerState`, `LeaderState`, `ClusterControlManager.activate`.
+//! no response for `controller.quorum.fetch.timeout.ms` asks for votes. A new controller knows of
+//! no heartbeats: every session begins anew when it becomes leader. Source: `KafkaRaftClient`,
+//! `FollowerState`, `LeaderState`, `ClusterControlManager.activate`.
 //!
 //! Without such brokers the controllers are machines of their own that never fail.
 //!
@@ -42,7 +42,7 @@ type Here<'a> = (SimTime, &'a Network);
 pub struct Quorum {
     /// Brokers that are controllers too; none where controllers are machines of their own.
     voters: Vec<BrokerIndex>,
-    office: Office,
+    office: Leadership,
     epoch: u32,
     /// When the others, a majority with the active one, last heard from it.
     heard: SimTime,
@@ -53,9 +53,9 @@ pub struct Quorum {
     draws: Stream,
 }
 
-/// The office of the active controller.
+/// The leadership of the active controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Office {
+enum Leadership {
     /// This process has it.
     Held {
         broker: BrokerIndex,
@@ -71,7 +71,7 @@ impl Quorum {
         let broker = voters.first().copied().unwrap_or(BrokerIndex(0));
         Self {
             voters: voters.to_vec(),
-            office: Office::Held {
+            office: Leadership::Held {
                 broker,
                 incarnation: FIRST_INCARNATION,
             },
@@ -92,7 +92,7 @@ impl Quorum {
 
     fn active(&self) -> Option<BrokerIndex> {
         match self.office {
-            Office::Held { broker, .. } if !self.voters.is_empty() => Some(broker),
+            Leadership::Held { broker, .. } if !self.voters.is_empty() => Some(broker),
             _ => None,
         }
     }
@@ -153,7 +153,7 @@ impl Cluster {
         ctx.network.is_open(ctx.network.controller(broker)) && self.is_controlled(ctx)
     }
 
-    /// The office falls vacant with the process that had it: the others wait until they should
+    /// The leadership falls vacant with the process that had it: the others wait until they should
     /// have heard.
     pub(crate) fn lose_controller(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         if self.quorum.active() == Some(at) {
@@ -171,7 +171,7 @@ impl Cluster {
     }
 
     fn vacate(&mut self, ctx: &mut Context<'_>, until: SimTime) {
-        self.quorum.office = Office::Vacant { until };
+        self.quorum.office = Leadership::Vacant { until };
         let epoch = self.quorum.epoch;
         let fact = Fact::ControllerChanged {
             broker: None,
@@ -187,14 +187,14 @@ impl Cluster {
             return;
         }
         match self.quorum.office {
-            Office::Held { .. } => self.watch_holder(ctx),
-            Office::Vacant { until } if ctx.now < until => self.plan_tick(ctx, until),
-            Office::Vacant { .. } if self.has_majority((ctx.now, ctx.network)) => {
+            Leadership::Held { .. } => self.watch_holder(ctx),
+            Leadership::Vacant { until } if ctx.now < until => self.plan_tick(ctx, until),
+            Leadership::Vacant { .. } if self.has_majority((ctx.now, ctx.network)) => {
                 self.elect_controller(ctx);
             }
-            Office::Vacant { .. } => {
+            Leadership::Vacant { .. } => {
                 let until = ctx.now + self.election_timeout();
-                self.quorum.office = Office::Vacant { until };
+                self.quorum.office = Leadership::Vacant { until };
                 self.plan_tick(ctx, until);
             }
         }
@@ -223,7 +223,7 @@ impl Cluster {
         }
     }
 
-    /// Somebody takes office: sessions of brokers begin anew, and so do its tasks.
+    /// Somebody becomes leader: sessions of brokers begin anew, and so do its tasks.
     fn elect_controller(&mut self, ctx: &mut Context<'_>) {
         let voters = self.quorum.voters.iter().copied();
         let Some(elected) = voters
@@ -232,7 +232,7 @@ impl Cluster {
         else {
             return;
         };
-        self.quorum.office = Office::Held {
+        self.quorum.office = Leadership::Held {
             broker: elected,
             incarnation: self.brokers[elected.index()].incarnation,
         };
@@ -264,7 +264,7 @@ impl Cluster {
     }
 
     fn holder_takes_part(&self, here: Here<'_>) -> bool {
-        matches!(self.quorum.office, Office::Held { broker, incarnation }
+        matches!(self.quorum.office, Leadership::Held { broker, incarnation }
             if self.brokers[broker.index()].incarnation == incarnation
                 && self.takes_part(here, broker))
     }

@@ -1,7 +1,7 @@
 //! Partitions that move to other brokers (`kafka-reassign-partitions.sh`).
 //!
 //! New replicas fetch the whole log; when all of the target are in sync the others leave, and who
-//! led among those gives its office up. A throttle limits the bytes per second that a broker
+//! led among those gives its leadership up. A throttle limits the bytes per second that a broker
 //! sends to, and takes as, replicas of these partitions that are not in sync.
 //!
 //! Source: `ReplicationControlManager.alterPartitionReassignments`,
@@ -111,7 +111,7 @@ impl Cluster {
         let mut indices = Vec::new();
         for placement in plan {
             let index = self.find(placement.partition);
-            let index = index.ok_or("there is no such partition yet")?;
+            let index = index.ok_or("the partition does not exist")?;
             indices.push(index);
         }
         for (placement, &index) in plan.iter().zip(&indices) {
@@ -198,7 +198,7 @@ impl Cluster {
         });
     }
 
-    /// A move whose target is in sync is over: the others leave the ISR, and their offices.
+    /// A move whose target is in sync is over: the others leave the ISR, and their leaderships.
     pub(crate) fn complete_reassignment(&self, image: &mut Image, index: PartitionIndex) {
         let Some(reassignment) = &self.partitions[index.index()].reassignment else {
             return;

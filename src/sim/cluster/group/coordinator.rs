@@ -1,4 +1,4 @@
-//! The group coordinator: members join, synchronise, say that they live, commit and leave.
+//! The group coordinator: joins, syncs, heartbeats, offset commits and rebalances.
 //!
 //! Source: `GroupMetadataManager` and `ClassicGroup` (classic protocol), `OffsetMetadataManager`.
 //! A group lives on the broker that leads its partition of `__consumer_offsets`.
@@ -15,7 +15,8 @@ use crate::sim::config::Config;
 use crate::sim::fact::{Fact, MemberLoss};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{
-    Answer, Ask, CallId, Identity, Join, Joined, Leaving, MemberId, MemberInfo,
+    CallId, ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
+    MemberInfo,
 };
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -25,9 +26,9 @@ use crate::sim::view::GroupState;
 
 /// While nobody coordinates a group, its timers look again so often.
 const UNCOORDINATED: SimSpan = SimSpan::from_seconds(1);
-/// Bytes of an answer about a group without its lists: an estimate.
+/// Bytes of a response about a group without its lists: an estimate.
 const GROUP_RESPONSE_BYTES: u32 = 60;
-/// Bytes of a member and of a partition in such an answer.
+/// Bytes of a member and of a partition in such a response.
 const MEMBER_BYTES: u32 = 80;
 const PARTITION_BYTES: u32 = 12;
 
@@ -49,15 +50,15 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        (id, ask): (CallId, Ask),
+        (id, ask): (CallId, ConsumerRequest),
     ) {
         let group = match &ask {
-            Ask::Join(join) => join.group,
-            Ask::Sync(identity, _)
-            | Ask::Heartbeat(identity)
-            | Ask::Leave(identity, _)
-            | Ask::Commit(identity, _) => identity.group,
-            Ask::Committed(group, _) => *group,
+            ConsumerRequest::Join(join) => join.group,
+            ConsumerRequest::Sync(identity, _)
+            | ConsumerRequest::Heartbeat(identity)
+            | ConsumerRequest::Leave(identity, _)
+            | ConsumerRequest::Commit(identity, _) => identity.group,
+            ConsumerRequest::Committed(group, _) => *group,
             _ => return,
         };
         if self.coordinator_of(ctx.config, group) != Some(at) {
@@ -65,25 +66,36 @@ impl Cluster {
         }
         self.load_group(ctx, at, group);
         match ask {
-            Ask::Join(join) => self.on_join(ctx, at, (id, *join)),
-            Ask::Sync(identity, assignments) => self.on_sync(ctx, id, identity, assignments),
-            Ask::Heartbeat(identity) => self.on_member_heartbeat(ctx, id, identity),
-            Ask::Leave(identity, why) => {
+            ConsumerRequest::Join(join) => self.on_join(ctx, at, (id, *join)),
+            ConsumerRequest::Sync(identity, assignments) => {
+                self.on_sync(ctx, id, identity, assignments)
+            }
+            ConsumerRequest::Heartbeat(identity) => self.on_member_heartbeat(ctx, id, identity),
+            ConsumerRequest::Leave(identity, why) => {
                 let why = match why {
                     Leaving::Closed => MemberLoss::Left,
                     Leaving::PollInterval => MemberLoss::PollInterval,
                 };
-                self.answer_call(ctx, id, Answer::Nothing, GROUP_RESPONSE_BYTES);
+                self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
                 self.remove_member(ctx, at, identity, why);
             }
-            Ask::Commit(identity, offsets) => self.on_commit(ctx, id, identity, &offsets),
-            Ask::Committed(group, partitions) => self.on_committed(ctx, id, group, &partitions),
+            ConsumerRequest::Commit(identity, offsets) => {
+                self.on_commit(ctx, id, identity, &offsets)
+            }
+            ConsumerRequest::Committed(group, partitions) => {
+                self.on_committed(ctx, id, group, &partitions)
+            }
             _ => {}
         }
     }
 
     fn refuse(&mut self, ctx: &mut Context<'_>, id: CallId, error: ErrorCode) {
-        self.answer_call(ctx, id, Answer::Error(error), GROUP_RESPONSE_BYTES);
+        self.respond_to_consumer(
+            ctx,
+            id,
+            ConsumerResponse::Error(error),
+            GROUP_RESPONSE_BYTES,
+        );
     }
 
     /// A broker becomes a group's coordinator: sessions begin anew, and what waited elsewhere is
@@ -118,8 +130,8 @@ impl Cluster {
         if join.member == 0 {
             group.last_member += 1;
             group.pending.push(group.last_member);
-            let answer = Answer::MemberIdRequired(group.last_member);
-            return self.answer_call(ctx, id, answer, GROUP_RESPONSE_BYTES);
+            let answer = ConsumerResponse::MemberIdRequired(group.last_member);
+            return self.respond_to_consumer(ctx, id, answer, GROUP_RESPONSE_BYTES);
         }
         let member = join.member;
         if let Some(place) = group.pending.iter().position(|&known| known == member) {
@@ -141,7 +153,7 @@ impl Cluster {
         };
         if !is_news {
             let generation = self.groups[index.index()].generation_for(member);
-            return self.answer_joined(ctx, id, generation);
+            return self.respond_to_join(ctx, id, generation);
         }
         let earlier = known.joining.replace(id);
         if let Some(earlier) = earlier {
@@ -305,13 +317,13 @@ impl Cluster {
         }
         for (id, member) in joined {
             let generation = self.groups[index.index()].generation_for(member);
-            self.answer_joined(ctx, id, generation);
+            self.respond_to_join(ctx, id, generation);
         }
     }
 
-    fn answer_joined(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
+    fn respond_to_join(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
         let bytes = GROUP_RESPONSE_BYTES + MEMBER_BYTES * joined.members.len() as u32;
-        self.answer_call(ctx, id, Answer::Joined(Box::new(joined)), bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Joined(Box::new(joined)), bytes);
     }
 
     /// `SyncGroup`.
@@ -338,7 +350,7 @@ impl Cluster {
             }
             GroupState::Stable => {
                 let assignment = member.assignment.clone();
-                self.answer_assigned(ctx, id, assignment);
+                self.respond_to_sync(ctx, id, assignment);
             }
             GroupState::CompletingRebalance => {
                 member.syncing = Some(id);
@@ -382,18 +394,18 @@ impl Cluster {
             }
         }
         for (id, assignment) in waiting {
-            self.answer_assigned(ctx, id, assignment);
+            self.respond_to_sync(ctx, id, assignment);
         }
     }
 
-    fn answer_assigned(
+    fn respond_to_sync(
         &mut self,
         ctx: &mut Context<'_>,
         id: CallId,
         assignment: Vec<PartitionIndex>,
     ) {
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * assignment.len() as u32;
-        self.answer_call(ctx, id, Answer::Assigned(assignment), bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Assigned(assignment), bytes);
     }
 
     /// `Heartbeat`.
@@ -408,7 +420,7 @@ impl Cluster {
         if group.state == GroupState::PreparingRebalance {
             return self.refuse(ctx, id, ErrorCode::RebalanceInProgress);
         }
-        self.answer_call(ctx, id, Answer::Nothing, GROUP_RESPONSE_BYTES);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, GROUP_RESPONSE_BYTES);
     }
 
     /// `OffsetCommit`.
@@ -434,7 +446,7 @@ impl Cluster {
             .committed
             .extend(offsets.iter().copied().filter(exists));
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * offsets.len() as u32;
-        self.answer_call(ctx, id, Answer::Nothing, bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Nothing, bytes);
     }
 
     /// `OffsetFetch`.
@@ -463,7 +475,7 @@ impl Cluster {
             })
             .collect();
         let bytes = GROUP_RESPONSE_BYTES + PARTITION_BYTES * 2 * partitions.len() as u32;
-        self.answer_call(ctx, id, Answer::Offsets(offsets), bytes);
+        self.respond_to_consumer(ctx, id, ConsumerResponse::Offsets(offsets), bytes);
     }
 
     /// A member has been silent for as long as its session lasts, or will be.

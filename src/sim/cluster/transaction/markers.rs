@@ -1,8 +1,7 @@
-//! Carrying a decision out: a marker into every partition of the transaction, each on its own
-//! clock, and a Complete record when all of them have theirs.
+//! Writes a transaction's markers to its partitions, then its Complete record.
 //!
 //! Source: `TransactionMarkerChannelManager`, `TransactionMarkerRequestCompletionHandler`,
-//! `KafkaApis.handleWriteTxnMarkersRequest`. One request a pair of brokers is under way, with the
+//! `KafkaApis.handleWriteTxnMarkersRequest`. One request a pair of brokers is in flight, with the
 //! markers of many transactions.
 //!
 //! Simplification: what failed is sent again after [`MARKER_RETRY`], where Kafka does so at once.
@@ -13,7 +12,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::cluster::transaction::peers::PeerAsk;
+use crate::sim::cluster::transaction::peers::PeerRequest;
 use crate::sim::cluster::transaction::state_log::Then;
 use crate::sim::cluster::transaction::{IdPlace, Transactions};
 use crate::sim::fact::Fact;
@@ -245,7 +244,7 @@ impl Cluster {
         self.send_markers(ctx, (at, leader));
     }
 
-    /// Sends what waits for a broker, unless a request is under way.
+    /// Sends what waits for a broker, unless a request is in flight.
     fn send_markers(&mut self, ctx: &mut Context<'_>, ends: (BrokerIndex, BrokerIndex)) {
         let queue = self.transactions.queues.entry(ends).or_default();
         if queue.in_flight > 0 || queue.waiting.is_empty() {
@@ -253,7 +252,7 @@ impl Cluster {
         }
         queue.in_flight = 1;
         let orders = std::mem::take(&mut queue.waiting);
-        self.ask_peer(ctx, ends, PeerAsk::Markers(orders));
+        self.send_to_peer(ctx, ends, PeerRequest::Markers(orders));
     }
 
     /// `WriteTxnMarkers` reaches a leader.
@@ -368,7 +367,7 @@ impl Cluster {
         let Some(call) = self.transactions.peers.get_mut(wait.call) else {
             return;
         };
-        let PeerAsk::Markers(orders) = &call.ask else {
+        let PeerRequest::Markers(orders) = &call.ask else {
             return;
         };
         let participant = Participant::Partition(wait.partition);
@@ -387,11 +386,11 @@ impl Cluster {
         }
         if let Some(known) = self.transactions.peers.get(call) {
             let answers = known.answers.clone();
-            self.answer_peer(ctx, call, answers);
+            self.respond_to_peer(ctx, call, answers);
         }
     }
 
-    /// The answer to `WriteTxnMarkers` is back at the coordinator.
+    /// The response to `WriteTxnMarkers` is back at the coordinator.
     pub(super) fn on_markers_answered(
         &mut self,
         ctx: &mut Context<'_>,

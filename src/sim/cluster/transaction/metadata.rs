@@ -59,7 +59,7 @@ pub enum Decision {
     /// It refuses.
     Refuse(ErrorCode),
     /// There is nothing to change: it answers.
-    Answer,
+    ConsumerResponse,
     /// It writes this first.
     Write(Box<TransactionMetadata>),
 }
@@ -140,7 +140,7 @@ impl TransactionMetadata {
             Some(epoch) if self.epoch == NO_PRODUCER_EPOCH || epoch == self.epoch => {
                 (next.epoch, next.last_epoch) = (self.epoch + 1, self.epoch);
             }
-            // A retry: the answer was lost.
+            // A retry: the response was lost.
             Some(epoch) if epoch == self.last_epoch => {}
             Some(_) => return Decision::Refuse(ErrorCode::ProducerFenced),
         }
@@ -186,7 +186,7 @@ impl TransactionMetadata {
         let is_open = self.state == TransactionState::Ongoing;
         let is_in = |participant| self.participants.contains(participant);
         if is_open && participants.iter().all(is_in) {
-            return Decision::Answer;
+            return Decision::ConsumerResponse;
         }
         let mut next = Self {
             state: TransactionState::Ongoing,
@@ -245,7 +245,7 @@ impl TransactionMetadata {
                 ..self.clone()
             }),
             (State::CompleteCommit, TransactionResult::Commit)
-            | (State::CompleteAbort, TransactionResult::Abort) => Decision::Answer,
+            | (State::CompleteAbort, TransactionResult::Abort) => Decision::ConsumerResponse,
             (State::PrepareCommit, TransactionResult::Commit)
             | (State::PrepareAbort, TransactionResult::Abort) => {
                 Decision::Refuse(ErrorCode::ConcurrentTransactions)
@@ -288,7 +288,7 @@ impl TransactionMetadata {
             | (State::CompleteAbort, TransactionResult::Abort)
                 if is_retry =>
             {
-                Decision::Answer
+                Decision::ConsumerResponse
             }
             (State::CompleteCommit | State::CompleteAbort, _) if is_retry => invalid,
             (State::Ongoing, _) | (_, TransactionResult::Abort) => {
@@ -416,7 +416,10 @@ mod tests {
     #[test]
     fn an_owner_that_was_timed_out_can_still_abort_in_version_2_and_nothing_else() {
         let aborted = open().fence(TWO, NOW).unwrap().complete(NOW);
-        assert_eq!(end(&aborted, 0, TransactionResult::Abort), Decision::Answer);
+        assert_eq!(
+            end(&aborted, 0, TransactionResult::Abort),
+            Decision::ConsumerResponse
+        );
         let invalid = Decision::Refuse(ErrorCode::InvalidTxnState);
         assert_eq!(end(&aborted, 0, TransactionResult::Commit), invalid);
         let fenced = Decision::Refuse(ErrorCode::ProducerFenced);
@@ -452,7 +455,7 @@ mod tests {
             NOW,
             || 4003,
         );
-        assert_eq!(retried, Decision::Answer);
+        assert_eq!(retried, Decision::ConsumerResponse);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::cluster::transaction::peers::AddAsk;
+use crate::sim::cluster::transaction::peers::AddPartitionsRequest;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{TxnAnswer, TxnAsk};
@@ -44,14 +44,14 @@ impl Cluster {
         if known == Some(epoch) {
             return self.offsets_verified(ctx, (at, id), None);
         }
-        let ask = AddAsk {
+        let ask = AddPartitionsRequest {
             request: id,
             transactional_id: owner.transactional_id,
             producer: owner.producer,
             participants: vec![Participant::Offsets(group)],
             version,
         };
-        self.ask_coordinator(ctx, at, ask, Vec::new());
+        self.send_to_coordinator(ctx, at, ask, Vec::new());
     }
 
     /// The transaction's coordinator has answered.

@@ -1,5 +1,4 @@
-//! What brokers say to each other about transactions: `AddPartitionsToTxn` of leaders, and
-//! `WriteTxnMarkers` of coordinators.
+//! Inter-broker requests: `AddPartitionsToTxn` and `WriteTxnMarkers`.
 //!
 //! Source: `InterBrokerSendThread`. A call goes over the link between its two brokers, one way and
 //! back; what a broker says to itself goes over its loopback interface. A call whose connection is
@@ -31,7 +30,7 @@ const LOOPBACK: SimSpan = SimSpan::from_micros(50);
 const CALL_BYTES: u32 = 120;
 const PART_BYTES: u32 = 30;
 
-/// All calls between brokers that are under way.
+/// All calls between brokers that are in flight.
 #[derive(Clone, Debug, Default)]
 pub struct Peers {
     slots: Pool<(u32, Option<PeerCall>)>,
@@ -46,7 +45,7 @@ pub struct PeerCall {
     pub to: BrokerIndex,
     stage: Stage,
     /// What is asked.
-    pub ask: PeerAsk,
+    pub ask: PeerRequest,
     /// By part: what went wrong.
     pub answers: Vec<Option<ErrorCode>>,
 }
@@ -56,23 +55,23 @@ pub struct PeerCall {
 enum Stage {
     /// On its way, or in hand.
     Asked,
-    /// Its answer, or the news that there will be none, is on its way back.
+    /// Its response, or the news that there will be none, is on its way back.
     Answered,
 }
 
 /// What a broker asks another.
 #[derive(Clone, Debug)]
-pub enum PeerAsk {
+pub enum PeerRequest {
     /// `AddPartitionsToTxn`.
-    Add(AddAsk),
+    Add(AddPartitionsRequest),
     /// `WriteTxnMarkers`.
     Markers(Vec<MarkerOrder>),
 }
 
 /// A leader's question to a coordinator.
 #[derive(Clone, Debug)]
-pub struct AddAsk {
-    /// The request that waits for the answer.
+pub struct AddPartitionsRequest {
+    /// The request that waits for the response.
     pub request: RequestId,
     /// Whose transaction.
     pub transactional_id: Arc<str>,
@@ -93,13 +92,13 @@ impl Peers {
         PeerCallId { slot, uses: *uses }
     }
 
-    /// A call that is still under way.
+    /// A call that is still in flight.
     pub fn get(&self, id: PeerCallId) -> Option<&PeerCall> {
         let (uses, call) = &self.slots[id.slot];
         call.as_ref().filter(|_| *uses == id.uses)
     }
 
-    /// The same, to write its answers.
+    /// The same, to write its responses.
     pub fn get_mut(&mut self, id: PeerCallId) -> Option<&mut PeerCall> {
         let (uses, call) = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
@@ -123,15 +122,15 @@ impl Peers {
 
 impl Cluster {
     /// A broker asks another.
-    pub(super) fn ask_peer(
+    pub(super) fn send_to_peer(
         &mut self,
         ctx: &mut Context<'_>,
         (from, to): (BrokerIndex, BrokerIndex),
-        ask: PeerAsk,
+        ask: PeerRequest,
     ) -> PeerCallId {
         let parts = match &ask {
-            PeerAsk::Add(add) => add.participants.len(),
-            PeerAsk::Markers(orders) => orders.len(),
+            PeerRequest::Add(add) => add.participants.len(),
+            PeerRequest::Markers(orders) => orders.len(),
         };
         let id = self.transactions.peers.open(PeerCall {
             from,
@@ -181,13 +180,13 @@ impl Cluster {
             return self.lose_peer_call(ctx, id);
         }
         match call.ask.clone() {
-            PeerAsk::Add(add) => self.on_add(ctx, (at, id), add),
-            PeerAsk::Markers(orders) => self.write_markers(ctx, (at, id), &orders),
+            PeerRequest::Add(add) => self.on_add(ctx, (at, id), add),
+            PeerRequest::Markers(orders) => self.write_markers(ctx, (at, id), &orders),
         }
     }
 
     /// Answers a call.
-    pub(super) fn answer_peer(
+    pub(super) fn respond_to_peer(
         &mut self,
         ctx: &mut Context<'_>,
         id: PeerCallId,
@@ -205,7 +204,7 @@ impl Cluster {
         carry(ctx, ends, Message::PeerResponse(id), bytes);
     }
 
-    /// There will be no answer: who asked is told, a trip later.
+    /// There will be no response: who asked is told, a trip later.
     pub(in crate::sim) fn lose_peer_call(&mut self, ctx: &mut Context<'_>, id: PeerCallId) {
         let Some(call) = self.transactions.peers.get_mut(id) else {
             return;
@@ -228,7 +227,7 @@ impl Cluster {
         self.lose_peer_call(ctx, id);
     }
 
-    /// An answer is back.
+    /// A response is back.
     pub(in crate::sim::cluster) fn on_peer_response(
         &mut self,
         ctx: &mut Context<'_>,
@@ -238,8 +237,8 @@ impl Cluster {
             return;
         };
         match call.ask {
-            PeerAsk::Add(add) => self.on_add_answered(ctx, call.from, &add, &call.answers),
-            PeerAsk::Markers(orders) => {
+            PeerRequest::Add(add) => self.on_add_answered(ctx, call.from, &add, &call.answers),
+            PeerRequest::Markers(orders) => {
                 self.on_markers_answered(ctx, (call.from, call.to), &orders, &call.answers);
             }
         }

@@ -17,14 +17,14 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, TxnAnswer, TxnAsk};
 use crate::sim::runtime::context::Context;
 
-/// Bytes of an answer to a transactional request: an estimate.
+/// Bytes of a response to a transactional request: an estimate.
 const RESPONSE_BYTES: u32 = 50;
 
 /// What an id is when somebody asks about it.
 enum Known {
     /// Nobody can say now.
     Refused(ErrorCode),
-    /// It is here, and a transition is under way.
+    /// It is here, and a transition is in flight.
     Busy(Box<TransactionMetadata>),
     /// It is here.
     Ready(IdPlace, Box<TransactionMetadata>),
@@ -182,7 +182,7 @@ impl Cluster {
                 self.fence_transaction(ctx, (at, place), Then::Fenced(Some(id)));
             }
             Decision::Refuse(error) => self.refuse_transaction(ctx, request, error),
-            Decision::Answer => {
+            Decision::ConsumerResponse => {
                 self.reply(ctx, request, TxnAnswer::Producer(metadata.producer()));
             }
             Decision::Write(target) => {
@@ -258,7 +258,7 @@ impl Cluster {
         };
         match metadata.add(owner.producer, participants, version, ctx.now) {
             Decision::Refuse(error) => Some(Err(error)),
-            Decision::Answer => Some(Ok(())),
+            Decision::ConsumerResponse => Some(Ok(())),
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Then::Added(adder));
                 None
@@ -312,7 +312,7 @@ impl Cluster {
         let new_producer_id = || self.controller.next_producer_id(at);
         match metadata.end(owner.producer, how, ctx.now, new_producer_id) {
             Decision::Refuse(error) => self.refuse_transaction(ctx, (at, id), error),
-            Decision::Answer => {
+            Decision::ConsumerResponse => {
                 let answer = TxnAnswer::Producer(metadata.producer());
                 self.reply(ctx, (at, id), answer);
             }

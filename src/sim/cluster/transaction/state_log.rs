@@ -348,7 +348,7 @@ impl Cluster {
         }
     }
 
-    /// A broker is gone, and with it all that it had under way as a coordinator.
+    /// A broker is gone, and with it all that it had in flight as a coordinator.
     pub(in crate::sim::cluster) fn drop_transaction_work(
         &mut self,
         ctx: &mut Context<'_>,

@@ -28,7 +28,7 @@ const TIMEOUT_MS: u64 = 30_000;
 const BACKOFF: SimSpan = SimSpan::from_millis(100);
 /// After so many tries, the client's `default.api.timeout.ms`, the tool gives up.
 const TRIES_MAX: u16 = 600;
-const NO_COORDINATOR: &str = "its coordinator does not answer";
+const NO_COORDINATOR: &str = "the transaction coordinator is not responding";
 
 impl Cluster {
     /// Why the tool would fail now, in words that are not its own.
@@ -83,7 +83,7 @@ impl Cluster {
                 }
                 ask_again(ctx, place, tries);
             }
-            Decision::Refuse(_) | Decision::Answer => {}
+            Decision::Refuse(_) | Decision::ConsumerResponse => {}
             Decision::Write(target) => {
                 self.write_state(ctx, (at, place), target, Then::Terminated(tries));
             }

@@ -1,4 +1,4 @@
-//! Transactions that take too long, and ids that nobody uses.
+//! Transaction timeouts and transactional id expiration.
 //!
 //! Source: `TransactionCoordinator.abortTimedOutTransactions`,
 //! `TransactionStateManager.enableTransactionalIdExpiration`.

@@ -31,8 +31,8 @@ use crate::sim::log::transactions::producer_states::ProducerStates;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 
-const NO_LEADER: &str = "the partition has no leader that answers";
-const NO_COORDINATOR: &str = "its coordinator does not answer";
+const NO_LEADER: &str = "the partition has no available leader";
+const NO_COORDINATOR: &str = "the transaction coordinator is not responding";
 const MILLIS_PER_MINUTE: u64 = 60_000;
 
 impl Cluster {
@@ -169,13 +169,13 @@ impl Cluster {
             failure(&what, why)
         };
         let index = self.find(partition);
-        let index = index.ok_or_else(|| failed("there is no such partition yet"))?;
+        let index = index.ok_or_else(|| failed("the partition does not exist"))?;
         match broker {
             Some(broker) if !self.has_replica(index, broker) => {
                 Err(no_replica(&name, broker_id(config, broker)))
             }
             Some(broker) if !self.brokers[broker.index()].is_serving() => {
-                Err(failed("the broker does not answer"))
+                Err(failed("the broker is not responding"))
             }
             None if self.answering_leader(index).is_none() => Err(failed(NO_LEADER)),
             _ => Ok(self.partitions[index.index()].active_producers()),

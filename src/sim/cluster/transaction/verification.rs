@@ -1,9 +1,9 @@
-//! The first batch of a transaction in a partition needs the coordinator's word (KIP-890).
+//! Verifies a transaction's first batch in each partition with the coordinator (KIP-890).
 //!
 //! Source: `ReplicaManager.maybeSendPartitionsToTransactionCoordinator` and
 //! `AddPartitionsToTxnManager`.
 //! In version 2 the leader adds its partition to the transaction, in version 1 it only looks
-//! whether the client did. A whole Produce request waits for the answer.
+//! whether the client did. A whole Produce request waits for the response.
 //!
 //! Simplification: questions about several transactions are not put into one call.
 
@@ -11,7 +11,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
-use crate::sim::cluster::transaction::peers::{AddAsk, PeerAsk};
+use crate::sim::cluster::transaction::peers::{AddPartitionsRequest, PeerRequest};
 use crate::sim::cluster::transaction::state_log::Adder;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log::transactions::producer_states::Need;
@@ -29,7 +29,7 @@ pub struct Verification {
     request: RequestId,
     at: BrokerIndex,
     since: SimTime,
-    ask: AddAsk,
+    ask: AddPartitionsRequest,
     /// The batches that it is about, each with its guard; none for offsets of a group.
     parts: Vec<(u16, u64)>,
 }
@@ -76,23 +76,23 @@ impl Cluster {
         if parts.is_empty() {
             return false;
         }
-        let ask = AddAsk {
+        let ask = AddPartitionsRequest {
             request: id,
             transactional_id,
             producer,
             participants,
             version,
         };
-        self.ask_coordinator(ctx, at, ask, parts);
+        self.send_to_coordinator(ctx, at, ask, parts);
         true
     }
 
     /// Asks the coordinator, if there is one.
-    pub(super) fn ask_coordinator(
+    pub(super) fn send_to_coordinator(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        ask: AddAsk,
+        ask: AddPartitionsRequest,
         parts: Vec<(u16, u64)>,
     ) {
         self.transactions.verifications.push(Verification {
@@ -105,9 +105,9 @@ impl Cluster {
         self.send_question(ctx, at, ask);
     }
 
-    fn send_question(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, ask: AddAsk) {
+    fn send_question(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, ask: AddPartitionsRequest) {
         if let Some(coordinator) = self.transaction_coordinator(at, &ask.transactional_id) {
-            self.ask_peer(ctx, (at, coordinator), PeerAsk::Add(ask));
+            self.send_to_peer(ctx, (at, coordinator), PeerRequest::Add(ask));
         } else {
             let answers = vec![Some(ErrorCode::CoordinatorNotAvailable); ask.participants.len()];
             self.on_add_answered(ctx, at, &ask, &answers);
@@ -119,7 +119,7 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         (at, call): (BrokerIndex, PeerCallId),
-        ask: AddAsk,
+        ask: AddPartitionsRequest,
     ) {
         let owner = Owner {
             transactional_id: ask.transactional_id,
@@ -130,7 +130,7 @@ impl Cluster {
             let answers = participants
                 .map(|&participant| self.verify_participant(at, &owner, participant).err())
                 .collect();
-            return self.answer_peer(ctx, call, answers);
+            return self.respond_to_peer(ctx, call, answers);
         }
         let adder = Adder::Peer(call);
         let version = ask.version;
@@ -149,7 +149,7 @@ impl Cluster {
     ) {
         let parts = self.transactions.peers.get(call);
         let parts = parts.map_or(0, |call| call.answers.len());
-        self.answer_peer(ctx, call, vec![error; parts]);
+        self.respond_to_peer(ctx, call, vec![error; parts]);
     }
 
     /// The coordinator's word is back at the leader.
@@ -157,7 +157,7 @@ impl Cluster {
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
-        ask: &AddAsk,
+        ask: &AddPartitionsRequest,
         answers: &[Option<ErrorCode>],
     ) {
         let verifications = &mut self.transactions.verifications;

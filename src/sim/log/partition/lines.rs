@@ -1,5 +1,4 @@
-//! Logs that left the partition's own: what a replica holds beyond the point where the broker that
-//! took office last goes on differently.
+//! Divergent log tails: records that a replica holds but the latest leader does not.
 //!
 //! A replica's log is the partition's up to its line's fork, and the line from there on. Replicas
 //! that hold the same share a line. A follower finds the fork by leader epochs, cuts its tail and
@@ -10,7 +9,7 @@
 use std::collections::VecDeque;
 
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log::batches::{Least, LogBatch};
+use crate::sim::log::batches::{FetchMinimum, LogBatch};
 use crate::sim::log::leader_epochs::{EpochStart, LeaderEpochs};
 
 use super::{Partition, Replica};
@@ -75,7 +74,7 @@ impl Partition {
         }
     }
 
-    /// The log of this broker becomes the partition's: it takes office.
+    /// The log of this broker becomes the partition's: it becomes leader.
     pub fn switch_to(&mut self, broker: BrokerIndex) -> Switch {
         let Some(replica) = self.replica(broker).copied() else {
             return Switch::default();
@@ -146,7 +145,7 @@ impl Partition {
         back
     }
 
-    /// A leader that lost its office appends to its own line.
+    /// A leader that lost its leadership appends to its own line.
     pub(super) fn append_apart(&mut self, broker: BrokerIndex, mut batch: LogBatch) -> u64 {
         let Some(replica) = self.replica(broker).copied() else {
             return 0;
@@ -191,7 +190,7 @@ impl Partition {
         if offset < shared {
             return self
                 .log
-                .read((offset, shared), limit_bytes, Least::OneBatch);
+                .read((offset, shared), limit_bytes, FetchMinimum::OneBatch);
         }
         let (mut end, mut bytes) = (offset, 0);
         for batch in self
@@ -301,7 +300,7 @@ impl Partition {
     }
 
     /// The epochs that a replica knows: those of its records. Whoever leads the partition's own
-    /// log knows that its office began, too.
+    /// log knows that its leadership began, too.
     fn epochs_of(&self, replica: &Replica) -> LeaderEpochs {
         if self.is_led_by(replica.broker) {
             return self.epochs.clone();

@@ -1,4 +1,4 @@
-//! What a leader remembers of producers, and how it is made of a log.
+//! Rebuilds producer state from the log.
 //!
 //! Simplification: a log does not say when its batches were appended; a leader that makes its
 //! memory of one takes the moment of each producer's last batch from before.

@@ -1,4 +1,4 @@
-//! What a partition's leader remembers of one producer, and says to its next batch.
+//! One producer's epoch and sequence numbers, and the validation of its next batch.
 //!
 //! Source: `ProducerStateEntry`, `ProducerAppendInfo`.
 

@@ -102,7 +102,7 @@ impl Partition {
         self.leaving = holders.filter(|b| !assignment.contains(b)).collect();
     }
 
-    /// Who comes in by the move under way.
+    /// Who comes in by the move in flight.
     pub fn adding(&self) -> Vec<BrokerIndex> {
         let Some(moving) = &self.reassignment else {
             return Vec::new();
@@ -113,7 +113,7 @@ impl Partition {
             .collect()
     }
 
-    /// Who goes when the move under way is over.
+    /// Who goes when the move in flight is over.
     pub fn removing(&self) -> Vec<BrokerIndex> {
         let Some(moving) = &self.reassignment else {
             return Vec::new();

@@ -1,4 +1,4 @@
-//! A leader that lost its office without knowing it: cut off from the controller, or hanging.
+//! A stale leader that has not seen the new leader epoch, because it is partitioned or paused.
 //!
 //! It goes on as before: takes records with acks=0 and acks=1, and with acks=all what the in-sync
 //! replicas that it knows of confirm, which is nobody but itself once the others follow somebody
@@ -56,7 +56,7 @@ impl StaleLeader {
 }
 
 impl Partition {
-    /// The leader leaves its office: as a follower it knows its own high watermark.
+    /// The leader leaves its leadership: as a follower it knows its own high watermark.
     pub fn vacate(&mut self) {
         let Some((broker, _)) = self.serving.take() else {
             return;
@@ -107,7 +107,7 @@ impl Partition {
     }
 
     /// The epoch in which this broker serves as leader, rightly or not.
-    pub fn office_of(&self, broker: BrokerIndex) -> Option<u32> {
+    pub fn leadership_of(&self, broker: BrokerIndex) -> Option<u32> {
         match self.serving {
             Some((leader, epoch)) if leader == broker => Some(epoch),
             _ => self.stale_leader(broker).map(|leader| leader.epoch),

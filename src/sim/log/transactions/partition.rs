@@ -86,7 +86,7 @@ impl Partition {
         offset
     }
 
-    /// First offset that readers of committed records may not read yet: the first of an open
+    /// First offset that `read_committed` consumers may not read yet: the first of an open
     /// transaction, or of one whose marker is not replicated, or the high watermark.
     pub fn last_stable_offset(&self) -> u64 {
         let unstable = self
@@ -105,7 +105,7 @@ impl Partition {
         })
     }
 
-    /// Stretches of offsets that a reader is not given.
+    /// Stretches of offsets that a consumer is not given.
     pub fn hidden(&self, from: u64, to: u64, hide: Hide) -> Vec<(u64, u64)> {
         self.transactions
             .as_ref()

@@ -6,7 +6,7 @@
 //! transactional batches and markers of the log in their order, and what they amount to; a
 //! truncation takes the last ones away and counts anew.
 //!
-//! Simplification: what is known belongs to the log of the broker that took office last. A leader
+//! Simplification: what is known belongs to the log of the broker that became leader last. A leader
 //! that does not know that it was deposed takes nothing of transactions.
 
 use std::collections::{BTreeMap, VecDeque};
@@ -113,7 +113,7 @@ pub enum Need {
     Nothing,
     /// It comes from an old epoch, whatever the coordinator says.
     Refusal,
-    /// The coordinator's word; the answer is taken under this guard.
+    /// The coordinator's word; the response is taken under this guard.
     Verification(u64),
 }
 
@@ -400,8 +400,8 @@ impl ProducerStates {
         self.index.spans(offset..offset.saturating_add(1)).next()
     }
 
-    /// Stretches of offsets that a reader is not given: markers, and with `aborted` the records of
-    /// aborted transactions, too. In order.
+    /// Stretches of offsets that a consumer is not given: markers, and with `aborted` the records
+    /// of aborted transactions, too. In order.
     pub fn hidden(&self, from: u64, to: u64, aborted: Hide) -> Vec<(u64, u64)> {
         let mut hidden: Vec<(u64, u64)> = Vec::new();
         for span in self.index.spans(from..to) {
@@ -426,7 +426,7 @@ impl ProducerStates {
     }
 }
 
-/// What readers are not given.
+/// What consumers are not given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Hide {
     /// Markers (`read_uncommitted`).

@@ -165,7 +165,7 @@ pub enum Readiness {
 pub enum Urgency {
     /// Nothing: batches fill or linger.
     None,
-    /// A thread waits for memory, a flush is under way, or the client closes.
+    /// A thread waits for memory, a flush is in flight, or the client closes.
     SendAll,
 }
 

@@ -158,7 +158,7 @@ impl Batches {
     }
 
     fn place(&mut self, batch: Batch) -> BatchId {
-        let id = self.slots.acquire(|| batch);
+        let id = self.slots.acquire(|| batch.clone());
         self.slots[id] = batch;
         id
     }

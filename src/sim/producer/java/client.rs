@@ -50,7 +50,7 @@ pub struct Client {
     pub(crate) class_partitioners: Vec<Option<ClassPartitioner>>,
     /// By broker: the queues of the partitions that it leads, in partition order.
     pub(crate) led_by: Vec<Led>,
-    /// Flushes under way, and whether the client closes.
+    /// Flushes in flight, and whether the client closes.
     pub(crate) flushes: u32,
     pub(crate) closing: Closing,
     /// Until when the sender sleeps.
@@ -203,11 +203,11 @@ impl Client {
     }
 
     /// A topic's partitions are known for the first time, or it has more: queues for them.
-    /// An answer of a broker that lags behind never takes partitions away again.
+    /// A response of a broker that lags behind never takes partitions away again.
     pub(crate) fn learn_partitions(&mut self, topic: TopicIndex, partitions: &[PartitionIndex]) {
         let known = self.metadata.topic(topic).queues.len();
         for &partition in partitions.iter().skip(known) {
-            // Batches wait by name: those for a deleted partition go to its namesake.
+            // Batches wait by name: those for a deleted partition go to its recreated topic.
             let mut queues = self.accumulator.queues.iter();
             if self.metadata.topic(topic).deletions > 0
                 && let Some(place) = queues.position(|queue| queue.partition == partition)

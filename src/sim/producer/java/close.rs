@@ -39,7 +39,7 @@ impl Client {
     }
 
     /// Everything that is not complete fails (`RecordAccumulator.abortBatches`). What is on the
-    /// wire keeps its memory until the answer comes.
+    /// wire keeps its memory until the response comes.
     pub(super) fn abort_batches(
         &mut self,
         ctx: &mut Context<'_>,

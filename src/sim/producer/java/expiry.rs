@@ -77,7 +77,7 @@ impl Client {
             self.release(id, ctx.now);
             return;
         }
-        // The request is not cancelled: the batch's place waits for its answer.
+        // The request is not cancelled: the batch's place waits for its response.
         self.accumulator.batches.get_mut(id).stage = Stage::ExpiredInFlight;
         if !self.settings.version.keeps_memory_of_expired_requests() {
             self.free_memory(id, ctx.now);

@@ -21,7 +21,7 @@ use crate::sim::view::ConnectionState;
 pub(super) enum LeastLoaded {
     /// A node to send to, or to connect to.
     Node(Slot),
-    /// Only connections under way, or busy ones.
+    /// Only connections in flight, or busy ones.
     Wait,
     /// Every known node is disconnected and in backoff.
     Nobody,

@@ -1,4 +1,4 @@
-//! What comes back: responses to every kind of request, and requests whose connection is gone.
+//! Handles responses, and in-flight requests on a closed connection.
 //!
 //! Source: `Sender.handleProduceResponse`, `completeBatch`, `canRetry`, `TransactionManager`.
 
@@ -185,7 +185,7 @@ impl Client {
         }
     }
 
-    /// Every batch of a produce request gets its answer.
+    /// Every batch of a produce request gets its response.
     pub(super) fn complete_produce(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let parts = std::mem::take(&mut ctx.requests.get_mut(id).parts);
         let slot = ctx.requests.get(id).channel.slot;
@@ -277,7 +277,7 @@ impl Client {
         self.release(part.batch, ctx.now);
     }
 
-    /// A batch that was failed while on the wire gets its answer: only its memory matters.
+    /// A batch that was failed while on the wire gets its response: only its memory matters.
     fn release_expired(&mut self, ctx: &mut Context<'_>, id: BatchId) {
         if self.settings.version.keeps_memory_of_expired_requests() {
             self.free_memory(id, ctx.now);
@@ -391,7 +391,7 @@ impl Client {
         self.accumulator.reenqueue(id, now_ms);
         let batch = self.accumulator.batches.get(id);
         let place = batch.queue;
-        // The client may have heard of a newer leader while the batch was under way.
+        // The client may have heard of a newer leader while the batch was in flight.
         if self.accumulator.queues[place as usize].leader_epoch > batch.leader_epoch {
             self.skip_backoff_of(id);
         }

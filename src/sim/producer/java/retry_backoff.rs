@@ -1,4 +1,4 @@
-//! How long a batch that came back waits before it is sent again.
+//! The backoff before a batch is retried.
 //!
 //! Source: `RecordAccumulator.shouldBackoff`, `batchReady`. The jitter is drawn anew with every
 //! look: whether the wait is over, how long it still lasts, and again when the batch is drained. So

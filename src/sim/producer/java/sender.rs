@@ -1,4 +1,4 @@
-//! The sender thread: what is ready, whom it may be sent to, when it looks again.
+//! The sender thread: ready batches, ready nodes and the poll timeout.
 //!
 //! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. The thread
 //! itself costs no time: it acts at the moment when something changed. It looks again when a

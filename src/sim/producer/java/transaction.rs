@@ -161,7 +161,7 @@ impl TransactionManager {
         own.map(|(queue, _)| queue).collect()
     }
 
-    /// Whether a commit or an abort is under way (`isCompleting`): linger is over then.
+    /// Whether a commit or an abort is in flight (`isCompleting`): linger is over then.
     pub fn is_completing(&self) -> bool {
         matches!(
             self.state,

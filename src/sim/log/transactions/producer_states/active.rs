@@ -1,4 +1,4 @@
-//! Who is active in a partition, for those who look (`ProducerStateManager.activeProducers`).
+//! A partition's active producers (`ProducerStateManager.activeProducers`).
 
 use std::collections::BTreeMap;
 

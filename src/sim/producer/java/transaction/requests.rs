@@ -1,4 +1,4 @@
-//! What a transactional client asks, most urgent first, one request at a time.
+//! The priority queue of transactional requests; one is in flight at a time.
 
 use std::sync::Arc;
 

@@ -1,5 +1,4 @@
-//! What answers to transactional requests mean: go on, ask again, or an error that can be aborted
-//! or not.
+//! Transactional responses: success, retry, abortable error or fatal error.
 //!
 //! Source: the handlers of `TransactionManager`.
 

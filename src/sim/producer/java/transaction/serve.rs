@@ -1,4 +1,4 @@
-//! The sender thread's part: what is asked next, of whom, and what it sleeps for.
+//! Sends transactional requests from the sender thread.
 //!
 //! Source: `Sender.runOnce`, `maybeSendAndPollTransactionalRequest`. While a transactional request
 //! is being asked the thread only polls, so no record leaves; before it asks again it sleeps for

@@ -82,7 +82,7 @@ impl TransactionManager {
         Ok(())
     }
 
-    /// Only an abort helps now (`transitionToAbortableError`); one that is under way goes on.
+    /// Only an abort helps now (`transitionToAbortableError`); one that is in flight goes on.
     pub(super) fn abortable(&mut self, error: Arc<Exception>) {
         if self.state == State::AbortingTransaction {
             return;
