@@ -30,6 +30,7 @@ enum Format {
 }
 
 /// One line of a list.
+#[derive(Default)]
 pub(crate) struct Row<'a> {
     pub(crate) key: Cow<'a, [u8]>,
     pub(crate) count: Option<Cow<'a, [u8]>>,
@@ -295,15 +296,12 @@ impl KeyReader {
         }))
     }
 
-    /// In `kdrill keys` an empty line between plain keys is an empty key, so empty lines are
-    /// skipped
-    /// only if `head` shows that they all trail the list.
-    pub(crate) fn keep_empty_keys(&mut self, head: &[u8]) {
-        let mut lines = head.trim_ascii_end().split(|byte| *byte == b'\n');
-        if self.format == Format::Lines
-            && (head.len() >= HEAD_BYTES || lines.any(|line| matches!(line, b"" | b"\r")))
-        {
-            self.empty_lines = None;
+    /// Returns the number of empty lines skipped since the last call, in a plain list. `kdrill keys`
+    /// counts them as empty keys if another key follows.
+    pub(crate) fn take_empty_lines(&mut self) -> u64 {
+        match (&mut self.empty_lines, self.format) {
+            (Some(count), Format::Lines) => std::mem::take(count),
+            _ => 0,
         }
     }
 

@@ -108,3 +108,11 @@ fn typed_forms_equal_their_plain_forms() {
         assert_eq!(typed.config, plain.config, "{path}");
     }
 }
+
+#[test]
+fn trailing_empty_lines_are_skipped_in_a_long_key_list() {
+    let list = format!("{}\nlast\n\n\n", "customer\n".repeat(10_000));
+    Sandbox::of("import")
+        .pipe(list, "keys", 0)
+        .has("empty lines skipped: 2;");
+}

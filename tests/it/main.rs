@@ -2,9 +2,12 @@
 //! simulator once more, in time and on disk.
 
 mod cases;
+mod charts;
 mod cli;
 mod compatibility;
 mod configs_tool;
+mod dashboard;
+mod demos;
 mod determinism;
 mod diff;
 mod docs;
@@ -22,6 +25,7 @@ mod limits;
 mod lint;
 mod looks;
 mod metrics;
+mod narration;
 mod openmetrics;
 mod operator;
 mod plain;

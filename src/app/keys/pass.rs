@@ -126,11 +126,16 @@ pub(super) fn pass_with<R: Read>(
                 .push(|| format!("error: {name}:{number}: {why}"));
             None
         });
-        if let Some(row) = &row
-            && let Some(placed) = reading.place(row, number)
-            && let Err(error) = rows.take(&placed, &mut tally)
-        {
-            return Ended::Unwritten(error);
+        if let Some(row) = &row {
+            let empty = Row::default();
+            let skipped = (number - reader.take_empty_lines()..number).map(|line| (&empty, line));
+            for (row, line) in skipped.chain([(row, number)]) {
+                if let Some(placed) = reading.place(row, line)
+                    && let Err(error) = rows.take(&placed, &mut tally)
+                {
+                    return Ended::Unwritten(error);
+                }
+            }
         }
         if number.is_multiple_of(KEYS_PER_LOOK) {
             if rows.is_unread() {

@@ -144,7 +144,7 @@ fn read(
         return Ended::Unread(error);
     }
     let mut reader = literal_reader(request).detect(format, &input.name, &head);
-    reader.keep_empty_keys(&head);
+
     if !head.contains(&b'\n') && head.trim_ascii().contains(&b'\r') {
         return Ended::Unread(io::Error::other(
             "lines end with CR alone; save the file with LF or CRLF",
