@@ -38,7 +38,15 @@ pub fn command() -> clap::Command {
         .value_name("FORMAT")
         .value_parser(crate::import::keys::FORMATS.to_vec())
         .help("The format of the key list; detected by default");
+    let scenario = clap::Arg::new("scenario")
+        .value_name("SCENARIO")
+        .value_parser(clap::value_parser!(PathBuf))
+        .help("List only the metric paths of this scenario file or library name");
+    let metrics = clap::Command::new("metrics")
+        .about("List the metrics available to expectations, alerts and --metric")
+        .arg(scenario);
     Cli::command()
+        .subcommand(metrics)
         .mut_subcommand("keys", |keys| keys.arg(input_format))
         .mut_subcommand("swarm", |swarm| {
             let summary = swarm.get_after_help().cloned().unwrap_or_default();

@@ -29,7 +29,7 @@ pub use tools::output as tool;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
 pub use names::Names;
 pub use parse::parse;
-pub(crate) use parse::parse_action;
+pub(crate) use parse::{Parsed, parse_action, parse_line};
 pub use problem::CommandProblem;
 pub use reference::reference;
 pub use render::render;

@@ -91,8 +91,7 @@ pub struct Session {
     snapshots: Snapshots,
     /// What is known of the run beyond the present.
     known: Known,
-    /// Figures that panes asked for, so that they are still sampled after going back.
-    asked: Vec<Metric>,
+
     /// Requested metrics, which are sampled again after a rewind.
     tracked: Vec<MetricId>,
     is_finished: bool,
@@ -132,7 +131,7 @@ impl Session {
             next_sample: SimTime::ZERO,
             snapshots: Snapshots::new(memory),
             known: Known::default(),
-            asked: Vec::new(),
+
             tracked: Vec::new(),
             is_finished: false,
             output: Output::default(),
@@ -295,16 +294,22 @@ impl Session {
     pub fn command(&mut self, line: &str) -> Result<String, CommandProblem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
-        let action = command::parse_action(line, &self.names)?;
+        let action = match command::parse_line(line, &self.names)? {
+            command::Parsed::Action(action) => action,
+            command::Parsed::Query(query) => return output::run(&*query, line, &self.simulation),
+        };
         // The parsed action has no secrets, so its rendering is safe to store.
         let line = if redact::spans(line).is_empty() {
             line.to_owned()
         } else {
             command::render_action(&action, &self.names)
         };
-        match action {
-            Action::Command(command) => self.run_command(command, &line),
+        if let Some(command) = action.command() {
+            return self.run_command(command.clone(), &line);
         }
+        let reply = command::tools::action_output(&action, &line, &self.simulation).transpose()?;
+        self.submit(action, &line)?;
+        Ok(reply.unwrap_or(line))
     }
 
     fn run_command(&mut self, command: Command, line: &str) -> Result<String, CommandProblem> {

@@ -18,6 +18,7 @@ pub(super) mod reassign_partitions;
 pub(super) mod topics;
 pub(super) mod transactions;
 
+use crate::sim::Simulation;
 use crate::sim::extension::Action;
 
 use super::names::Names;
@@ -84,5 +85,16 @@ impl Tool {
 pub(crate) fn render_action(action: &Action, names: &Names) -> String {
     match action {
         Action::Command(command) => render(command, names),
+    }
+}
+
+/// What a tool prints for an action that is about to be applied, or why it rejects the action.
+pub(crate) fn action_output(
+    action: &Action,
+    line: &str,
+    simulation: &Simulation,
+) -> Option<Result<String, CommandProblem>> {
+    match action {
+        Action::Command(command) => output::outcome(command, line, simulation),
     }
 }

@@ -37,10 +37,7 @@ impl Session {
         self.is_finished = false;
         self.known.note(marks.log().markers());
         self.follow_config();
-        for metric in &self.asked {
-            // There was room before, so there is now.
-            let _id = self.insight.ask(*metric, self.next_sample);
-        }
+
         true
     }
 

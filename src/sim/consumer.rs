@@ -279,10 +279,10 @@ impl Consumer {
                 }
             }
             (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
-                self.on_list_offsets(ctx, &offsets)
+                self.on_list_offsets(ctx, &offsets);
             }
             (About::Committed, ConsumerResponse::Offsets(offsets)) => {
-                self.on_committed(ctx, &offsets)
+                self.on_committed(ctx, &offsets);
             }
             (About::Commit, answer) => self.on_commit_answer(ctx, sent, &answer),
             (_, answer) => self.on_group_answer(ctx, sent, answer),

@@ -349,7 +349,7 @@ fn the_library_can_be_listed_shown_and_checked() {
     let folder = Folder::new(&[]);
     let list = folder.kdrill(&["list"]);
     assert_eq!(code(&list), 0);
-    let question = "Why does one dead broker stop partitions that are not its own?";
+    let question = "Why does one failed broker block writes to partitions on other brokers?";
     assert!(stdout(&list).contains(question), "{}", stdout(&list));
     let shown = folder.kdrill(&["show", "full-buffer"]);
     fs::write(folder.path().join("mine.toml"), &shown.stdout).unwrap();
@@ -484,7 +484,7 @@ fn a_rehearsal_answers_with_won_lost_or_wrong_usage() {
     assert_eq!(fs::read(&debrief).unwrap(), output.stdout);
     let (lost, output, _) = rehearse("nothing");
     assert_eq!(lost, Some(1));
-    assert!(String::from_utf8_lossy(&output.stdout).contains("Lost: the time was up"));
+    assert!(String::from_utf8_lossy(&output.stdout).contains("Lost: the deadline passed"));
     let (wrong, output, debrief) = rehearse("wrong");
     assert_eq!(wrong, Some(2));
     assert!(String::from_utf8_lossy(&output.stderr).contains("line 1: "));
@@ -497,4 +497,14 @@ fn swarm_help_lists_invariants_and_exemptions() {
     let help = String::from_utf8(output.stdout).unwrap();
     assert!(help.contains("Invariants:"), "{help}");
     assert!(help.contains("Exemptions"), "{help}");
+}
+
+#[test]
+fn metrics_lists_the_paths_of_a_scenario() {
+    let folder = Folder::new(&[("quiet.toml", QUIET)]);
+    let listed = |arguments: &[&str]| String::from_utf8(folder.kdrill(arguments).stdout).unwrap();
+    assert!(listed(&["metrics"]).contains("buffer-available-bytes"));
+    assert!(listed(&["metrics", "quiet.toml"]).contains("producer.trips"));
+    let missing = folder.kdrill(&["metrics", "missing.toml"]);
+    assert_eq!(missing.status.code(), Some(2));
 }

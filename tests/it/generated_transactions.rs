@@ -154,10 +154,10 @@ do = "producer pause app""#;
 fn whoever_follows_a_record_is_told_why_it_was_aborted() {
     let mut session = world(r#"config.transactional.id = "events""#, TAKEN_OVER);
     let story = session.command("follow trip-1").unwrap_or_default();
-    let why = "the transaction of events is aborted: another owner initialises the id \
-               (PrepareAbort, 0/1)";
+    let why = "transaction events aborted: another producer initialized the same transactional.id \
+               (PrepareAbort, producer id 0, epoch 1)";
     assert!(story.contains(why), "{story}");
-    let seen = "not for readers of committed records: ABORT 0/1 at offset 1";
+    let seen = "hidden from read_committed consumers: ABORT marker 0/1 at offset 1";
     assert!(story.contains(seen), "{story}");
 }
 
@@ -171,9 +171,9 @@ fn a_warning_says_what_readers_of_committed_records_wait_for() {
     assert_eq!(
         waits.map(|warning| warning.text.as_str()),
         Some(
-            "group readers cannot read on in events-0 from offset 0 to 1: it waits for the \
-             transaction of events, open since 1.0 s by app, which is stopped; its coordinator \
-             aborts it after 61.0 s (transaction.timeout.ms)"
+            "group readers is blocked on events-0 at last stable offset 0 (high watermark 1) by \
+             transaction events, opened at 1s by app, which is paused; \
+             it times out at 61s (transaction.timeout.ms)"
         )
     );
 }

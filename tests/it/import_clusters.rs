@@ -108,7 +108,7 @@ fn what_differs_from_the_listing_is_noted() {
     ] {
         new(1, rest, 0)
             .has("replication-factor = 2 replicas = [ [1, 2], ]")
-            .has("are left out");
+            .has("are omitted");
     }
     new(1, "1 Replicas: 1,", 2).has("line 2: the line is cut off");
     sandbox
@@ -208,7 +208,7 @@ fn two_offset_listings_give_each_partition_its_traffic() {
 fn inconsistent_replicas_are_refused() {
     let sandbox = Sandbox::of("import");
     for (set, message) in [
-        ("replicas=[[1,2,9]]", "no broker 9"),
+        ("replicas=[[1,2,9]]", "unknown broker 9"),
         ("replicas=[[1,1,2]]", "duplicate broker"),
         ("replicas=[[1]]", "contradicts"),
         ("replicas=[[1,2,3],[]]", "at least one replica"),

@@ -139,7 +139,7 @@ fn the_report_tells_what_happened_to_traced_records() {
     );
     assert_eq!(stories[0].steps[0].text, "accepted by send()");
     let text = render(&[Outcome::Ran(Box::new(report))], Format::Text);
-    assert!(text.contains("  sent again after a timeout"), "{text}");
+    assert!(text.contains("  resent after a timeout"), "{text}");
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn what_is_too_old_goes_even_from_the_active_segment() {
         equals = 0
         "#;
     let session = run("40s", (CHECK_EVERY_SECOND, topic), &rest);
-    assert_said(&session, "2000 records are deleted by retention.ms");
+    assert_said(&session, "retention.ms deleted 2,000 records");
 }
 
 #[test]

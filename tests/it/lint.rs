@@ -62,8 +62,5 @@ fn a_file_that_is_not_there_is_said_to_be_missing() {
         .expect("it runs");
     assert_eq!(output.status.code(), Some(2));
     let words = String::from_utf8_lossy(&output.stderr);
-    assert!(
-        words.contains("nowhere.properties cannot be read"),
-        "{words}"
-    );
+    assert!(words.contains("cannot read nowhere.properties"), "{words}");
 }

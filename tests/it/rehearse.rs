@@ -310,10 +310,7 @@ fn unknown_names_in_conditions_are_found_with_carets() {
     let text = problems("kafka-topics.sh --describe", "kafka-topic.sh --describe");
     assert!(text.contains("kafka-topics.sh"), "{text}");
     let text = problems("for = \"3s\"", "for = \"3s\"\nevent = \"leader-changed\"");
-    assert!(
-        text.contains("a condition looks at exactly one thing"),
-        "{text}"
-    );
+    assert!(text.contains("needs exactly one kind of check"), "{text}");
     let text = problems(
         "deadline = \"50s\"",
         "vary = [{ path = \"nowhere.at\", one-of = [1] }]",

@@ -113,7 +113,7 @@ fn a_wrong_command_stays_with_its_hint_until_it_is_mended() {
         .type_in(":broker kill 9")
         .press(&[ENTER]);
     let text = stage.text();
-    assert!(text.contains("there is no broker"), "{text}");
+    assert!(text.contains("unknown broker"), "{text}");
     assert!(text.contains(":broker kill 9"), "{text}");
     let stage = stage
         .press(&[KeyCode::Backspace])

@@ -213,7 +213,7 @@ fn goto_leads_anywhere_and_is_no_command_of_the_run() {
     stage.type_in("goto -2.25s");
     assert_eq!(stage.now(), seconds(3.25));
     let text = stage.text();
-    assert!(text.contains("paused, in the past"), "{text}");
+    assert!(text.contains("paused, rewound"), "{text}");
     stage.type_in("goto +1s");
     assert_eq!(stage.now(), seconds(4.25));
     stage.type_in("goto end");
@@ -230,7 +230,7 @@ fn what_comes_again_is_said_on_arrival() {
     stage.type_in("goto 3s");
     stage.type_in("rate fares 30");
     stage.type_in("goto 2s");
-    let words = "at 2.000s; the command after it comes again unless another one is given";
+    let words = "at 2.000s; 1 later command will be replayed unless you enter a new one";
     assert_eq!(stage.run.model.notice, Some(Notice::Done(words.to_owned())));
 }
 
@@ -273,7 +273,7 @@ fn brackets_jump_from_mark_to_mark() {
     );
     let text = stage.text();
     assert!(
-        text.contains("there is no mark before this moment"),
+        text.contains("no known mark before the current time"),
         "{text}"
     );
 }
@@ -304,7 +304,7 @@ fn a_long_way_is_gone_frame_by_frame_and_can_be_stopped() {
     let _left = stage.run.apply(frame, &stage.load);
     assert!(first < stage.now());
     let text = stage.text();
-    assert!(text.contains("going to 86400.000s"), "{text}");
+    assert!(text.contains("seeking to 86400.000s"), "{text}");
     assert!(text.contains("Esc stop here"), "{text}");
     stage.press([KeyCode::Esc]);
     assert_eq!(stage.run.model.pace.motion, Motion::Paused);
@@ -320,5 +320,5 @@ fn a_file_has_no_screen_to_move() {
     };
     let problems = scenario::load(source, &Overrides::default()).expect_err("refused");
     let said = problems.render(Paint::Plain);
-    assert!(said.contains("`goto` is for the screen"), "{said}");
+    assert!(said.contains("`goto` is an interactive command"), "{said}");
 }

@@ -1,9 +1,10 @@
 //! Progress of a fuzz run: a bar on a terminal, occasional lines otherwise.
 
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use std::io::IsTerminal;
 
 use crate::os::print_error;
+use crate::os::progress::bar;
 
 /// The maximum number of progress lines without a terminal.
 const LINES_MAX: u64 = 20;
@@ -20,7 +21,7 @@ impl Progress {
         let is_terminal = std::io::stderr().is_terminal();
         Self {
             runs,
-            bar: is_terminal.then(|| bar(runs)),
+            bar: is_terminal.then(|| bar(Some(runs))),
         }
     }
 
@@ -48,21 +49,5 @@ impl Progress {
             Some(bar) => bar.println(text),
             None => print_error(text),
         }
-    }
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if let Some(bar) = &self.bar {
-            bar.finish_and_clear();
-        }
-    }
-}
-
-fn bar(runs: u64) -> ProgressBar {
-    let bar = ProgressBar::new(runs);
-    match ProgressStyle::with_template("{wide_bar} {percent:>3} %  {msg}  {eta} left") {
-        Ok(style) => bar.with_style(style.progress_chars("━╸─")),
-        Err(_template) => bar,
     }
 }

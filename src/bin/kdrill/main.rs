@@ -8,6 +8,7 @@ mod rehearse;
 mod screen;
 mod shot;
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, FromArgMatches};
@@ -27,6 +28,9 @@ fn main() -> ExitCode {
     match matches.subcommand() {
         Some(("lint", options)) => lint::explain(&parsed(options)).into(),
         Some(("new", options)) => scaffold::generate(&parsed(options)).into(),
+        Some(("metrics", options)) => {
+            catalog::metrics(options.get_one("scenario").map(PathBuf::as_path)).into()
+        }
         Some(("keys", options)) => keys(
             parsed(options),
             options.get_one("input-format").map(String::as_str),

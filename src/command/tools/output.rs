@@ -31,6 +31,17 @@ pub fn answer(inquiry: &Inquiry, simulation: &Simulation) -> String {
     inquiry_result(inquiry, simulation).unwrap_or_else(|text| text)
 }
 
+/// Runs a read-only invocation that has no [`Command`].
+pub(crate) fn run(
+    query: &dyn query::Query,
+    line: &str,
+    simulation: &Simulation,
+) -> Result<String, CommandProblem> {
+    check_reachable(line, simulation)
+        .and_then(|()| query.output(simulation))
+        .map_err(|text| failure(&text, line))
+}
+
 fn failure(text: &str, line: &str) -> CommandProblem {
     CommandProblem::new(text.trim_end(), 0..line.trim_end().len())
 }

@@ -116,13 +116,6 @@ impl EventLog {
         })
     }
 
-    /// Facts and occurrences in time order.
-    pub(crate) fn rows(&self) -> Vec<Row<'_>> {
-        let mut rows: Vec<_> = self.rows_newest_first().collect();
-        rows.reverse();
-        rows
-    }
-
     /// Facts and occurrences, merged lazily. At equal times an occurrence counts as newer.
     pub(crate) fn rows_newest_first(&self) -> impl Iterator<Item = Row<'_>> {
         let facts = self.entries().map(|entry| Row {

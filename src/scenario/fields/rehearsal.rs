@@ -1,6 +1,6 @@
 //! What makes a scenario a rehearsal: alerts, the playbook, what has to be reached.
 
-use super::expect::{ANY, COUNT};
+use super::expect::{ACROSS, ANY, COUNT, MESSAGE, PRODUCER};
 use super::{DURATION, Field, Kind, Merge, SHARE, TableSpec, default, optional, required};
 
 const METRIC: Field = optional(
@@ -26,7 +26,7 @@ const EVENT: Field = optional(
     Kind::Name,
     "an exception that the application received, or an event kind such as `leader-changed`",
 );
-const PRODUCER: Field = optional("producer", Kind::Name, "count only this producer's events");
+
 const OFTEN: Field = optional(
     "count",
     Kind::Table(&COUNT),
@@ -144,6 +144,8 @@ pub(crate) static ALERT: TableSpec = TableSpec {
         GROWTH,
         EVENT,
         PRODUCER,
+        ACROSS,
+        MESSAGE,
         OFTEN,
         FOR,
         optional("say", Kind::Text, "message shown when the alert fires"),
@@ -154,7 +156,8 @@ static CONDITION: TableSpec = TableSpec {
     name: "when = { … }",
     help: "A condition. Set exactly one of `metric`, `event` and `alert`",
     fields: &[
-        METRIC, BELOW, ABOVE, EQUALS, BETWEEN, GROWTH, EVENT, PRODUCER, OFTEN, ALERT_NAME, FOR,
+        METRIC, BELOW, ABOVE, EQUALS, BETWEEN, GROWTH, EVENT, PRODUCER, ACROSS, MESSAGE, OFTEN,
+        ALERT_NAME, FOR,
     ],
 };
 
@@ -175,6 +178,8 @@ pub(crate) static VICTORY: TableSpec = TableSpec {
         GROWTH,
         EVENT,
         PRODUCER,
+        ACROSS,
+        MESSAGE,
         OFTEN,
         FOR,
     ],

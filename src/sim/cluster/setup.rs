@@ -13,7 +13,6 @@ use crate::sim::cluster::broker::replication::FetcherState;
 use crate::sim::cluster::broker::retention::RETENTION_DELAY;
 use crate::sim::cluster::broker::{Broker, Connection};
 use crate::sim::cluster::controller::Controller;
-use crate::sim::cluster::controller::election::Eligible;
 use crate::sim::cluster::controller::quorum::Quorum;
 use crate::sim::cluster::group::Group;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};

@@ -41,7 +41,6 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::PeerCallId;
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::Event;
 use crate::sim::time::SimTime;
 use crate::sim::view::{EndedBy, TransactionStep, TransactionView};
 

@@ -329,7 +329,7 @@ impl Consumer {
                 self.send_sync(ctx, &joined);
             }
             (About::Sync, ConsumerResponse::Assigned(partitions)) => {
-                self.on_assigned(ctx, partitions)
+                self.on_assigned(ctx, partitions);
             }
             (About::Heartbeat, ConsumerResponse::Nothing) => self.metrics.heartbeat(took, ctx.now),
             (About::Join | About::Sync, ConsumerResponse::Error(error)) => {

@@ -1,21 +1,14 @@
 //! Applies commands to the actors.
 
-use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault,
-};
-use crate::sim::config::Peer;
+use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
 use crate::sim::extension::{Action, Occurrence};
-use crate::sim::fact::{Fact, LinkState};
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
-use crate::sim::protocol::PeerCallId;
-use crate::sim::protocol::consumer::{CallId, ConsumerRequest, ConsumerResponse};
+use crate::sim::fact::Fact;
+use crate::sim::ids::GroupIndex;
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{Arrival, LinkIndex};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 use std::borrow::Cow;
 use std::sync::Arc;
 

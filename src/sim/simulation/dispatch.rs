@@ -1,19 +1,13 @@
 //! Events to actors: the only place where actors meet.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
-use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault,
-};
+use crate::sim::command::LinkFault;
 use crate::sim::config::Peer;
-use crate::sim::consumer::Consumer;
-use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::{Fact, LinkState};
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::consumer::{CallId, ConsumerRequest, ConsumerResponse};
-use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Arrival, LinkIndex};
 use crate::sim::runtime::queue::Rank;

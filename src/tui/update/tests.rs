@@ -129,12 +129,12 @@ fn a_command_that_fails_stays_to_be_mended_and_one_that_works_is_confirmed() {
     assert!(model.prompt.trouble.is_none());
     tell(
         &mut model,
-        [Msg::Answered(Ok("broker 2 is killed".to_owned()))],
+        [Msg::Answered(Ok("broker 2 killed".to_owned()))],
     );
     assert_eq!(model.layer, Layer::None);
     assert_eq!(
         model.notice,
-        Some(Notice::Done("broker 2 is killed".to_owned()))
+        Some(Notice::Done("broker 2 killed".to_owned()))
     );
     tell(&mut model, [Msg::FocusNext]);
     assert_eq!(model.notice, None);

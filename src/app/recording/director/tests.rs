@@ -96,7 +96,7 @@ fn what_happens_becomes_a_place_to_jump_to() {
         .into_iter()
         .flat_map(|take| take.markers)
         .collect();
-    assert_eq!(markers, ["broker 1 is killed"]);
+    assert_eq!(markers, ["broker 1 killed"]);
 }
 
 #[test]
@@ -149,7 +149,7 @@ fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
         to: Some(SimSpan::from_seconds(27)),
         ..request("")
     };
-    let step = "OrdersWait fires. Find the broker that everybody waits for.";
+    let step = "OrdersWait is firing. Find the broker that is delaying acknowledgements.";
     let markers: Vec<_> = takes(&mut director(&request))
         .into_iter()
         .flat_map(|take| take.markers)

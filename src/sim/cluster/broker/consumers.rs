@@ -221,7 +221,7 @@ impl Cluster {
         }
         match std::mem::replace(&mut call.ask, ConsumerRequest::ApiVersions) {
             ConsumerRequest::Metadata(topics, creation) => {
-                self.tell_metadata(ctx, id, &topics, creation)
+                self.tell_metadata(ctx, id, &topics, creation);
             }
             ConsumerRequest::FindCoordinator(group) => {
                 let coordinator = self.coordinator_of(ctx.config, group);

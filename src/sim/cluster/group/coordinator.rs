@@ -16,7 +16,6 @@ use crate::sim::fact::{Fact, MemberLoss};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{
     CallId, ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
-    MemberInfo,
 };
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -68,7 +67,7 @@ impl Cluster {
         match ask {
             ConsumerRequest::Join(join) => self.on_join(ctx, at, (id, *join)),
             ConsumerRequest::Sync(identity, assignments) => {
-                self.on_sync(ctx, id, identity, assignments)
+                self.on_sync(ctx, id, identity, assignments);
             }
             ConsumerRequest::Heartbeat(identity) => self.on_member_heartbeat(ctx, id, identity),
             ConsumerRequest::Leave(identity, why) => {
@@ -80,10 +79,10 @@ impl Cluster {
                 self.remove_member(ctx, at, identity, why);
             }
             ConsumerRequest::Commit(identity, offsets) => {
-                self.on_commit(ctx, id, identity, &offsets)
+                self.on_commit(ctx, id, identity, &offsets);
             }
             ConsumerRequest::Committed(group, partitions) => {
-                self.on_committed(ctx, id, group, &partitions)
+                self.on_committed(ctx, id, group, &partitions);
             }
             _ => {}
         }
