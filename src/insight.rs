@@ -19,6 +19,7 @@ pub(crate) mod record_trace;
 pub mod skew;
 #[cfg(test)]
 pub(crate) mod testing;
+pub(crate) mod transaction_history;
 pub mod warning;
 pub mod why;
 
@@ -71,6 +72,7 @@ use metrics::sampler::{Sampler, SeriesId, TooManySeries, Watched};
 use metrics::series::Series;
 use metrics::transactions::Transactions;
 use record_trace::batch_history::Diary;
+use transaction_history::TransactionHistory;
 use warning::{Checkup, Evidence, Warnings};
 
 /// Everything that is concluded from a run.
@@ -80,6 +82,7 @@ pub struct Insight {
     sampler: Sampler,
     latency: Latency,
     transactions: Transactions,
+    transaction_history: TransactionHistory,
     ledger: Ledger,
     /// What happened to records that are remembered one by one.
     diary: Diary,
@@ -127,6 +130,7 @@ impl Insight {
             sampler,
             latency: Latency::new(producers),
             transactions: Transactions::default(),
+            transaction_history: TransactionHistory::default(),
             ledger: Ledger::new(config),
             diary: Diary::new(config),
             audit: Audit::NothingSeen,
@@ -166,6 +170,7 @@ impl Insight {
     pub fn observe(&mut self, output: &Output) {
         self.ledger.hear(output);
         self.diary.observe(output);
+        self.transaction_history.observe(output, &self.config);
         self.evidence.observe(&output.facts);
         for flows in output.flows.chunks(FLOWS_AT_ONCE) {
             self.ledger.take(flows);
@@ -192,6 +197,8 @@ impl Insight {
             self.sampler.show(shown, now, &self.config);
         }
         self.latency.roll(now);
+        self.transaction_history
+            .sample(now, &self.producers, &self.partitions, &self.config);
         self.sampler.sample(&Reading {
             simulation,
             producers: &self.producers,
@@ -239,7 +246,9 @@ impl Insight {
 
     /// Bytes that a clone of this does not share with it, roughly.
     pub fn bytes_copied(&self) -> usize {
-        self.sampler.bytes_copied() + self.log.entries().len() * size_of::<event_log::Entry>()
+        self.sampler.bytes_copied()
+            + self.transaction_history.bytes_copied()
+            + self.log.entries().len() * size_of::<event_log::Entry>()
     }
 
     // === What can be read ===
@@ -289,6 +298,10 @@ impl Insight {
     /// All series and sums.
     pub fn sampler(&self) -> &Sampler {
         &self.sampler
+    }
+
+    pub(crate) fn transaction_history(&self) -> &TransactionHistory {
+        &self.transaction_history
     }
 
     /// Latencies by stage.

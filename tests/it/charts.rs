@@ -1,1 +1,94 @@
-//! Tests of the charts.
+//! The charts and the transaction timeline, as a screenshot shows them.
+
+use std::process::Command;
+
+fn shot(arguments: &str) -> String {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
+    let output = command
+        .arg("shot")
+        .args(arguments.split(' '))
+        .output()
+        .expect("kdrill runs");
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("UTF-8")
+}
+
+/// The first row of a pane that starts with `name`, without the name.
+fn row<'a>(screen: &'a str, name: &str) -> &'a str {
+    let mut rows = screen
+        .lines()
+        .map(|line| line.trim_start_matches(['│', '|', ' ']));
+    rows.find_map(|row| row.strip_prefix(name)?.strip_prefix(' '))
+        .unwrap_or_else(|| panic!("no row {name} in\n{screen}"))
+}
+
+fn assert_in_order(text: &str, parts: &str) {
+    parts.split(' ').fold(text, |rest, part| {
+        rest.split_once(part)
+            .unwrap_or_else(|| panic!("{part} of `{parts}` is missing in\n{text}"))
+            .1
+    });
+}
+
+#[test]
+fn the_timeline_shows_a_takeover_in_every_lane() {
+    for size in ["80x24", "200x55"] {
+        let screen = shot(&format!("zombie --at 42s --pane markers --size {size}"));
+        assert_in_order(row(&screen, "a"), "I B ● paused A F ✗ fenced");
+        assert_in_order(row(&screen, "b"), "I B ● C idle");
+        assert_in_order(
+            row(&screen, "coordinator"),
+            "B open P A I P C CompleteCommit",
+        );
+        // The log starts at 40 and gets two records and two markers.
+        assert_in_order(row(&screen, "fares-2"), "● LSO<HW A ● C LSO=HW 44");
+        for key in ["F FENCED", "A ABORT", "C COMMIT", "P prepare", "● write"] {
+            assert!(screen.contains(key), "{key}\n{screen}");
+        }
+    }
+}
+
+#[test]
+fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
+    let screen = shot("zombie --at 20s --pane markers --ascii --colors none");
+    assert_in_order(
+        row(&screen, "fares-2"),
+        "o ## LSO<HW ## lag 1, LSO 40, HW 41",
+    );
+    assert!(row(&screen, "b").contains("not started"), "{screen}");
+}
+
+#[test]
+fn a_fault_does_not_displace_a_tick_label() {
+    // The faults at 1.2 s and 41 s fall on the labels 0s and 40s.
+    let screen = shot("zombie --at 42s --pane wait --size 80x24");
+    assert_in_order(row(&screen, "0s"), "10s 20s 30s 40s 50s");
+    let axis = screen.lines().find(|line| line.contains('└'));
+    assert_eq!(axis.map(|axis| axis.matches('▼').count()), Some(2));
+}
+
+#[test]
+fn both_wait_ratios_are_named_in_the_plot() {
+    let screen = shot("full-buffer --at 20s --pane wait");
+    let (_, plot) = screen.split_once('┤').expect("an axis");
+    // The reported ratio lags behind, so it is the lower line.
+    assert_in_order(plot, "actual reported └");
+}
+
+#[test]
+fn the_accumulator_history_is_stacked_and_scaled_to_its_peak() {
+    // 32 MiB fill in 7.7 s, so 8.3 MiB in 2 s; the next power of two is 16.
+    let screen = shot("full-buffer --at 2s --pane fill --size 200x55");
+    assert_in_order(&screen, "16.0 MiB┤ ▓ 0┤ █ └");
+}
+
+#[test]
+fn a_producer_without_a_client_has_no_axis() {
+    for pane in ["fill", "wait"] {
+        let screen = shot(&format!(
+            "full-buffer --set producer.trips.start=5s --at 1s --pane {pane}"
+        ));
+        assert!(screen.contains("not started"), "{screen}");
+        assert!(!screen.contains("0┤"), "{screen}");
+    }
+}

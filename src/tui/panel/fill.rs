@@ -6,9 +6,10 @@
 mod read;
 mod words;
 
+pub(super) use read::absence;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
@@ -23,9 +24,12 @@ use crate::tui::panel::{Panel, list, whole};
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape};
+use crate::tui::widget::chart::{Band, Chart, Curve, Extras, Sample, Stroke};
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
+
+/// Width of the labels of the vertical axis.
+const LABEL_CELLS: u16 = 8;
 
 /// What the pane shows.
 #[derive(Debug)]
@@ -55,6 +59,12 @@ pub struct Fill<'a> {
     /// All metrics of the client, where the pane has the whole screen.
     pub metrics: Option<Metrics<'a>>,
     first: u16,
+    /// Why there is no client, if there is none.
+    absence: Option<&'static str>,
+    /// The history of each state, in the order of the bar.
+    states: [Vec<Option<Sample>>; 4],
+    /// The top of the axis; 0 if there is nothing to draw.
+    top: f64,
 }
 
 /// Where the pool is heading.
@@ -118,6 +128,9 @@ const fn metrics_start(area: Rect) -> u16 {
 impl Fill<'_> {
     /// The value in the pane's title.
     pub fn title_value(&self, room: u16) -> Line<'static> {
+        if let Some(absence) = self.absence {
+            return Line::from(Span::styled(absence, self.theme.styles.text.dim));
+        }
         let used = self
             .buffer
             .total_bytes
@@ -185,6 +198,14 @@ impl Widget for &Fill<'_> {
             metrics.draw(below(area, start + 1), first, buffer);
             area.height = start;
         }
+        if let Some(absence) = self.absence {
+            text::put(buffer, area, (0, 0), absence, self.theme.styles.text.dim);
+            if self.top > 0.0 {
+                text::put_line(buffer, area, 1, &self.keys(area.width));
+                self.draw_history(below(area, 2), buffer);
+            }
+            return;
+        }
         let parts = self.parts().map(|(_, part)| part);
         let bar = StackedBar {
             parts: &parts,
@@ -203,34 +224,52 @@ impl Widget for &Fill<'_> {
             );
         }
         let mut rest = below(area, bar_lines);
-        let lines = self.words(rest.width);
+        let lines = self.words(rest);
         for (row, line) in (0..rest.height).zip(&lines) {
             text::put_line(buffer, rest, row, line);
         }
         let used = lines.len() as u16;
-        rest = below(rest, used + u16::from(rest.height >= used + 6));
-        if rest.height < 3 {
+        rest = below(rest, used + u16::from(rest.height >= used + 12));
+        self.draw_history(rest, buffer);
+    }
+}
+
+impl Fill<'_> {
+    fn draw_history(&self, area: Rect, buffer: &mut Buffer) {
+        if area.height < 3 {
             return;
         }
-        let layer = |samples: &Vec<Option<Sample>>, shape, style: Style| Layer {
-            samples: samples.clone(),
-            shape,
-            style,
-        };
-        let layers = [
-            layer(&self.taken, Shape::Area, self.theme.styles.buffer.ready),
-            layer(&self.sent, Shape::Solid, self.theme.styles.buffer.in_flight),
-            layer(&self.written, Shape::Line, self.theme.styles.chart.reading),
-        ];
+        let top = self.top.max(self.top_beside);
+        if top == 0.0 && self.written.iter().any(Option::is_some) {
+            let style = self.theme.styles.text.dim;
+            text::put(buffer, area, (0, 0), "empty at every sample", style);
+            return;
+        }
+        let states = self.states.iter().zip(self.parts());
+        let bands: Vec<_> = states
+            .map(|(samples, (_, part))| Band::new(samples, part))
+            .collect();
+        // In a small chart, the line would hide much of the stack.
+        let written = self.metrics.is_some().then_some(Curve {
+            name: "written",
+            samples: &self.written,
+            stroke: Stroke::Thick,
+            style: self.theme.styles.chart.reading,
+        });
         let chart = Chart {
             theme: self.theme,
             window: self.window,
-            top: (self.buffer.total_bytes as f64).max(self.top_beside),
+            top,
             label: axis_label,
-            layers: &layers,
+            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };
-        (&chart).render(rest, buffer);
+        let extras = Extras {
+            label_width: LABEL_CELLS,
+            bands: &bands,
+            curves: written.as_slice(),
+        };
+        chart.draw(&extras, area, buffer);
     }
 }

@@ -1,5 +1,5 @@
-//! Transaction markers: a lane for every partition that transactions came to, and what the
-//! coordinator knows of each transactional id.
+//! Transaction markers by offset: a lane per partition, and the state of each transactional ID.
+//! The view by time is in `timeline`.
 //!
 //! A lane shows the end of the log, the newest on the right: records of one transaction together,
 //! by shape (open, committed, aborted), markers as reversed letters. Below it are offsets, with the
@@ -8,6 +8,7 @@
 
 mod lane;
 mod owner;
+pub(crate) mod timeline;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -62,25 +63,11 @@ pub struct Markers<'a> {
 impl<'a> Markers<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let mut transactions = if scene.config().is_transactional() {
-            scene.session.simulation().transactions()
-        } else {
-            Vec::new()
-        };
-        // Shorter ids first: `fares-2` comes before `fares-10`.
-        transactions.sort_by_key(|view| view.transactional_id.len());
-        let hanging = if transactions.is_empty() {
-            0
-        } else {
-            scene.session.simulation().hanging_transactions()
-        };
-        let is_open = |view: &&TransactionView| {
-            let is_ended = view.state.prepared().is_some();
-            is_ended || view.state == TransactionState::Ongoing
-        };
+        let transactions = transactions(scene);
+        let (open, hanging) = counts(scene, &transactions);
         Self {
             theme: scene.theme(),
-            open: transactions.iter().filter(is_open).count(),
+            open,
             hanging,
             lines: lines(scene, &transactions, area),
             first: scene.model.scroll[Pane::Markers.index()],
@@ -93,6 +80,46 @@ impl<'a> Markers<'a> {
         }
         vec![Line::styled(NONE, self.theme.styles.text.dim)]
     }
+}
+
+fn transactions(scene: &Scene<'_>) -> Vec<TransactionView> {
+    if !scene.config().is_transactional() {
+        return Vec::new();
+    }
+    let mut transactions = scene.session.simulation().transactions();
+    // Shorter ids first: `fares-2` comes before `fares-10`.
+    transactions.sort_by_key(|view| view.transactional_id.len());
+    transactions
+}
+
+/// How many transactions are open, and how many are hanging.
+fn counts(scene: &Scene<'_>, transactions: &[TransactionView]) -> (usize, usize) {
+    if transactions.is_empty() {
+        return (0, 0);
+    }
+    let open = transactions
+        .iter()
+        .filter(|view| view.state.prepared().is_some() || view.state == TransactionState::Ongoing);
+    (
+        open.count(),
+        scene.session.simulation().hanging_transactions(),
+    )
+}
+
+fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {
+    let styles = theme.styles;
+    let Some((open, hanging)) = counts else {
+        return Line::from(Span::styled("none", styles.text.dim));
+    };
+    let open = match open {
+        0 => Span::styled("none open", styles.text.dim),
+        open => Span::styled(format!("{open} open"), styles.text.plain),
+    };
+    let hanging = (hanging > 0).then(|| {
+        let words = format!(", {hanging} hanging");
+        Span::styled(words, styles.tone.warn)
+    });
+    [Some(open), hanging].into_iter().flatten().collect()
 }
 
 /// Everything, in as much detail as there is room for.
@@ -118,6 +145,14 @@ fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec
         if lines.len() <= usize::from(area.height) {
             break;
         }
+    }
+    if !partitions.is_empty() {
+        let spare = usize::from(area.height).saturating_sub(lines.len());
+        lines.extend(
+            lane::legend(scene.theme(), area.width)
+                .into_iter()
+                .take(spare),
+        );
     }
     lines
 }
@@ -161,19 +196,10 @@ fn in_detail(
 
 impl Panel for Markers<'_> {
     fn value(&self, _room: u16) -> Line<'static> {
-        let styles = self.theme.styles;
-        if self.lines.is_empty() {
-            return Line::from(Span::styled("none", styles.text.dim));
-        }
-        let open = match self.open {
-            0 => Span::styled("none open", styles.text.dim),
-            open => Span::styled(format!("{open} open"), styles.text.plain),
-        };
-        let hanging = (self.hanging > 0).then(|| {
-            let words = format!(", {} hanging", self.hanging);
-            Span::styled(words, styles.tone.warn)
-        });
-        [Some(open), hanging].into_iter().flatten().collect()
+        title(
+            self.theme,
+            (!self.lines.is_empty()).then_some((self.open, self.hanging)),
+        )
     }
 
     fn extent(&self, area: Rect) -> Extent {

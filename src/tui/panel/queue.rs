@@ -6,7 +6,6 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::insight::metrics::metric::{Metric, OwnFigure};
@@ -23,7 +22,7 @@ use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
+use crate::tui::widget::chart::{Band, Chart, Extras, Sample, nice_top, peak, plot_columns};
 use crate::tui::widget::legend::legend;
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
@@ -48,23 +47,27 @@ pub struct Queue<'a> {
     in_flight: Vec<Option<Sample>>,
     /// Messages whose report waits for `poll()`, likewise.
     reported: Vec<Option<Sample>>,
-    /// The top of the other branch's chart.
-    top_beside: f64,
+    /// The top of the axis, which two branches share.
+    top: f64,
     metrics: Option<Metrics<'a>>,
     first: u16,
 }
 
-/// The top of the other branch's chart: both have one axis.
-fn top_beside(scene: &Scene<'_>, cells: u16) -> f64 {
-    let top = |other: Scene<'_>| {
-        let producer = other.producer()?;
-        let limit = other.view(producer).queue?.messages_max.map(f64::from);
-        let metric = Metric::Rdkafka(producer, RdkafkaFigure::Client(RdkafkaMetric::MsgCnt));
-        let queued = other.samples(metric, cells);
-        let largest = queued.iter().flatten().map(|sample| sample.max);
-        Some(limit.unwrap_or_else(|| nice_top(largest.fold(1.0, f64::max))))
-    };
-    scene.other().and_then(top).unwrap_or(0.0)
+/// The top of the axis. It leaves headroom, so that only a full queue fills the chart.
+fn top(scene: &Scene<'_>, cells: u16) -> Option<f64> {
+    let metric = Metric::Rdkafka(
+        scene.producer()?,
+        RdkafkaFigure::Client(RdkafkaMetric::MsgCnt),
+    );
+    let peak = peak(&scene.samples(metric, cells));
+    let peak = scene.thresholds(metric).into_iter().fold(peak, f64::max);
+    let limit = scene
+        .queue()?
+        .messages_max
+        .map(f64::from)
+        .filter(|&limit| peak <= limit);
+    let even = (nice_top(peak * 1.25) / 2.0).ceil() * 2.0;
+    Some(limit.map_or(even, |limit| even.min(limit)))
 }
 
 impl<'a> Queue<'a> {
@@ -87,7 +90,12 @@ impl<'a> Queue<'a> {
             queued: samples(client(RdkafkaMetric::MsgCnt)),
             in_flight: samples(own(OwnFigure::InFlightMessages)),
             reported: samples(own(OwnFigure::ReportedMessages)),
-            top_beside: top_beside(scene, cells),
+            top: scene
+                .other()
+                .iter()
+                .chain([scene])
+                .filter_map(|it| top(it, cells))
+                .fold(2.0, f64::max),
             metrics: scene.is_expanded().then(|| Metrics::read(scene)),
             first: scene.model.scroll[Pane::Fill.index()],
         }
@@ -122,6 +130,21 @@ impl<'a> Queue<'a> {
                 "no metadata",
                 part(queue.unassigned, glyphs.ready, styles.open),
             ),
+        ]
+    }
+
+    /// The history by state. Messages that await a retry or metadata count as waiting.
+    fn bands(&self) -> [Band; 3] {
+        let [in_flight, waiting, _, reported, _] = self.parts().map(|(_, part)| part);
+        let remainder = |x: usize| {
+            let others = self.in_flight[x]?.mean + self.reported[x]?.mean;
+            Some(Sample::of(self.queued[x]?.mean - others))
+        };
+        let remainder: Vec<_> = (0..self.queued.len()).map(remainder).collect();
+        [
+            Band::new(&self.in_flight, in_flight),
+            Band::new(&remainder, waiting),
+            Band::new(&self.reported, reported),
         ]
     }
 
@@ -257,44 +280,31 @@ impl Panel for Queue<'_> {
         }
         let mut rest = below(area, bar_lines);
         let mut lines = self.legend(rest.width);
-        lines.push(self.contents(rest.width));
+        if rest.height >= 7 {
+            lines.push(self.contents(rest.width));
+        }
         for (row, line) in (0..rest.height).zip(&lines) {
             text::put_line(buffer, rest, row, line);
         }
         let used = lines.len() as u16;
-        rest = below(rest, used + u16::from(rest.height >= used + 6));
+        rest = below(rest, used + u16::from(rest.height >= used + 12));
         if rest.height < 3 {
             return;
         }
-        let styles = &self.theme.styles;
-        let layer = |samples: &Vec<Option<Sample>>, shape, style: Style| Layer {
-            samples: samples.clone(),
-            shape,
-            style,
-        };
-        let layers = [
-            layer(&self.queued, Shape::Area, styles.buffer.ready),
-            layer(&self.in_flight, Shape::Solid, styles.buffer.in_flight),
-            layer(&self.reported, Shape::Line, styles.chart.reading),
-        ];
-        let largest = self
-            .queued
-            .iter()
-            .flatten()
-            .map(|s| s.max)
-            .fold(1.0, f64::max);
-        let limit = self.view.messages_max.map(f64::from);
         let chart = Chart {
             theme: self.theme,
             window: self.window,
-            top: limit
-                .unwrap_or_else(|| nice_top(largest))
-                .max(self.top_beside),
+            top: self.top,
             label: number::short,
-            layers: &layers,
+            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };
-        ratatui::widgets::Widget::render(&chart, rest, buffer);
+        let extras = Extras {
+            label_width: LABEL_CELLS,
+            bands: &self.bands(),
+            curves: &[],
+        };
+        chart.draw(&extras, rest, buffer);
     }
 }

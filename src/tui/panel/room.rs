@@ -4,7 +4,6 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BlockedOn;
@@ -15,12 +14,12 @@ use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
-use crate::tui::panel::wait::{axis_label, axis_top, thread_lines, thresholds};
+use crate::tui::panel::wait::{axis_label, axis_top, ratio, thread_lines, thresholds};
 use crate::tui::panel::{Panel, list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::chart::{Chart, Curve, Extras, Sample, Stroke, plot_columns};
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
@@ -105,18 +104,18 @@ impl<'a> Room<'a> {
         };
         Line::from(vec![
             Span::styled(number::count(self.queue.full), style),
-            Span::styled(" produce() calls failed with _QUEUE_FULL", styles.text.dim),
+            Span::styled(" _QUEUE_FULL from produce()", styles.text.dim),
         ])
     }
 
     fn shared(&self) -> Line<'static> {
         let styles = self.theme.styles;
-        let key = Shape::Area.key(self.theme, 2);
-        let figure = self.share.map_or_else(|| "NaN".to_owned(), number::ratio);
+        let key = Stroke::Thick.key(self.theme);
+        let figure = ratio(self.share);
         Line::from(vec![
             Span::styled(key, styles.chart.truth),
             Span::styled(format!(" {figure:>5}"), styles.text.strong),
-            Span::styled("  of thread time blocked on a full queue", styles.text.dim),
+            Span::styled(" of thread time blocked", styles.text.dim),
         ])
     }
 
@@ -205,9 +204,10 @@ impl Panel for Room<'_> {
         if rest.height < 3 {
             return;
         }
-        let layers = [Layer {
-            samples: self.history.clone(),
-            shape: Shape::Area,
+        let curves = [Curve {
+            name: "blocked",
+            samples: &self.history,
+            stroke: Stroke::Thick,
             style: self.theme.styles.chart.truth,
         }];
         let chart = Chart {
@@ -215,10 +215,15 @@ impl Panel for Room<'_> {
             window: self.window,
             top: axis_top([&self.history, &self.beside]),
             label: axis_label,
-            layers: &layers,
+            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };
-        (&chart).render(rest, buffer);
+        let extras = Extras {
+            label_width: LABEL_CELLS,
+            bands: &[],
+            curves: &curves,
+        };
+        chart.draw(&extras, rest, buffer);
     }
 }

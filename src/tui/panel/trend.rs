@@ -1,22 +1,26 @@
 //! Trends: small charts in the room that a table leaves, of how its figures came to be.
 
+pub(crate) mod metric_chart;
+mod unit;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use ratatui::widgets::Widget;
 
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
-use crate::insight::metrics::path;
+use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::rehearsal::plan::Condition;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
-use crate::sim::time::SimSpan;
-use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
+use crate::tui::shorten::Shortener;
 use crate::tui::text;
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
+use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
 
 /// Cells and lines of a chart with its heading, at least.
@@ -28,39 +32,28 @@ const HEIGHT_STACKED: u16 = 6;
 const GAP: u16 = 3;
 /// Trends of one pane at most.
 const TRENDS_MAX: usize = 12;
-/// Cells of the name and of the figure before a sparkline.
-const NAME_CELLS: u16 = 20;
-const FIGURE_CELLS: u16 = 10;
+/// Cells of the current value after a name.
+const FIGURE_CELLS: u16 = 11;
 
-const OF_TOPIC: [(&str, TopicFigure, Unit); 2] = [
-    ("records/s", TopicFigure::RecordsInRate, Unit::Number),
-    ("queued", TopicFigure::QueuedBytes, Unit::Bytes),
+const OF_TOPIC: [(&str, TopicFigure); 2] = [
+    ("records/s", TopicFigure::RecordsInRate),
+    ("queued", TopicFigure::QueuedBytes),
 ];
 const OF_GROUP: [(&str, GroupFigure); 2] = [
     ("lag", GroupFigure::Lag),
     ("records/s", GroupFigure::ConsumeRate),
 ];
-const OF_PRODUCER: [(&str, OwnFigure, Unit); 4] = [
-    ("sent/s", OwnFigure::LoopRate, Unit::Number),
-    ("acked/s", OwnFigure::AckRate, Unit::Number),
-    ("oldest batch", OwnFigure::OldestBatchAgeMs, Unit::Millis),
-    ("failed", OwnFigure::RecordsFailed, Unit::Number),
+const OF_PRODUCER: [(&str, OwnFigure); 4] = [
+    ("sent/s", OwnFigure::LoopRate),
+    ("acked/s", OwnFigure::AckRate),
+    ("oldest batch", OwnFigure::OldestBatchAgeMs),
+    ("failed", OwnFigure::RecordsFailed),
 ];
 
 /// One figure over time.
 struct Trend {
     name: String,
-    metric: Metric,
-    unit: Unit,
-}
-
-/// What a figure counts.
-#[derive(Clone, Copy)]
-enum Unit {
-    Number,
-    Millis,
-    Bytes,
-    BytesPerSecond,
+    metric: MetricId,
 }
 
 /// Draws as many trends of a pane as fit into `area`; returns how many those are. Where charts
@@ -70,27 +63,68 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
         return 0;
     }
     let mut trends = trends(scene, pane);
-    trends.retain(|trend| scene.session.insight().series(trend.metric).is_some());
+    trends.retain(|trend| trend.series(scene).is_some());
     trends.truncate(TRENDS_MAX);
     let places = places(area, trends.len() as u16);
-    let mut tops: Vec<f64> = trends
+    draw_all(scene, &trends, pane == Pane::Cluster, &places, buffer);
+    places.len() as u16
+}
+
+/// Draws a trend in each place. With `compare`, trends of the same metric share their scale.
+fn draw_all(
+    scene: &Scene<'_>,
+    trends: &[Trend],
+    compare: bool,
+    places: &[Rect],
+    buffer: &mut Buffer,
+) {
+    let other = scene.other();
+    let peak = |(trend, place): (&Trend, &Rect)| {
+        let branches = other.iter().chain([scene]);
+        let means = branches.flat_map(|it| trend.means(it, usize::from(place.width) * DOTS_X));
+        means
+            .flatten()
+            .chain(trend.thresholds(scene))
+            .fold(0.0, f64::max)
+    };
+    let peaks: Vec<f64> = trends.iter().zip(places).map(peak).collect();
+    let names: Vec<_> = trends
         .iter()
         .take(places.len())
-        .map(|trend| trend.top(scene))
+        .map(|it| text::visible(&it.name))
         .collect();
-    if pane == Pane::Cluster {
-        // Brokers are compared with each other.
-        let highest = tops.iter().copied().fold(0.0, f64::max);
-        tops.fill(highest);
-    }
-    for ((trend, top), place) in trends.iter().zip(tops).zip(&places) {
+    let widest = names.iter().map(|name| text::width(name)).max();
+    let cells = places.first().map_or(0, |place| match place.height {
+        1 => widest.unwrap_or(0).min(place.width / 2),
+        _ => place.width - FIGURE_CELLS,
+    });
+    let theme = scene.theme();
+    let shortener = Shortener::of(
+        names.iter().map(AsRef::as_ref),
+        cells,
+        theme.glyphs.ellipsis,
+    );
+    for (index, (trend, &place)) in trends.iter().zip(places).enumerate() {
+        let definition = trend.metric.definition();
+        let is_peer = |it: &Trend| compare && it.metric.definition().name == definition.name;
+        let peers = trends.iter().zip(&peaks).filter(|(it, _)| is_peer(it));
+        let peak = peers.map(|(_, &peak)| peak).fold(peaks[index], f64::max);
+        let top = unit::top(definition.unit, peak);
+        let name = shortener.fit(&names[index], cells);
+        let end = text::put(buffer, place, (0, 0), &name, theme.styles.text.heading);
         if place.height == 1 {
-            trend.draw_line(scene, top, *place, buffer);
+            trend.draw_line(scene, (top, cells), place, buffer);
         } else {
-            trend.draw_chart(scene, top, *place, buffer);
+            text::put(
+                buffer,
+                place,
+                (end + 1, 0),
+                &trend.now(scene),
+                theme.styles.text.strong,
+            );
+            trend.draw_chart(scene, top, below(place, 1), buffer);
         }
     }
-    places.len() as u16
 }
 
 /// Places for up to so many trends: below each other rather than beside, since time needs width.
@@ -120,16 +154,19 @@ fn places(area: Rect, wanted: u16) -> Vec<Rect> {
 fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     let config = scene.config();
     let mut trends = Vec::new();
-    let mut add = |of: &str, what: &str, metric, unit| {
+    let mut add = |of: &str, what: &str, metric: Metric| {
         let name = format!("{of} {what}");
-        trends.push(Trend { name, metric, unit });
+        trends.push(Trend {
+            name,
+            metric: metric.into(),
+        });
     };
     match (pane, scene.producer()) {
         (Pane::Partitions, _) => {
             for topic in (0..config.topics.len() as u16).map(TopicIndex) {
                 let name = names::topic(config, topic);
-                for (what, figure, unit) in OF_TOPIC {
-                    add(name, what, Metric::Topic(topic, figure), unit);
+                for (what, figure) in OF_TOPIC {
+                    add(name, what, Metric::Topic(topic, figure));
                 }
             }
         }
@@ -137,30 +174,29 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             for broker in (0..config.brokers.len() as u16).map(BrokerIndex) {
                 let name = format!("broker {}", names::broker(config, broker));
                 let metric = Metric::Broker(broker, BrokerFigure::AppendRate);
-                add(&name, "write rate", metric, Unit::BytesPerSecond);
+                add(&name, "write rate", metric);
             }
         }
         (Pane::Markers, _) => {
             for (what, figure) in OF_GROUP {
                 for group in (0..config.groups.len() as u16).map(GroupIndex) {
                     let name = names::group(config, group);
-                    add(name, what, Metric::Group(group, figure), Unit::Number);
+                    add(name, what, Metric::Group(group, figure));
                 }
             }
         }
         (Pane::Ledger, Some(producer)) => {
             let name = names::producer(config, producer);
-            for (what, figure, unit) in OF_PRODUCER {
-                add(name, what, Metric::own(producer, figure), unit);
+            for (what, figure) in OF_PRODUCER {
+                add(name, what, Metric::own(producer, figure));
             }
         }
         (Pane::Expectations, _) => {
             let plan = scene.session.scenario().plan.iter();
             for rule in plan.flat_map(|plan| &plan.alerts) {
                 if let Condition::Figure { metric, .. } = rule.sustained.condition {
-                    let path = path::show(metric, config);
-                    let name = path.rsplit('.').next().unwrap_or("");
-                    add(&rule.name, name, metric, Unit::of(name));
+                    let name = MetricId::from(metric).definition().name;
+                    add(&rule.name, name, metric);
                 }
             }
         }
@@ -170,56 +206,40 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
 }
 
 impl Trend {
-    /// The top of its axis, which two branches share.
-    fn top(&self, scene: &Scene<'_>) -> f64 {
-        let mut all = scene.samples(self.metric, 1);
-        all.extend(
-            scene
-                .other()
-                .map_or_else(Vec::new, |other| other.samples(self.metric, 1)),
-        );
-        let values = all.iter().flatten().map(|sample| sample.max);
-        self.unit.round_up(
-            values
-                .chain(scene.thresholds(self.metric))
-                .fold(0.0, f64::max),
-        )
+    fn series<'a>(&self, scene: &Scene<'a>) -> Option<&'a Series> {
+        scene.session.insight().sampler().series_of(self.metric)
+    }
+
+    /// Means only: the range of a value that changes with every batch would be a wall of dots.
+    fn means(&self, scene: &Scene<'_>, columns: usize) -> Vec<Option<f64>> {
+        let window = scene.window();
+        let buckets = self
+            .series(scene)
+            .map(|it| it.columns(window.from, window.to, columns));
+        let mean = |bucket: &Bucket| bucket.mean().filter(|mean| mean.is_finite());
+        buckets.iter().flatten().map(mean).collect()
+    }
+
+    fn thresholds(&self, scene: &Scene<'_>) -> Vec<f64> {
+        self.metric
+            .released()
+            .map_or_else(Vec::new, |it| scene.thresholds(it))
     }
 
     fn now(&self, scene: &Scene<'_>) -> String {
-        scene
-            .last(self.metric)
-            .map_or(scene.theme().glyphs.none.to_owned(), self.unit.label())
-    }
-
-    fn draw_name(&self, scene: &Scene<'_>, cells: u16, area: Rect, buffer: &mut Buffer) -> u16 {
-        let (theme, name) = (scene.theme(), text::visible(&self.name));
-        text::put(
-            buffer,
-            area,
-            (0, 0),
-            &text::fit(&name, cells, theme.glyphs.ellipsis),
-            theme.styles.text.heading,
-        )
+        let bucket = self.series(scene).and_then(|it| it.buckets().next_back());
+        match bucket.filter(|bucket| bucket.last.is_finite()) {
+            Some(bucket) => unit::label(self.metric.definition().unit)(bucket.last),
+            None => scene.theme().glyphs.none.to_owned(),
+        }
     }
 
     fn draw_chart(&self, scene: &Scene<'_>, top: f64, area: Rect, buffer: &mut Buffer) {
-        let (theme, now, label) = (scene.theme(), self.now(scene), self.unit.label());
-        let after = self.draw_name(
-            scene,
-            area.width.saturating_sub(text::width(&now) + 1),
-            area,
-            buffer,
-        );
-        text::put(buffer, area, (after + 1, 0), &now, theme.styles.text.strong);
+        let (theme, label) = (scene.theme(), unit::label(self.metric.definition().unit));
         let cells = plot_columns(area, Chart::label_width(top, label));
-        // Means only: what comes and goes with every batch would be a wall of dots.
-        let samples = scene
-            .samples(self.metric, cells)
-            .into_iter()
-            .map(|sample| Some(Sample::of(sample?.mean)));
+        let means = self.means(scene, usize::from(cells) * DOTS_X);
         let layers = [Layer {
-            samples: samples.collect(),
+            samples: means.iter().map(|mean| mean.map(Sample::of)).collect(),
             shape: Shape::Line,
             style: theme.styles.chart.reading,
         }];
@@ -229,17 +249,22 @@ impl Trend {
             top,
             label,
             layers: &layers,
-            thresholds: &scene.thresholds(self.metric),
+            thresholds: &self.thresholds(scene),
             marks: &scene.marks,
         };
-        chart.render(below(area, 1), buffer);
+        chart.render(area, buffer);
     }
 
-    fn draw_line(&self, scene: &Scene<'_>, top: f64, area: Rect, buffer: &mut Buffer) {
+    fn draw_line(
+        &self,
+        scene: &Scene<'_>,
+        (top, name_cells): (f64, u16),
+        area: Rect,
+        buffer: &mut Buffer,
+    ) {
         let theme = scene.theme();
-        self.draw_name(scene, NAME_CELLS, area, buffer);
         let words = Rect {
-            width: NAME_CELLS + FIGURE_CELLS,
+            width: name_cells + FIGURE_CELLS,
             ..area
         };
         text::put_right(buffer, words, 0, &self.now(scene), theme.styles.text.strong);
@@ -250,52 +275,9 @@ impl Trend {
         };
         let sparkline = Sparkline {
             theme,
-            values: &scene.means(self.metric, line.width),
+            values: &self.means(scene, line.width.into()),
             top,
         };
         sparkline.render(line, buffer);
     }
-}
-
-impl Unit {
-    /// By the end of a metric's name, where Kafka puts units.
-    fn of(name: &str) -> Self {
-        match name.rsplit('-').next() {
-            Some("ms") => Self::Millis,
-            Some("bytes") => Self::Bytes,
-            _ => Self::Number,
-        }
-    }
-
-    fn label(self) -> fn(f64) -> String {
-        match self {
-            Self::Number => figure,
-            Self::Millis => millis,
-            Self::Bytes => number::bytes_f64,
-            Self::BytesPerSecond => number::byte_rate,
-        }
-    }
-
-    /// The next value that is round in this unit.
-    fn round_up(self, value: f64) -> f64 {
-        match self {
-            Self::Number | Self::Millis => nice_top(value),
-            Self::Bytes | Self::BytesPerSecond => (value as u64)
-                .max(2)
-                .checked_next_power_of_two()
-                .map_or(value, |top| top as f64),
-        }
-    }
-}
-
-fn figure(value: f64) -> String {
-    if value < 10.0 && value.fract() != 0.0 {
-        number::ratio(value)
-    } else {
-        number::short(value)
-    }
-}
-
-fn millis(value: f64) -> String {
-    number::span(SimSpan::from_nanos((value * 1e6) as u64))
 }

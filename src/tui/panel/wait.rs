@@ -1,8 +1,7 @@
-//! `bufferpool-wait-ratio` as a dashboard would show it, and the truth behind it.
+//! `bufferpool-wait-ratio` as the client reports it, and the actual share of time spent waiting.
 //!
-//! The metric counts a wait when it ends, over two windows of 30 s: it climbs late, falls while a
-//! thread is blocked for good, and then jumps. The truth is the share of the threads' time that
-//! went into waiting, as it passes. The two are told apart by shape: a line, and an area.
+//! The client counts a wait when it ends, over two windows of 30 s: the metric climbs late, falls
+//! while a thread stays blocked, and then jumps.
 
 mod threads;
 
@@ -10,7 +9,6 @@ pub(super) use threads::lines as thread_lines;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
@@ -24,11 +22,13 @@ use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
-use crate::tui::panel::{Panel, list, whole};
+use crate::tui::panel::{Panel, fill, list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, nice_top, plot_columns};
+use crate::tui::widget::chart::{
+    Chart, Curve, Extras, Sample, Stroke, nice_top, peak, plot_columns,
+};
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
@@ -66,6 +66,8 @@ pub struct Wait<'a> {
     /// What each application thread does, where the pane has the whole screen.
     pub threads: Vec<Line<'static>>,
     first: u16,
+    /// Why there is no client, if there is none.
+    absence: Option<&'static str>,
 }
 
 /// A thread in `BufferPool.allocate`.
@@ -79,22 +81,24 @@ pub struct MemoryWait {
 
 /// The label of the chart's vertical axis.
 pub fn axis_label(value: f64) -> String {
-    number::ratio(value)
+    match value {
+        ..10.0 => number::ratio(value),
+        10.0..100.0 => format!("{value:.1}"),
+        _ => format!("{value:.0}"),
+    }
 }
 
 /// The top of the chart's vertical axis for these values.
 pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
-    let largest = histories
-        .into_iter()
-        .flatten()
-        .flatten()
-        .fold(0.0_f64, |largest, sample| largest.max(sample.max));
-    match largest {
-        small if small <= 0.2 => 0.2,
-        middle if middle <= 0.5 => nice_top(middle),
-        large if large <= 1.0 => 1.0,
-        huge => nice_top(huge),
+    // Their halves are exact with two decimals.
+    const TOPS: [f64; 7] = [0.02, 0.04, 0.1, 0.2, 0.3, 0.5, 1.0];
+    let largest = histories.map(peak).into_iter().fold(0.0, f64::max);
+    if largest == 0.0 {
+        return 2.0 * SHARE_WARNED;
     }
+    TOPS.into_iter()
+        .find(|&top| largest <= top)
+        .unwrap_or_else(|| nice_top(largest))
 }
 
 /// Where alerts fire over a share of waiting; without any, where the pane's title warns.
@@ -134,9 +138,11 @@ impl<'a> Wait<'a> {
         });
         let truth = producer
             .and_then(|producer| scene.recent(Metric::Producer(producer, TRUTH), TRUTH_SPAN));
+        let view = producer.map(|producer| scene.view(producer));
         Self {
+            absence: fill::absence(view.as_ref()),
             theme: scene.theme(),
-            metric: metric.filter(|value| !value.is_nan()),
+            metric: metric.filter(|value| value.is_finite()),
             truth,
             metric_window: settings.map_or_else(String::new, |settings| {
                 let window = SimSpan::from_millis(settings.metrics.sample_window_ms);
@@ -147,13 +153,13 @@ impl<'a> Wait<'a> {
                     window.as_seconds(),
                 )
             }),
-            waits: producer.map_or(Vec::new(), |producer| memory_waits(&scene.view(producer))),
+            waits: view.as_ref().map_or_else(Vec::new, memory_waits),
             max_block: settings.map_or(SimSpan::ZERO, |settings| {
                 SimSpan::from_millis(settings.max_block_ms)
             }),
             rates: producer.and_then(|producer| {
                 let loops = scene.last(Metric::own(producer, OwnFigure::LoopRate))?;
-                Some([loops, scene.view(producer).rate_asked])
+                Some([loops, view.as_ref()?.rate_asked])
             }),
             now: scene.now(),
             window: scene.window(),
@@ -177,6 +183,10 @@ impl<'a> Wait<'a> {
             first: scene.model.scroll[Pane::Wait.index()],
         }
     }
+}
+
+pub(super) fn ratio(value: Option<f64>) -> String {
+    value.map_or_else(|| "no data".to_owned(), number::ratio)
 }
 
 /// Threads that wait for memory, the longest first.
@@ -235,27 +245,63 @@ impl Wait<'_> {
     /// The value in the pane's title.
     pub fn title_value(&self) -> Line<'static> {
         let styles = self.theme.styles;
-        let figure = |value: Option<f64>| value.map_or("NaN".to_owned(), number::ratio);
+        if let Some(absence) = self.absence {
+            return Line::from(Span::styled(absence, styles.text.dim));
+        }
         let style = match self.truth {
             Some(truth) if truth >= SHARE_WARNED => styles.tone.warn,
             _ => styles.frame.value,
         };
         Line::from(vec![
-            Span::styled(figure(self.metric), styles.frame.value),
-            Span::styled("  true ", styles.text.dim),
-            Span::styled(figure(self.truth), style),
+            Span::styled(ratio(self.metric), styles.frame.value),
+            Span::styled("  actual ", styles.text.dim),
+            Span::styled(ratio(self.truth), style),
         ])
     }
 
-    fn reading(&self, key: (String, Style), words: [&str; 2], value: Option<f64>) -> Line<'_> {
-        let styles = self.theme.styles;
-        let figure = value.map_or_else(|| "NaN ".to_owned(), number::ratio);
-        Line::from(vec![
-            Span::styled(key.0, key.1),
-            Span::styled(format!(" {:<6} ", words[0]), styles.text.dim),
-            Span::styled(format!("{figure:>5}"), styles.text.strong),
-            Span::styled(format!("  {}", words[1]), styles.text.dim),
-        ])
+    /// The reported and the actual ratio.
+    fn curves(&self) -> [Curve<'_>; 2] {
+        let styles = self.theme.styles.chart;
+        [
+            Curve {
+                name: "reported",
+                samples: &self.metric_history,
+                stroke: Stroke::Thick,
+                style: styles.reading,
+            },
+            Curve {
+                name: "actual",
+                samples: &self.truth_history,
+                stroke: Stroke::Thin,
+                style: styles.truth,
+            },
+        ]
+    }
+
+    /// The lines above the chart. The legend explains the curves if there is space.
+    fn heading(&self, area: Rect) -> Vec<Line<'static>> {
+        let styles = self.theme.styles.text;
+        if let Some(absence) = self.absence {
+            return vec![Line::styled(absence, styles.dim)];
+        }
+        let key = |curve: Curve<'_>, value| {
+            Line::from(vec![
+                Span::styled(curve.stroke.key(self.theme), curve.style),
+                Span::styled(format!(" {} ", curve.name), styles.dim),
+                Span::styled(format!("{}  ", ratio(value)), styles.strong),
+            ])
+        };
+        let [reported, actual] = self.curves();
+        let (mut reported, mut actual) = (key(reported, self.metric), key(actual, self.truth));
+        if area.height < 10 || area.width < 50 {
+            reported.extend(actual);
+            return vec![reported, self.waiting(area.width)];
+        }
+        let window = format!("finished waits over {}", self.metric_window);
+        reported.push_span(Span::styled(window, styles.dim));
+        actual.spans.insert(2, Span::raw("  "));
+        actual.push_span(Span::styled("share of thread time blocked", styles.dim));
+        vec![reported, actual, self.waiting(area.width)]
     }
 
     /// Who waits now: one line. Waits that come and go are summed up, or it would flicker.
@@ -342,56 +388,29 @@ impl Widget for &Wait<'_> {
                 text::put_line(buffer, room, row, line);
             }
         }
-        let styles = self.theme.styles;
-        let [line_key, area_key] = [Shape::Line, Shape::Area].map(|shape| shape.key(self.theme, 2));
-        let roomy = area.width >= 52;
-        let late = if area.width >= 58 {
-            ", a wait counts when it ends"
-        } else if roomy {
-            ", finished waits only"
-        } else {
-            ", late"
-        };
-        let about = format!("over {}{late}", self.metric_window);
-        let metric = self.reading(
-            (line_key, styles.chart.reading),
-            ["metric", &about],
-            self.metric,
-        );
-        let about = if roomy {
-            "share of thread time spent waiting"
-        } else {
-            "of thread time"
-        };
-        let truth = self.reading((area_key, styles.chart.truth), ["true", about], self.truth);
-        text::put_line(buffer, area, 0, &metric);
-        text::put_line(buffer, area, 1, &truth);
-        text::put_line(buffer, area, 2, &self.waiting(area.width));
-        let rest = below(area, if area.height >= 12 { 4 } else { 3 });
-        if rest.height < 3 {
+        let heading = self.heading(area);
+        for (row, line) in (0..).zip(&heading) {
+            text::put_line(buffer, area, row, line);
+        }
+        let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));
+        if rest.height < 3 || (self.absence.is_some() && peak(&self.truth_history) == 0.0) {
             return;
         }
-        let layers = [
-            Layer {
-                samples: self.truth_history.clone(),
-                shape: Shape::Area,
-                style: styles.chart.truth,
-            },
-            Layer {
-                samples: self.metric_history.clone(),
-                shape: Shape::Line,
-                style: styles.chart.reading,
-            },
-        ];
+        let [reported, actual] = self.curves();
         let chart = Chart {
             theme: self.theme,
             window: self.window,
             top: axis_top([&self.metric_history, &self.truth_history]).max(self.top_beside),
             label: axis_label,
-            layers: &layers,
+            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };
-        (&chart).render(rest, buffer);
+        let extras = Extras {
+            label_width: LABEL_CELLS,
+            bands: &[],
+            curves: &[actual, reported],
+        };
+        chart.draw(&extras, rest, buffer);
     }
 }

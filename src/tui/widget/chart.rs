@@ -1,6 +1,10 @@
 //! A chart over simulated time: layers told apart by shape, thresholds, fault lines, both axes
 //! labelled.
 
+mod curve;
+mod stack;
+mod time_axis;
+
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -12,6 +16,12 @@ use crate::tui::widget::raster::{self, DOTS_Y, Raster};
 use crate::tui::widget::timeline::{Mark, MarkKind};
 use crate::tui::zoom::TimeWindow;
 
+pub(crate) use curve::{Curve, Stroke};
+pub(crate) use stack::Band;
+pub(crate) use time_axis::TimeAxis;
+
+/// From this height on, tick labels have their own row. Below it, marks move to the top.
+const TALL: u16 = 9;
 /// Cells of a plot for each line through it, at least.
 const FAULT_LINE_CELLS: usize = 12;
 
@@ -126,6 +136,16 @@ pub struct Chart<'a> {
     pub marks: &'a [Mark],
 }
 
+/// What a [`Chart`] draws besides its layers.
+#[derive(Debug, Default)]
+pub(crate) struct Extras<'a> {
+    /// Width of the axis labels that the samples were prepared for.
+    pub(crate) label_width: u16,
+    /// Stacked from the bottom up.
+    pub(crate) bands: &'a [Band],
+    pub(crate) curves: &'a [Curve<'a>],
+}
+
 /// The plot while layers are drawn on it.
 struct Canvas {
     plot: Rect,
@@ -155,13 +175,24 @@ impl Chart<'_> {
 
 impl Widget for &Chart<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
+        self.draw(&Extras::default(), area, buffer);
+    }
+}
+
+impl Chart<'_> {
+    pub(crate) fn draw(&self, extras: &Extras<'_>, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
-        let labels = Chart::label_width(self.top, self.label);
+        if !self.has_data(extras) {
+            text::put(buffer, area, (0, 0), "no data", self.theme.styles.text.dim);
+            return;
+        }
+        let labels = Chart::label_width(self.top, self.label).max(extras.label_width);
+        let axis_height = if area.height >= TALL { 2 } else { 1 };
         let plot = Rect {
             x: area.x + axis_cells(labels).min(area.width),
             y: area.y,
             width: plot_columns(area, labels),
-            height: area.height.saturating_sub(1),
+            height: area.height.saturating_sub(axis_height),
         };
         if plot.width == 0 || plot.height == 0 {
             return;
@@ -175,13 +206,35 @@ impl Widget for &Chart<'_> {
         for layer in self.layers {
             self.draw_layer(layer, &mut canvas, buffer);
         }
-        self.label_thresholds(plot, buffer);
+        self.draw_stack(extras.bands, plot, buffer);
+        self.draw_curves(extras.curves, plot, buffer);
         self.draw_axis_y(area, plot, buffer);
-        self.draw_axis_x(plot, buffer);
+        let axis = TimeAxis {
+            theme: self.theme,
+            window: self.window,
+            marks: self.marks,
+        };
+        axis.draw(
+            Rect::new(plot.x, plot.bottom(), plot.width, axis_height),
+            buffer,
+        );
+        if axis_height == 1 {
+            axis.draw_marks(plot, buffer);
+        }
+        for curve in extras.curves {
+            self.label_curve(curve, plot, buffer);
+        }
+        self.label_thresholds(plot, buffer);
     }
-}
 
-impl Chart<'_> {
+    fn has_data(&self, extras: &Extras<'_>) -> bool {
+        let layers = self.layers.iter().flat_map(|layer| &layer.samples);
+        let curves = extras.curves.iter().flat_map(|curve| curve.samples);
+        let mut bands = extras.bands.iter().flat_map(|band| &band.values);
+        let has_values = layers.chain(curves).any(Option::is_some) || bands.any(Option::is_some);
+        has_values && self.top.is_finite() && self.top > 0.0
+    }
+
     /// The dot row of a value, from the bottom.
     fn row(&self, value: f64, rows: usize) -> usize {
         if self.top <= 0.0 || value <= 0.0 {
@@ -211,19 +264,16 @@ impl Chart<'_> {
         }
     }
 
-    /// A value stands at the right end of its line until the figures get there, then at the left:
-    /// it never hides the present.
+    /// Labels each threshold at the rightmost place where that hides nothing.
     fn label_thresholds(&self, plot: Rect, buffer: &mut Buffer) {
         let style = self.theme.styles.chart.threshold;
         for (value, line) in self.threshold_lines(plot) {
-            let label = (self.label)(value);
-            let start = plot.width.saturating_sub(text::width(&label) + 1);
+            let label = format!(" {}", (self.label)(value));
+            let width = text::width(&label);
             let is_free =
                 |x| buffer[(plot.x + x, plot.y + line)].symbol() == self.theme.glyphs.threshold;
-            if (start..plot.width).all(is_free) {
-                text::put_right(buffer, plot, line, &format!(" {label}"), style);
-            } else {
-                text::put(buffer, plot, (0, line), &format!("{label} "), style);
+            if let Some(end) = (width..=plot.width).rfind(|&end| (end - width..end).all(is_free)) {
+                text::put(buffer, plot, (end - width, line), &label, style);
             }
         }
     }
@@ -316,7 +366,7 @@ impl Chart<'_> {
                 {
                     0.5
                 }
-                row if row + 1 == plot.height && plot.height >= 3 => 0.0,
+                row if row + 1 == plot.height => 0.0,
                 _ => continue,
             };
             let label = (self.label)(self.top * share);
@@ -333,46 +383,6 @@ impl Chart<'_> {
             .set_symbol(glyphs.axis_corner)
             .set_style(style);
     }
-
-    fn draw_axis_x(&self, plot: Rect, buffer: &mut Buffer) {
-        let glyphs = self.theme.glyphs;
-        let style = self.theme.styles.chart.axis;
-        let y = plot.bottom();
-        for x in plot.x..plot.right() {
-            buffer[(x, y)].set_symbol(glyphs.axis_x).set_style(style);
-        }
-        let mut marked = Vec::new();
-        for mark in self.marks.iter().filter(|mark| mark.kind != MarkKind::Harm) {
-            if let Some(column) = self.window.column(mark.at, plot.width) {
-                let (glyph, style) = mark.kind.look(self.theme);
-                let cell = &mut buffer[(plot.x + column, y)];
-                cell.reset();
-                cell.set_symbol(glyph).set_style(style);
-                marked.push(column);
-            }
-        }
-        let room = Rect {
-            y,
-            height: 1,
-            ..plot
-        };
-        let mut free = 0;
-        for at in self.window.ticks((plot.width / 9).max(1)) {
-            let label = crate::text::number::moment(at);
-            let Some(column) = self.window.column(at, plot.width) else {
-                continue;
-            };
-            let cells = text::width(&label);
-            let aside = column + u16::from(marked.contains(&column));
-            let start = aside.min(plot.width.saturating_sub(cells));
-            let taken = marked
-                .iter()
-                .any(|mark| (start..start + cells).contains(mark));
-            if start >= free && cells <= plot.width && !taken {
-                free = text::put(buffer, room, (start, 0), &label, style) + 1;
-            }
-        }
-    }
 }
 
 /// Every other dot up to `row`, and the row itself: an area that does not shout.
@@ -383,6 +393,21 @@ fn hatch(dots: &mut Raster, column: usize, row: usize) {
         }
     }
     dots.set(column, row);
+}
+
+/// The largest mean among the samples, or 0.
+pub(crate) fn peak(samples: &[Option<Sample>]) -> f64 {
+    samples
+        .iter()
+        .flatten()
+        .map(|it| it.mean)
+        .fold(0.0, f64::max)
+}
+
+/// The smallest power of two that is at least `bytes`, and at least 2.
+pub(crate) fn bytes_top(bytes: f64) -> f64 {
+    let top = (bytes.ceil() as u64).max(2).checked_next_power_of_two();
+    top.map_or(bytes, |top| top as f64)
 }
 
 /// The smallest round number that is at least `value`.

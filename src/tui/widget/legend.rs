@@ -1,5 +1,6 @@
 //! What each glyph of a stacked bar stands for, and how much that is.
 
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::tui::theme::Theme;
@@ -44,6 +45,28 @@ pub fn legend(
                 line.push_span(gap);
             }
             line.extend(item);
+        }
+    }
+    lines
+}
+
+/// Glyphs with their names and styles, wrapped to lines of `width` cells.
+pub(crate) fn keys(
+    theme: &Theme,
+    width: u16,
+    keys: impl IntoIterator<Item = (&'static str, &'static str, Style)>,
+) -> Vec<Line<'static>> {
+    let gap = if width >= 64 { "  " } else { " " };
+    let mut lines: Vec<Line<'_>> = Vec::new();
+    for (glyph, name, style) in keys {
+        let name = Span::styled(format!(" {name}"), theme.styles.text.dim);
+        let key = Line::from(vec![Span::styled(glyph, style), name]);
+        match lines.last_mut() {
+            Some(line) if line.width() + gap.len() + key.width() <= width.into() => {
+                line.push_span(gap);
+                line.extend(key);
+            }
+            _ => lines.push(key),
         }
     }
     lines

@@ -2,18 +2,18 @@
 
 use ratatui::layout::Rect;
 
-use super::{Fill, Outlook, axis_label};
+use super::{Fill, LABEL_CELLS, Outlook};
 use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::insight::metrics::series::Series;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
-use crate::sim::view::BufferView;
+use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::pane::Pane;
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::scene::Scene;
-use crate::tui::widget::chart::{Chart, plot_columns};
+use crate::tui::widget::chart::{Sample, bytes_top, plot_columns};
 
 /// Time over which the pool's growth is measured.
 const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
@@ -30,51 +30,97 @@ impl<'a> Fill<'a> {
         let buffer = view
             .as_ref()
             .map_or_else(BufferView::default, |view| view.buffer);
-        let label = Chart::label_width(buffer.total_bytes as f64, axis_label);
-        let cells = plot_columns(area, label);
+        let cells = plot_columns(area, LABEL_CELLS);
         let samples = |figure: ProducerFigure| match producer {
             Some(producer) => scene.samples(Metric::Producer(producer, figure), cells),
             None => Vec::new(),
         };
         let own = |figure| samples(ProducerFigure::Own(figure));
         let available = samples(ProducerFigure::Client(ProducerMetric::BufferAvailableBytes));
-        let retrying = own(OwnFigure::RetryingBytes);
-        let in_flight = own(OwnFigure::InFlightBytes);
+        let states = states(scene, cells);
+        let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
         Self {
             theme: scene.theme(),
             buffer,
+            absence: absence(view.as_ref()),
+            top: top(scene, &states, total),
             threads: view.map_or(0, |view| view.threads.len()),
             outlook: producer.map_or(Outlook::Steady, |producer| {
                 outlook(scene, producer, &buffer)
             }),
             window: scene.window(),
             marks: &scene.marks,
-            thresholds: producer.map_or_else(Vec::new, |producer| {
-                let available = Metric::client(producer, ProducerMetric::BufferAvailableBytes);
-                scene
-                    .thresholds(available)
-                    .iter()
-                    .map(|left| total - left)
-                    .collect()
-            }),
+            thresholds: thresholds(scene, total),
             taken: available
                 .into_iter()
                 .map(|one| one.map(|one| one.taken_from(total)))
                 .collect(),
             written: own(OwnFigure::WrittenBytes),
             sent: in_flight
-                .into_iter()
+                .iter()
                 .zip(retrying)
-                .map(|(a, b)| Some(a?.plus(b?)))
+                .map(|(&a, &b)| Some(a?.plus(b?)))
                 .collect(),
             top_beside: scene.other().map_or(0.0, |other| {
-                let producer = other.producer().map(|producer| other.view(producer));
-                producer.map_or(0.0, |view| view.buffer.total_bytes as f64)
+                let total = other
+                    .producer()
+                    .map_or(0, |it| other.view(it).buffer.total_bytes);
+                top(&other, &self::states(&other, cells), total as f64)
             }),
+            states,
             metrics: scene.is_expanded().then(|| Metrics::read(scene)),
             first: scene.model.scroll[Pane::Fill.index()],
         }
+    }
+}
+
+/// Why a producer has no client to show, if it has none.
+pub(in crate::tui::panel) fn absence(view: Option<&ProducerView>) -> Option<&'static str> {
+    let Some(view) = view else {
+        return Some("no producers");
+    };
+    match view.state {
+        ProcessState::NotStarted => Some("not started"),
+        ProcessState::Exited => Some("exited"),
+        ProcessState::Closed => Some("closed"),
+        ProcessState::Running | ProcessState::Paused => {
+            (view.queue.is_none() && view.buffer.total_bytes == 0).then_some("no buffer")
+        }
+    }
+}
+
+fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
+    use OwnFigure::{InFlightBytes, OpenBytes, ReadyBytes, RetryingBytes};
+    let producer = scene.producer();
+    [InFlightBytes, ReadyBytes, OpenBytes, RetryingBytes].map(|state| {
+        producer.map_or_else(Vec::new, |it| scene.samples(Metric::own(it, state), cells))
+    })
+}
+
+/// The bytes in use at which alerts fire.
+fn thresholds(scene: &Scene<'_>, total: f64) -> Vec<f64> {
+    let available = |it| scene.thresholds(Metric::client(it, ProducerMetric::BufferAvailableBytes));
+    let limits = scene.producer().into_iter().flat_map(available);
+    limits
+        .map(|left| total - left)
+        .filter(|&used| used > 0.0)
+        .collect()
+}
+
+/// The top of the axis. It leaves headroom, so that only a full buffer fills the chart.
+fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 {
+    let used = |x: usize| states.iter().filter_map(|state| Some(state[x]?.mean)).sum();
+    let values = (0..states[0].len())
+        .map(used)
+        .chain(thresholds(scene, total));
+    let peak = values.fold(0.0, f64::max).round();
+    if peak <= 0.0 {
+        0.0
+    } else if peak <= total {
+        bytes_top(peak * 1.25).min(total)
+    } else {
+        bytes_top(peak)
     }
 }
 

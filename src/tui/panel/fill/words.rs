@@ -1,19 +1,25 @@
 //! The pool in words and figures: legend, contents, and the two sums with what they foretell.
 
+use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::{Fill, Outlook};
 use crate::text::number;
 use crate::tui::text;
-use crate::tui::widget::chart::Shape;
-use crate::tui::widget::legend::legend;
+use crate::tui::widget::legend::{keys, legend};
 
 /// From this width on, words are spelled out.
 const ROOMY: u16 = 56;
+/// In fewer rows, details give way to the chart.
+const DETAILS_HEIGHT_MIN: u16 = 9;
 
 impl Fill<'_> {
     /// All lines above the chart.
-    pub(super) fn words(&self, width: u16) -> Vec<Line<'static>> {
+    pub(super) fn words(&self, area: Rect) -> Vec<Line<'static>> {
+        let width = area.width;
+        if area.height < DETAILS_HEIGHT_MIN {
+            return vec![self.keys(width), self.sums(width)];
+        }
         let mut lines = self.legend(width);
         let threads = self.threads_waiting(width);
         let gap = self.dim("   ");
@@ -52,6 +58,14 @@ impl Fill<'_> {
         legend(self.theme, width, parts, number::bytes)
     }
 
+    /// The legend in one line, without values.
+    pub(super) fn keys(&self, width: u16) -> Line<'static> {
+        let parts = self
+            .parts()
+            .map(|(name, part)| (part.glyph, name, part.style));
+        keys(self.theme, width, parts).swap_remove(0)
+    }
+
     fn threads_waiting(&self, width: u16) -> Span<'static> {
         let styles = self.theme.styles;
         let waiting = self.buffer.waiting_threads;
@@ -63,7 +77,7 @@ impl Fill<'_> {
         let words = match (width >= ROOMY, self.threads) {
             (true, 1) => format!("{waiting}/1 thread blocked"),
             (true, threads) => format!("{waiting}/{threads} threads blocked"),
-            (false, threads) => format!("{waiting}/{threads} wait"),
+            (false, threads) => format!("{waiting}/{threads} blocked"),
         };
         Span::styled(words, style)
     }
@@ -98,45 +112,35 @@ impl Fill<'_> {
     /// Both sums, each with what it foretells.
     fn sums(&self, width: u16) -> Line<'static> {
         let styles = self.theme.styles;
-        let [area, thread] = [Shape::Area, Shape::Line].map(|shape| shape.key(self.theme, 1));
-        let (batches, bytes) = if width >= ROOMY {
-            (" batches ", " bytes ")
-        } else {
-            (" ", " ")
-        };
         let used = self
             .buffer
             .total_bytes
             .saturating_sub(self.buffer.available_bytes);
         let mut line = Line::from(vec![
-            Span::styled(area, styles.buffer.ready),
-            self.dim(batches),
             self.plain(number::bytes(used)),
+            self.dim(" allocated"),
         ]);
         match self.outlook {
             Outlook::Steady => {}
             Outlook::FullIn { by_batches, .. } => {
-                let words = format!(" full in {}", number::seconds(by_batches.as_seconds()));
+                let words = format!(", full in {}", number::seconds(by_batches.as_seconds()));
                 line.push_span(Span::styled(words, styles.tone.warn));
             }
             Outlook::FullSince(at) => {
-                let word = if width >= ROOMY {
-                    "full since"
-                } else {
-                    "full at"
-                };
-                let words = format!(" {word} {:.1}s", at.as_seconds());
+                let words = format!(", full since {:.1}s", at.as_seconds());
                 line.push_span(Span::styled(words, styles.tone.bad));
             }
         }
-        line.extend([
-            self.dim("  "),
-            Span::styled(thread, styles.chart.reading),
-            self.dim(bytes),
-            self.plain(number::bytes(self.buffer.written_bytes)),
-        ]);
+        let written = number::bytes(self.buffer.written_bytes);
+        let mut details = vec![format!(" {} {written} written", self.theme.glyphs.dot)];
         if let Outlook::FullIn { by_bytes, .. } = self.outlook {
-            line.push_span(self.dim(format!(" in {}", number::seconds(by_bytes.as_seconds()))));
+            details.push(format!(" ({})", number::seconds(by_bytes.as_seconds())));
+        }
+        for detail in details {
+            if line.width() + usize::from(text::width(&detail)) > width.into() {
+                break;
+            }
+            line.push_span(self.dim(detail));
         }
         line
     }

@@ -24,6 +24,7 @@ use crate::tui::scene::Scene;
 use crate::tui::shorten::Shortener;
 use crate::tui::text;
 use crate::tui::theme::Theme;
+use crate::tui::widget::legend::keys;
 
 /// Cells of a partition's name at most.
 const NAME_CELLS_MAX: u16 = 18;
@@ -95,6 +96,21 @@ pub fn lanes(
         }
     }
     lines
+}
+
+pub(super) fn legend(theme: &Theme, width: u16) -> Vec<Line<'static>> {
+    let Theme { styles, glyphs, .. } = theme;
+    let symbols = [
+        (glyphs.now, "committed", styles.tone.good),
+        (glyphs.times, "aborted", styles.tone.warn),
+        (glyphs.pending, "open", styles.text.accent),
+        (glyphs.stable, "LSO", styles.text.plain),
+        (glyphs.watermark, "HW", styles.text.plain),
+        ("C", "COMMIT", styles.tone.good),
+        ("A", "ABORT", styles.tone.warn),
+        ("n/n", "producer ID/epoch", styles.text.plain),
+    ];
+    keys(theme, width, symbols)
 }
 
 /// The runs that fit, as they are written: the most telling way in which all of them do, or the

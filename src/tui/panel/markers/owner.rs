@@ -15,7 +15,9 @@ use crate::tui::theme::Theme;
 /// Cells of the bar that shows an age against its limit.
 const AGE_CELLS: u16 = 10;
 /// From this width on there is such a bar.
-const AGE_WIDTH_MIN: u16 = 56;
+const AGE_WIDTH_MIN: u16 = 64;
+/// From this width on the coordinator's broker is named.
+const BROKER_WIDTH_MIN: u16 = 48;
 /// From this share of the limit on, an age is a warning.
 const AGE_WARN_PERCENT: u64 = 75;
 
@@ -40,15 +42,15 @@ pub fn head(
         Span::styled(state, style_of(scene.theme(), view.state)),
         Span::styled(format!("  {}", owner(view.producer)), styles.text.plain),
     ];
-    if let Some(coordinator) = view.coordinator {
+    if let Some(coordinator) = view.coordinator.filter(|_| width >= BROKER_WIDTH_MIN) {
         let broker = names::broker(scene.config(), coordinator);
-        spans.push(Span::styled(format!("  at {broker}"), styles.text.dim));
+        spans.push(Span::styled(format!("  broker {broker}"), styles.text.dim));
     }
     if view.state == TransactionState::Ongoing {
         spans.extend(age(scene, view, width));
     } else if view.state.prepared().is_some() {
         let missing = view.partitions.len();
-        let words = format!("  markers to {missing}");
+        let words = format!("  markers pending: {missing}");
         spans.push(Span::styled(words, styles.text.dim));
     }
     Line::from(spans)
@@ -167,7 +169,7 @@ pub fn owner((producer_id, epoch): ProducerIdAndEpoch) -> String {
     format!("{producer_id}/{epoch}")
 }
 
-fn style_of(theme: &Theme, state: TransactionState) -> Style {
+pub(super) fn style_of(theme: &Theme, state: TransactionState) -> Style {
     let styles = theme.styles;
     match state {
         TransactionState::Empty => styles.text.dim,

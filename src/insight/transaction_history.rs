@@ -1,0 +1,352 @@
+//! Transactions over time, in one lane per producer, transactional ID and partition.
+//!
+//! Events have their exact times. Process states and offsets are sampled.
+
+mod track;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use strum::{EnumCount, VariantArray};
+
+use super::metrics::series::Series;
+use crate::kafka::exception::ExceptionClass;
+use crate::kafka::rdkafka_error::RdkafkaError;
+use crate::kafka::transaction::{TransactionResult, TransactionState};
+use crate::sim::Output;
+use crate::sim::config::{Call, Config};
+use crate::sim::fact::{Appended, ErrorClass, Fact, Flow, Stamped};
+use crate::sim::ids::{ProducerIndex, TopicPartition};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{PartitionView, ProcessState, ProducerView};
+
+pub(crate) use track::Run;
+use track::Track;
+
+/// Lanes of each of the three kinds at most.
+pub(crate) const LANES_MAX: usize = 512;
+const LAG_BUCKETS_MAX: usize = 512;
+/// A last stable offset that stays in place behind the high watermark for this long is stalled.
+const STALL: SimSpan = SimSpan::from_seconds(2);
+
+/// What a lane records: states, then events, each in ascending order of importance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, EnumCount, VariantArray)]
+pub(crate) enum Activity {
+    Idle,
+    Open,
+    /// Between the coordinator's decision and the last marker.
+    Completing,
+    Paused,
+    /// The last stable offset is below the high watermark.
+    Unstable,
+    Stalled,
+    Write,
+    Begin,
+    Prepare,
+    Init,
+    Commit,
+    Error,
+    Exit,
+    Abort,
+    Fenced,
+}
+
+impl Activity {
+    pub(crate) fn is_event(self) -> bool {
+        self >= Self::Write
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lane {
+    tracks: [Track; Activity::COUNT],
+    /// Partitions only: high watermark minus last stable offset.
+    pub(crate) lag: Option<Series>,
+    /// Partitions only: the last stable offset while it lags, and since when it has had that value.
+    held_at: Option<(u64, SimTime)>,
+}
+
+impl Lane {
+    pub(crate) fn runs(&self, activity: Activity) -> &[Run] {
+        self.tracks[activity as usize].runs()
+    }
+
+    pub(crate) fn count(&self, activity: Activity) -> u64 {
+        self.runs(activity).iter().map(|run| run.count).sum()
+    }
+
+    pub(crate) fn last(&self, activity: Activity) -> Option<SimTime> {
+        self.runs(activity).last().map(|run| run.to)
+    }
+
+    pub(crate) fn is(&self, state: Activity) -> bool {
+        self.tracks[state as usize].is_active()
+    }
+
+    fn record(&mut self, event: Activity, at: SimTime) {
+        self.tracks[event as usize].push(at, at);
+    }
+
+    fn set(&mut self, state: Activity, at: SimTime, active: bool) {
+        self.tracks[state as usize].set(at, active);
+    }
+
+    fn begin(&mut self, at: SimTime) {
+        if !self.is(Activity::Open) {
+            self.record(Activity::Begin, at);
+            self.set(Activity::Open, at, true);
+        }
+    }
+
+    /// Records an event after which no transaction is open.
+    fn end(&mut self, event: Activity, at: SimTime) {
+        self.record(event, at);
+        self.set(Activity::Open, at, false);
+    }
+
+    fn sample_offsets(&mut self, view: Option<&PartitionView>, now: SimTime, interval: SimSpan) {
+        let lag = view.map(|it| it.high_watermark.saturating_sub(it.last_stable_offset));
+        self.lag
+            .get_or_insert_with(|| Series::new(now, interval, LAG_BUCKETS_MAX))
+            .push(lag.map(|lag| lag as f64));
+        let held = view
+            .filter(|_| lag > Some(0))
+            .map(|it| it.last_stable_offset);
+        self.set(Activity::Idle, now, view.is_some());
+        self.set(Activity::Unstable, now, held.is_some());
+        if let Some((offset, since)) = self.held_at
+            && held == Some(offset)
+        {
+            self.set(Activity::Stalled, since, now.since(since) >= STALL);
+        } else {
+            self.set(Activity::Stalled, now, false);
+            self.held_at = held.map(|offset| (offset, now));
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TransactionHistory {
+    pub(crate) producers: BTreeMap<ProducerIndex, Lane>,
+    pub(crate) coordinators: BTreeMap<Arc<str>, Lane>,
+    pub(crate) partitions: BTreeMap<TopicPartition, Lane>,
+    /// The producer that initialized each transactional ID last, until it exits.
+    owners: BTreeMap<String, ProducerIndex>,
+}
+
+impl TransactionHistory {
+    pub(super) fn observe(&mut self, output: &Output, config: &Config) {
+        if !config.is_transactional() {
+            return;
+        }
+        // In time order, so that slicing does not decide which lanes fall under the limit.
+        let mut facts = output.facts.iter().peekable();
+        for flow in &output.flows {
+            if let Flow::Appended(batch) = flow {
+                while let Some(fact) = facts.next_if(|fact| fact.at <= batch.at) {
+                    self.observe_fact(fact, config);
+                }
+                self.observe_write(batch, config);
+            }
+        }
+        for fact in facts {
+            self.observe_fact(fact, config);
+        }
+    }
+
+    pub(super) fn sample(
+        &mut self,
+        now: SimTime,
+        producers: &[ProducerView],
+        partitions: &[PartitionView],
+        config: &Config,
+    ) {
+        for view in producers {
+            if let Some(lane) = self.producer(view.index, config) {
+                lane.set(Activity::Idle, now, view.state == ProcessState::Running);
+                lane.set(Activity::Paused, now, view.state == ProcessState::Paused);
+            }
+        }
+        for (name, lane) in &mut self.partitions {
+            let found = partitions.binary_search_by_key(name, PartitionView::name);
+            lane.sample_offsets(found.ok().map(|at| &partitions[at]), now, config.sample);
+        }
+    }
+
+    /// Whether lanes may be missing because of [`LANES_MAX`].
+    pub(crate) fn is_full(&self) -> bool {
+        [
+            self.producers.len(),
+            self.coordinators.len(),
+            self.partitions.len(),
+        ]
+        .contains(&LANES_MAX)
+    }
+
+    pub(super) fn bytes_copied(&self) -> usize {
+        let bytes = |lane: &Lane| {
+            let runs = lane.tracks.iter().map(|track| size_of_val(track.runs()));
+            let lag = lane.lag.as_ref().map_or(0, Series::bytes_copied);
+            size_of::<Lane>() + runs.sum::<usize>() + lag
+        };
+        let lanes = self.producers.values().chain(self.coordinators.values());
+        lanes.chain(self.partitions.values()).map(bytes).sum()
+    }
+
+    fn producer(&mut self, producer: ProducerIndex, config: &Config) -> Option<&mut Lane> {
+        transactional_id(config, producer)?;
+        lane(&mut self.producers, producer)
+    }
+
+    fn observe_write(&mut self, batch: &Appended, config: &Config) {
+        if transactional_id(config, batch.producer).is_some() {
+            let producer = lane(&mut self.producers, batch.producer);
+            let partition = lane(&mut self.partitions, batch.partition.name());
+            for lane in producer.into_iter().chain(partition) {
+                lane.record(Activity::Write, batch.at);
+            }
+        }
+    }
+
+    fn observe_fact(&mut self, stamped: &Stamped, config: &Config) -> Option<()> {
+        let at = stamped.at;
+        match &stamped.fact {
+            Fact::TransactionChanged {
+                transactional_id,
+                state,
+                ..
+            } => {
+                self.observe_state(transactional_id, *state, at);
+            }
+            Fact::MarkerWritten {
+                partition, result, ..
+            } => {
+                lane(&mut self.partitions, partition.name())?.record(outcome(*result), at);
+            }
+            Fact::ProducerIdAssigned { producer, .. } => {
+                let id = transactional_id(config, *producer)?;
+                let previous = self.owners.insert(id.to_owned(), *producer);
+                self.producer(*producer, config)?.end(Activity::Init, at);
+                let fenced = previous.filter(|previous| previous != producer)?;
+                self.producer(fenced, config)?.end(Activity::Fenced, at);
+            }
+            Fact::ApplicationExited { producer, .. } => {
+                self.producer(*producer, config)?.end(Activity::Exit, at);
+                self.owners.retain(|_, owner| owner != producer);
+            }
+            Fact::CallReturned {
+                producer,
+                call,
+                exception: None,
+            } => {
+                let lane = self.producer(*producer, config)?;
+                let script = &config.producers[producer.index()].script;
+                match script.get(*call as usize)?.call {
+                    Call::BeginTransaction => lane.begin(at),
+                    Call::CommitTransaction | Call::AbortTransaction | Call::Close(_) => {
+                        lane.set(Activity::Open, at, false);
+                    }
+                    _ => {}
+                }
+            }
+            fact => {
+                let (producer, class) = failure(fact)?;
+                let lane = self.producer(producer, config)?;
+                let is_fencing = class.is_java(ExceptionClass::ProducerFenced)
+                    || class == RdkafkaError::Fenced.into();
+                if is_fencing && lane.last(Activity::Fenced) < lane.last(Activity::Init) {
+                    lane.end(Activity::Fenced, at);
+                } else {
+                    lane.record(Activity::Error, at);
+                }
+            }
+        }
+        Some(())
+    }
+
+    fn observe_state(&mut self, id: &Arc<str>, state: TransactionState, at: SimTime) {
+        let owner = self.owners.get(&**id);
+        if let Some(lane) = owner.and_then(|owner| self.producers.get_mut(owner)) {
+            if state == TransactionState::Ongoing {
+                // A generated load does not report its beginTransaction() calls.
+                lane.begin(at);
+            } else if let Some(result) = state.prepared()
+                && lane.is(Activity::Open)
+            {
+                lane.end(outcome(result), at);
+            }
+        }
+        let Some(lane) = lane(&mut self.coordinators, Arc::clone(id)) else {
+            return;
+        };
+        match state {
+            TransactionState::Empty => lane.end(Activity::Init, at),
+            TransactionState::Ongoing => lane.begin(at),
+            TransactionState::PrepareCommit | TransactionState::PrepareAbort => {
+                lane.end(Activity::Prepare, at);
+            }
+            TransactionState::CompleteCommit => lane.end(Activity::Commit, at),
+            TransactionState::CompleteAbort => lane.end(Activity::Abort, at),
+        }
+        lane.set(Activity::Idle, at, true);
+        lane.set(Activity::Completing, at, state.prepared().is_some());
+    }
+}
+
+/// The lane of `key`, which is added if the limit allows.
+fn lane<K: Ord>(lanes: &mut BTreeMap<K, Lane>, key: K) -> Option<&mut Lane> {
+    if lanes.len() < LANES_MAX {
+        Some(lanes.entry(key).or_default())
+    } else {
+        lanes.get_mut(&key)
+    }
+}
+
+fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
+    config
+        .producers
+        .get(producer.index())?
+        .client
+        .transactional_id()
+}
+
+const fn outcome(result: TransactionResult) -> Activity {
+    match result {
+        TransactionResult::Commit => Activity::Commit,
+        TransactionResult::Abort => Activity::Abort,
+    }
+}
+
+fn failure(fact: &Fact) -> Option<(ProducerIndex, ErrorClass)> {
+    match fact {
+        Fact::CallReturned {
+            producer,
+            exception: Some(exception),
+            ..
+        }
+        | Fact::RecordRefused {
+            producer,
+            exception,
+            ..
+        }
+        | Fact::BatchFailed {
+            producer,
+            exception,
+            ..
+        }
+        | Fact::ClientFailed {
+            producer,
+            exception,
+        }
+        | Fact::TransactionFailed {
+            producer,
+            exception,
+        }
+        | Fact::TransactionCallFailed {
+            producer,
+            exception,
+            ..
+        } => Some((*producer, exception.class)),
+        _ => None,
+    }
+}

@@ -1,0 +1,41 @@
+//! Charts of the metrics that the `chart` command names.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use super::{Trend, WIDTH_MIN, draw_all, places};
+use crate::insight::metrics::MetricId;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+
+/// Draws one chart per metric. If not all fit, those with the highest peaks are shown.
+pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: &mut Buffer) {
+    let mut area = area.intersection(buffer.area);
+    let dim = scene.theme().styles.text.dim;
+    if area.width < WIDTH_MIN || area.height < 2 {
+        text::put(buffer, area, (0, 0), "too small for a chart", dim);
+        return;
+    }
+    let trend = |&metric: &MetricId| Trend {
+        name: metric.path(scene.config()),
+        metric,
+    };
+    let mut trends: Vec<_> = metrics.iter().map(trend).collect();
+    let wanted = u16::try_from(trends.len()).unwrap_or(u16::MAX);
+    if places(area, wanted).len() < trends.len() {
+        let peak = |trend: &Trend| {
+            trend
+                .series(scene)
+                .map_or(0.0, |it| it.total().max.max(0.0))
+        };
+        trends.sort_by(|a, b| peak(b).total_cmp(&peak(a)));
+        let whole = area;
+        area.height -= 1;
+        let hidden = trends.len().saturating_sub(places(area, wanted).len());
+        if hidden > 0 {
+            let note = format!("{hidden} more not shown; highest peaks first");
+            text::put(buffer, whole, (0, area.height), &note, dim);
+        }
+    }
+    draw_all(scene, &trends, true, &places(area, wanted), buffer);
+}

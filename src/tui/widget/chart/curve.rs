@@ -1,0 +1,114 @@
+//! Lines that carry their names and differ without colour.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::{Chart, Sample, Shape};
+use crate::tui::text;
+use crate::tui::theme::{Marker, Theme};
+use crate::tui::widget::raster::{DOTS_X, DOTS_Y, Raster};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Stroke {
+    Thin,
+    Thick,
+}
+
+impl Stroke {
+    /// Two cells of it, for a legend.
+    pub(crate) fn key(self, theme: &Theme) -> String {
+        let bits = if self == Self::Thin { 0x24 } else { 0x36 };
+        self.glyph(theme.marker, bits).to_string().repeat(2)
+    }
+
+    fn glyph(self, marker: Marker, bits: u8) -> char {
+        match (self, marker) {
+            (Self::Thin, Marker::Ascii) => '.',
+            (Self::Thick, Marker::Ascii) => '*',
+            (Self::Thin, Marker::Block | Marker::Dot) => '·',
+            _ => Shape::Line.glyph(marker, bits),
+        }
+    }
+}
+
+/// A line through the means of its samples.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Curve<'a> {
+    pub(crate) name: &'a str,
+    pub(crate) samples: &'a [Option<Sample>],
+    pub(crate) stroke: Stroke,
+    pub(crate) style: Style,
+}
+
+impl Chart<'_> {
+    /// Later curves give a shared cell its style; in braille it keeps the dots of all.
+    pub(super) fn draw_curves(&self, curves: &[Curve<'_>], plot: Rect, buffer: &mut Buffer) {
+        let mut all = Raster::new(plot.width, plot.height);
+        for curve in curves {
+            let dots = self.trace(curve, plot);
+            for at in plot.positions() {
+                let (x, y) = (usize::from(at.x - plot.x), usize::from(at.y - plot.y));
+                if dots.bits(x, y) != 0 {
+                    let bits = all.add_bits(x, y, dots.bits(x, y));
+                    let glyph = curve.stroke.glyph(self.theme.marker, bits);
+                    buffer[at].reset();
+                    buffer[at].set_char(glyph).set_style(curve.style);
+                }
+            }
+        }
+    }
+
+    fn trace(&self, curve: &Curve<'_>, plot: Rect) -> Raster {
+        let mut dots = Raster::new(plot.width, plot.height);
+        let is_doubled = curve.stroke == Stroke::Thick && self.theme.marker == Marker::Braille;
+        let mut previous = None;
+        for (column, sample) in curve.samples.iter().enumerate() {
+            let current = sample.map(|sample| self.row(sample.mean, dots.rows()));
+            if let Some(row) = current {
+                let from = previous.unwrap_or(row);
+                dots.set_run(column, row.min(from), row.max(from));
+                if is_doubled {
+                    dots.set(column, row.checked_sub(1).unwrap_or(1));
+                }
+            }
+            previous = current;
+        }
+        dots
+    }
+
+    /// Writes the name after the end of the curve, or else at the latest free place along it.
+    pub(super) fn label_curve(&self, curve: &Curve<'_>, plot: Rect, buffer: &mut Buffer) {
+        let (glyphs, width) = (self.theme.glyphs, text::width(curve.name));
+        let rows = usize::from(plot.height) * DOTS_Y;
+        let points = curve
+            .samples
+            .iter()
+            .enumerate()
+            .rev()
+            .filter_map(|(column, sample)| {
+                let y = (rows - 1 - self.row(sample.as_ref()?.mean, rows)) / DOTS_Y;
+                Some(((column / DOTS_X) as u16, y as u16))
+            });
+        let after = points
+            .clone()
+            .take(1)
+            .flat_map(|(x, y)| [(x + 2, y), (x + 2, y.saturating_sub(1))]);
+        let along = points.flat_map(|(x, y)| {
+            [y.saturating_sub(1), y + 1].map(|y| (x.saturating_sub(width / 2), y))
+        });
+        let is_free = |&(x, y): &(u16, u16)| {
+            let background = [" ", glyphs.threshold, glyphs.fault_line];
+            let mut padded = x.saturating_sub(1)..(x + width + 1).min(plot.width);
+            x + width <= plot.width
+                && y < plot.height
+                && padded.all(|x| background.contains(&buffer[(plot.x + x, plot.y + y)].symbol()))
+        };
+        if let Some((x, y)) = after.chain(along).find(is_free) {
+            for x in x.saturating_sub(1)..(x + width + 1).min(plot.width) {
+                buffer[(plot.x + x, plot.y + y)].reset();
+            }
+            text::put(buffer, plot, (x, y), curve.name, curve.style);
+        }
+    }
+}
