@@ -48,6 +48,8 @@ pub fn command() -> clap::Command {
     Cli::command()
         .subcommand(metrics)
         .mut_subcommand("keys", |keys| keys.arg(input_format))
+        .mut_subcommand("shot", |it| it.mut_arg("at", shot::accept_key))
+        .mut_subcommand("record", |it| it.arg(record::auto()))
         .mut_subcommand("swarm", |swarm| {
             let summary = swarm.get_after_help().cloned().unwrap_or_default();
             swarm.after_long_help(format!("{summary}\n\n{}", exemptions_help()))
@@ -99,7 +101,7 @@ pub enum Action {
     },
     /// Rehearse an incident: respond to a page, then read the debrief.
     Rehearse(RehearseArgs),
-    /// Render a run as an asciinema recording.
+    /// Render a run as an asciinema recording or a GIF.
     Record(RecordArgs),
     /// Save a dashboard screenshot as SVG, ANSI or text.
     Shot(ShotArgs),

@@ -12,6 +12,7 @@
 //! - Nobody can look into the future: a command after going back drops the journal behind it.
 
 mod known;
+mod narration;
 pub mod pair;
 mod rehearse;
 mod rewind;
@@ -31,6 +32,7 @@ use crate::insight::metrics::metric::Metric;
 use crate::insight::metrics::sampler;
 use crate::insight::metrics::sampler::TooManySeries;
 use crate::rehearsal::Rehearsal;
+use crate::rehearsal::narration::Narrator;
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::continued::TypedAction;
 use crate::scenario::{Loaded, Scenario};
@@ -78,6 +80,7 @@ pub struct Session {
     insight: Insight,
     /// Where the scenario is one.
     rehearsal: Option<Rehearsal>,
+    narrator: Narrator,
     /// What the person did, looks too.
     deeds: Vec<Deed>,
     /// Every action that was typed.
@@ -122,6 +125,7 @@ impl Session {
             names: Names::of(&config),
             names_version: 0,
             simulation: Simulation::from_setup(&scenario.setup),
+            narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
             rehearsal,
             deeds: Vec::new(),
@@ -282,6 +286,7 @@ impl Session {
         if !self.is_finished {
             self.is_finished = true;
             self.insight.finish(&self.simulation);
+            self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.finish(&self.deeds, self.simulation.now());
             }
@@ -480,6 +485,10 @@ impl Session {
                 rehearsal.observe_event(Event::Occurrence(occurrence));
             }
         }
+        let facts = self.output.facts.iter().map(|it| Event::Fact(&it.fact));
+        let occurrences = self.simulation.occurrences().iter();
+        let events = facts.chain(occurrences.map(|(_, it)| Event::Occurrence(it)));
+        self.narrator.observe(&events, self.simulation.config());
         if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();
         }
@@ -492,6 +501,11 @@ impl Session {
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.sample(&self.insight, &self.deeds, &self.simulation);
             }
+            self.narrator.sample(
+                &self.insight,
+                self.rehearsal.as_ref(),
+                self.simulation.now(),
+            );
             let sample = self.simulation.config().sample;
             self.next_sample += sample.max(crate::sim::time::SimSpan::from_nanos(1));
             self.keep_snapshot();

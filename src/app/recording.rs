@@ -1,21 +1,24 @@
-//! `kdrill record`: a run on a screen as an asciinema recording, made without a terminal and
-//! without waiting.
+//! `kdrill record`: renders a run as an asciinema recording or a GIF, without a terminal.
 //!
 //! Invariants: frames come from simulated time and a fixed frame rate, so that the same request
 //! gives the same bytes on every machine; only cells that changed are written, except after a
 //! marker, where players may jump to; the file is written whole or not at all.
 
+mod animation;
+mod auto;
 mod cast;
 mod director;
 mod journal;
 mod screen;
 mod script;
 
+use std::io::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::app::screenshot::Background;
+use crate::os::output::WriteError;
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
@@ -27,9 +30,11 @@ use crate::tui::settings::Settings;
 pub use cast::Asciicast;
 pub use script::{Script, ScriptProblem};
 
+use animation::Animation;
 use cast::Cast;
 use director::{Director, Take};
 use journal::Journal;
+use screen::Shown;
 
 /// Frames of a recording at most: two hours and a half at 15 a second.
 const FRAMES_MAX: u64 = 135_000;
@@ -65,8 +70,23 @@ pub struct Request {
     pub output: Option<PathBuf>,
 }
 
-/// Records.
+/// The extension point for [`Request`], which is exhaustive.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Choose speeds and pauses automatically, instead of the request's speed and script.
+    pub is_auto: bool,
+    /// Never lower the frame rate of a GIF to limit its size.
+    pub keeps_fps: bool,
+}
+
+/// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
 pub fn run(request: &Request) -> Exit {
+    run_with(request, &Options::default())
+}
+
+/// [`run`] with further options.
+pub fn run_with(request: &Request, options: &Options) -> Exit {
     let interrupted = Arc::new(AtomicBool::new(false));
     // Without a handler Ctrl+C still ends the process, only less gracefully.
     let _registered =
@@ -85,10 +105,19 @@ pub fn run(request: &Request) -> Exit {
         Ok(destination) => destination,
         Err(exit) => return exit,
     };
-    let Some(cast) = record(scenario, journal, request, &interrupted) else {
+    let Some(bytes) = record(scenario, journal, request, options, &interrupted) else {
         return Exit::Interrupted;
     };
-    match destination.write(&cast) {
+    let mut stream = destination.stream();
+    let written = stream.write_all(&bytes).and_then(|()| stream.flush());
+    let written = written.map_err(|cause| WriteError {
+        destination: request
+            .output
+            .as_ref()
+            .map_or("standard output".to_owned(), |it| it.display().to_string()),
+        cause,
+    });
+    match written.and_then(|()| stream.commit()) {
         Ok(()) => Exit::Held,
         Err(error) => {
             print_error(&format!("error: {error}"));
@@ -113,43 +142,70 @@ fn load(request: &Request) -> Result<(Loaded, Journal), String> {
     Ok(loaded)
 }
 
-/// The recording; nothing when somebody pressed Ctrl+C.
+/// The contents of the file, or `None` if interrupted.
 fn record(
     scenario: Loaded,
     journal: Journal,
     request: &Request,
+    options: &Options,
     interrupted: &AtomicBool,
-) -> Option<String> {
-    let mut cast = Cast::new(
-        request.format,
-        request.size,
-        &scenario.title,
-        Background::wanted_by(request.settings.theme),
-    );
+) -> Option<Vec<u8>> {
+    let title = scenario.title.clone();
+    let background = Background::wanted_by(request.settings.theme);
     let session = Session::open(scenario, Memory::Snapshots);
     let mut director = Director::new(session, journal, request);
-    for frame in 0..FRAMES_MAX {
-        if interrupted.load(Ordering::Relaxed) {
-            return None;
-        }
-        let at_micros = frame * 1_000_000 / u64::from(request.fps);
-        let take = director.shoot(at_micros);
+    if options.is_auto {
+        director.automate(request.fps, interrupted)?;
+    }
+    let extension = request.output.as_ref().and_then(|path| path.extension());
+    if extension.is_some_and(|it| it.eq_ignore_ascii_case("gif")) {
+        let mut animation =
+            Animation::new(request.size, request.fps, background.unwrap_or_default());
+        each_frame(director, request.fps, interrupted, |_, _, shown| {
+            if let Some((frame, cursor)) = shown.frame() {
+                animation.push(frame, cursor);
+            }
+        })?;
+        return animation.finish(options.keeps_fps, interrupted);
+    }
+    let mut cast = Cast::new(request.format, request.size, &title, background);
+    each_frame(director, request.fps, interrupted, |at_micros, take, _| {
         for marker in &take.markers {
             cast.marker(at_micros, marker);
         }
         cast.output(at_micros, &take.bytes);
-        if let Take { is_last: true, .. } = take {
+        if take.is_last {
+            // Restores the player's cursor, in place of the footer.
+            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
+            cast.output(at_micros + TAIL_MICROS, &leave);
+        }
+    })?;
+    Some(cast.finish().into_bytes())
+}
+
+/// Passes each frame to `write`, with its time in microseconds. `None` if interrupted.
+fn each_frame(
+    mut director: Director,
+    fps: u32,
+    interrupted: &AtomicBool,
+    mut write: impl FnMut(u64, &Take, &Shown),
+) -> Option<()> {
+    for frame in 0..FRAMES_MAX {
+        if interrupted.load(Ordering::Relaxed) {
+            return None;
+        }
+        let at_micros = frame * 1_000_000 / u64::from(fps);
+        let take = director.shoot(at_micros);
+        write(at_micros, &take, &director.shown);
+        if take.is_last {
             if let Some(why) = director.left_over() {
                 print_error(&format!("note: {why}"));
             }
-            // Whoever plays it in a terminal gets the cursor back, in place of the footer.
-            let leave = format!("\x1b[{};1H\x1b[K\x1b[?25h", request.size.1);
-            cast.output(at_micros + TAIL_MICROS, &leave);
-            return Some(cast.finish());
+            return Some(());
         }
     }
     print_error("note: the recording was truncated at its maximum length");
-    Some(cast.finish())
+    Some(())
 }
 
 /// A moment of the run.

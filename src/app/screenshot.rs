@@ -4,6 +4,9 @@
 //! or environment.
 
 pub mod ansi;
+mod glyph;
+mod palette;
+pub(crate) mod raster;
 mod svg;
 
 use std::path::PathBuf;
@@ -24,7 +27,7 @@ use crate::tui::pane::Pane;
 use crate::tui::settings::Settings;
 use crate::tui::text::{self, cells};
 
-pub use svg::Background;
+pub use palette::Background;
 
 /// What a still is written as.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +63,66 @@ pub struct Request {
 
 /// Runs the scenario up to the moment and writes the frame.
 pub fn run(request: &Request) -> Exit {
+    write(request, |scenario| Ok(Still::of(scenario, request)))
+}
+
+/// Like [`run`], at the scenario's key moment instead of [`Request::at`].
+pub fn run_at_key(request: &Request) -> Exit {
+    write(request, |scenario| {
+        let mut run = start(scenario, request);
+        go_to_key(&mut run)?;
+        Ok(Still::draw(run, request))
+    })
+}
+
+/// Advances to the key caption or, in a rehearsal without one, to the first page.
+fn go_to_key(run: &mut Run) -> Result<(), &'static str> {
+    let has_key = run.session.narration().iter().any(|it| it.is_key);
+    if !has_key && run.session.rehearsal().is_none() {
+        return Err("the scenario has no [[narration]] with `key = true`");
+    }
+    loop {
+        let session = &run.session;
+        if let Some((_, key)) = session.captions().find(|(_, it)| it.is_key) {
+            // Another caption may have fired at the same sample.
+            if session.caption() != Some(key) {
+                run.model.caption = Some(key.say.clone());
+            }
+            return Ok(());
+        }
+        if !has_key && session.rehearsal().is_some_and(|it| !it.pages().is_empty()) {
+            return Ok(());
+        }
+        if session.end() <= session.now() {
+            return Err("the key moment does not occur in this run");
+        }
+        run.go_to(session.now() + session.scenario().config.sample);
+    }
+}
+
+fn start(scenario: Loaded, request: &Request) -> Run {
+    let session = Session::open(scenario, Memory::Snapshots);
+    let mut run = Run::new(
+        session,
+        request.settings.clone(),
+        Speed::REAL,
+        Origin::CommandLine,
+    );
+    lay_out(&mut run, request);
+    run
+}
+
+fn lay_out(run: &mut Run, request: &Request) -> Rect {
+    if let Some(pane) = request.pane {
+        run.model.focus = pane;
+        run.model.detail = Detail::Expanded;
+    }
+    let area = Rect::new(0, 0, request.size.0, request.size.1);
+    run.measure(area);
+    area
+}
+
+fn write(request: &Request, take: impl FnOnce(Loaded) -> Result<Still, &'static str>) -> Exit {
     let scenario = match select::open_one(&request.scenario, &request.overrides) {
         Ok(scenario) => scenario,
         Err(problem) => {
@@ -71,7 +134,13 @@ pub fn run(request: &Request) -> Exit {
         Ok(destination) => destination,
         Err(exit) => return exit,
     };
-    let still = Still::of(scenario, request);
+    let still = match take(scenario) {
+        Ok(still) => still,
+        Err(problem) => {
+            print_error(&format!("error: {problem}\n\ngive --at a time instead"));
+            return Exit::Usage;
+        }
+    };
     match destination.write(&still.render(request.format)) {
         Ok(()) => Exit::Held,
         Err(error) => {
@@ -97,24 +166,18 @@ impl Still {
     }
 
     fn of(scenario: Loaded, request: &Request) -> Self {
-        let name = scenario.name.clone();
-        let session = Session::open(scenario, Memory::Snapshots);
-        let mut run = Run::new(
-            session,
-            request.settings.clone(),
-            Speed::REAL,
-            Origin::CommandLine,
+        let mut run = start(scenario, request);
+        run.go_to(
+            request
+                .at
+                .map_or(run.session.end(), |at| SimTime::ZERO + at),
         );
-        if let Some(pane) = request.pane {
-            run.model.focus = pane;
-            run.model.detail = Detail::Expanded;
-        }
-        let area = Rect::new(0, 0, request.size.0, request.size.1);
-        run.measure(area);
-        let end = run.session.end();
-        let at = request.at.map_or(end, |at| (SimTime::ZERO + at).min(end));
-        run.go_to(at);
-        run.measure(area);
+        Self::draw(run, request)
+    }
+
+    fn draw(mut run: Run, request: &Request) -> Self {
+        let area = lay_out(&mut run, request);
+        let (name, at) = (&run.session.scenario().name, run.session.now());
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);
         let title = format!("kdrill: {name} at {at}");

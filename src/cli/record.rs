@@ -19,6 +19,7 @@ use super::shot::size;
  say \"The pool is full.\"     a caption\n  \
  wait 2s                     seconds of the recording\n\n\
  Examples:\n  \
+ kdrill record zombie --auto -o zombie.gif\n  \
  kdrill record full-buffer --speed 4 -o full-buffer.cast\n  \
  kdrill record dead-leader --from 60s --to 140s --keys demo.keys -o demo.cast\n  \
  kdrill record hot-key --asciicast v3 --size 80x24 -o hot-key.cast")]
@@ -29,7 +30,7 @@ pub struct RecordArgs {
     /// Terminal size in columns and rows.
     #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
     pub size: (u16, u16),
-    /// Frames per second.
+    /// Frames per second. Unless this is given, a GIF may use fewer to limit its size.
     #[arg(long, value_name = "N", default_value_t = 15,
           value_parser = clap::value_parser!(u32).range(5..=60))]
     pub fps: u32,
@@ -60,9 +61,19 @@ pub struct RecordArgs {
     /// Asciicast format version.
     #[arg(long, value_name = "VERSION", value_enum, default_value_t)]
     pub asciicast: AsciicastName,
-    /// Write the output to FILE atomically.
+    /// Write the output to FILE atomically; a name ending in .gif selects an animated GIF.
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+}
+
+/// `--auto`, which [`RecordArgs`] cannot hold.
+pub(super) fn auto() -> clap::Arg {
+    clap::Arg::new("auto")
+        .long("auto")
+        .action(clap::ArgAction::SetTrue)
+        .display_order(0)
+        .conflicts_with_all(["speed", "keys", "follow_journal", "presenter"])
+        .help("Make a 30 to 90 s demo: pause at captions and speed through quiet stretches")
 }
 
 /// A version of asciinema's file format.

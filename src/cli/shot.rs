@@ -19,6 +19,7 @@ const CELLS_MAX: u16 = 1_000;
     after_help = "The file extension selects the format: .svg, .ansi or .txt.\n\n\
      Examples:\n  \
      kdrill shot full-buffer --at 61s -o full-buffer.svg\n  \
+     kdrill shot zombie --at key\n  \
      kdrill shot hot-key --pane load --size 80x24\n  \
      kdrill shot dead-leader --at 130s --theme light -o dead-leader.svg\n  \
      kdrill shot two-clients --format ansi | less -R"
@@ -76,6 +77,18 @@ pub enum StillFormatName {
     Ansi,
     /// SVG image.
     Svg,
+}
+
+/// Lets `--at` take `key`. [`ShotArgs::at`] cannot hold it, so callers check the raw value.
+pub(super) fn accept_key(at: clap::Arg) -> clap::Arg {
+    at.help(
+        "Simulated time, such as 61s, or `key` for the scenario's key moment; the end of the \
+         run by default",
+    )
+    .value_parser(|text: &str| match text {
+        "key" => Ok(SimSpan::ZERO),
+        time => super::duration(time),
+    })
 }
 
 /// `120x36`.

@@ -11,6 +11,7 @@
 //! - A verdict never changes once it is spoken.
 
 pub mod debrief;
+pub mod narration;
 pub mod plan;
 pub mod score;
 pub mod script;

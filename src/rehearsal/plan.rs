@@ -86,6 +86,8 @@ pub(crate) enum Predicate {
     },
     Event(EventCheck, Options),
     Alert(usize),
+    /// The warning of this name is active for any subject.
+    Warning(&'static str),
 }
 
 /// The conditions of a plan that [`Condition`] cannot express. In the plan, each is represented by
@@ -118,6 +120,7 @@ impl Predicates {
                 (*options == Options::default()).then(|| Condition::Event(check.clone()))
             }
             Predicate::Alert(index) => Some(Condition::Alert(index)),
+            Predicate::Warning(_) => None,
         };
         released.unwrap_or_else(|| {
             let key = usize::MAX - self.0.len();

@@ -9,6 +9,7 @@ use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::expect::judge;
 use crate::insight::expect::spec::Across;
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::sampler::Watched;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
@@ -42,6 +43,23 @@ struct Track {
 impl Watch {
     /// Starts sampling the metrics that the condition needs.
     pub(super) fn new(predicate: Predicate, insight: &mut Insight, config: &Config) -> Self {
+        Self::with(predicate, config, |metrics| insight.watch(metrics))
+    }
+
+    /// Like [`Watch::new`], but adds no series to reports.
+    pub(super) fn unreported(predicate: Predicate, insight: &mut Insight, config: &Config) -> Self {
+        Self::with(predicate, config, |metrics| match *metrics {
+            // The sampler keeps a series only for a list of one metric.
+            [only] => insight.watch(&[only, only]).split_off(1),
+            _ => insight.watch(metrics),
+        })
+    }
+
+    fn with(
+        predicate: Predicate,
+        config: &Config,
+        watch: impl FnOnce(&[MetricId]) -> Vec<Watched>,
+    ) -> Self {
         let (mut tracks, mut lookback) = (Vec::new(), 0);
         if let Predicate::Metric {
             metrics,
@@ -50,7 +68,7 @@ impl Watch {
             ..
         } = &predicate
         {
-            tracks.extend(across.groups(&insight.watch(metrics)).map(|group| Track {
+            tracks.extend(across.groups(&watch(metrics)).map(|group| Track {
                 metrics: group.to_vec(),
                 ..Track::default()
             }));
@@ -101,6 +119,7 @@ impl Watch {
                 self.seen = Some(self.events as f64);
                 (check.at_least..=check.at_most.unwrap_or(u64::MAX)).contains(&self.events)
             }
+            Predicate::Warning(name) => insight.warnings().active().any(|it| it.name == *name),
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
         self.since = holds.then(|| self.since.unwrap_or(now));

@@ -1,13 +1,15 @@
 //! The extension point for [`Scenario`], which is exhaustive and never gains a field.
 
 use std::ops::Deref;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::insight::expect::spec::Spec;
+use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::Predicates;
 use crate::sim::extension::Setup;
 
+use super::view::View;
 use super::{Note, Scenario, open};
 
 /// Marks a [`Scenario`] that lacks part of its file.
@@ -25,6 +27,8 @@ pub struct Loaded {
     pub(crate) specs: Arc<[Spec]>,
     /// Completes `scenario.plan`.
     pub(crate) predicates: Predicates,
+    pub(crate) view: View,
+    pub(crate) narration: Arc<[Caption]>,
     pub(super) files: Vec<PathBuf>,
 }
 
@@ -39,7 +43,7 @@ impl Loaded {
         &self.files
     }
 
-    /// The released shape, with a note if that loses anything.
+    /// The released shape, with a note if that loses anything but the view and narration.
     pub(crate) fn into_scenario(self) -> Scenario {
         let mut scenario = Arc::unwrap_or_clone(self.scenario);
         if self.setup != Setup::from(Arc::clone(&scenario.config))
@@ -57,12 +61,19 @@ impl Loaded {
 
     /// Undoes [`Loaded::into_scenario`] for a value that came through a released callback.
     pub(crate) fn restore(scenario: Scenario) -> Self {
-        if scenario.notes.iter().any(|note| note.text == INCOMPLETE)
-            && let Ok(loaded) = open(scenario.origin.source.clone(), &scenario.origin.overrides)
-        {
-            return loaded;
+        // A pipe cannot be read twice.
+        let reopened = (scenario.path.as_deref().is_none_or(Path::is_file))
+            .then(|| open(scenario.origin.source.clone(), &scenario.origin.overrides));
+        match reopened {
+            Some(Ok(loaded)) if scenario.notes.iter().any(|note| note.text == INCOMPLETE) => loaded,
+            // The callback may have changed the scenario after loading it.
+            Some(Ok(loaded)) if loaded.config == scenario.config => Self {
+                view: loaded.view,
+                narration: loaded.narration,
+                ..Arc::new(scenario).into()
+            },
+            _ => Arc::new(scenario).into(),
         }
-        Arc::new(scenario).into()
     }
 }
 
@@ -72,6 +83,8 @@ impl From<Arc<Scenario>> for Loaded {
             setup: Arc::clone(&scenario.config).into(),
             specs: Spec::all(&scenario.expectations),
             predicates: Predicates::default(),
+            view: View::default(),
+            narration: Arc::default(),
             files: scenario.path.iter().cloned().collect(),
             scenario,
         }

@@ -30,6 +30,7 @@ mod sources;
 mod tests;
 mod tree;
 mod vary;
+pub mod view;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -189,6 +190,8 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
         setup: lowered.setup,
         specs: lowered.expectations.into(),
         predicates: lowered.predicates,
+        view: lowered.view,
+        narration: lowered.narration.into(),
         files: sources.files(),
     })
 }

@@ -31,6 +31,7 @@ impl Session {
         };
         self.simulation = snapshot.simulation.clone();
         self.rehearsal.clone_from(&snapshot.rehearsal);
+        self.narrator.clone_from(&snapshot.narrator);
         let marks = std::mem::replace(&mut self.insight, snapshot.insight.clone());
         self.given = snapshot.given;
         self.next_sample = snapshot.next_sample;

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use crate::insight::Insight;
 use crate::rehearsal::Rehearsal;
+use crate::rehearsal::narration::Narrator;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -60,6 +61,7 @@ pub(super) struct Snapshot {
     pub(super) simulation: Simulation,
     pub(super) insight: Insight,
     pub(super) rehearsal: Option<Rehearsal>,
+    pub(super) narrator: Narrator,
     /// Commands that the engine had by then.
     pub(super) given: usize,
     pub(super) next_sample: SimTime,
@@ -191,6 +193,7 @@ impl Session {
             simulation: self.simulation.clone(),
             insight: self.insight.clone(),
             rehearsal: self.rehearsal.clone(),
+            narrator: self.narrator.clone(),
             given: self.given,
             next_sample: self.next_sample,
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::insight::events::message::sentence;
 use crate::insight::expect::judge::Outcome;
+use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{AlertRule, StepRule};
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -87,6 +88,14 @@ pub fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
     })
 }
 
+/// The text of the first caption or cue after `from` that a presenter pauses at.
+pub(crate) fn pause_text(scene: &Scene<'_>, from: SimTime) -> Option<String> {
+    let caption = scene.session.captions().find(|(at, _)| from < *at);
+    caption
+        .map(|(_, caption)| caption.say.clone())
+        .or_else(|| pause_after(scene, from).map(|cue| cue.words(scene)))
+}
+
 fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     let mut cues = Vec::new();
     let mut add = |at: Option<SimTime>, what, id| cues.extend(at.map(|at| Cue { at, what, id }));
@@ -116,9 +125,16 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
 #[derive(Debug, Default)]
 pub struct News {
     told: BTreeSet<Id>,
+    captions: usize,
 }
 
 impl News {
+    /// The captions since the last call.
+    pub(crate) fn take_captions<'a>(&mut self, scene: &Scene<'a>) -> Vec<(SimTime, &'a Caption)> {
+        let seen = std::mem::replace(&mut self.captions, scene.session.captions().count());
+        scene.session.captions().skip(seen).collect()
+    }
+
     /// The cues since the last call.
     pub fn take<'a>(&mut self, scene: &Scene<'a>) -> Vec<Cue<'a>> {
         let mut cues = all(scene);

@@ -16,8 +16,42 @@ pub use list::draw;
 
 /// Scenarios that a page key goes over.
 const PAGE: usize = 10;
-/// Where a newcomer begins.
-const FIRST: &str = "full-buffer";
+/// The scenarios to start with, in order, and their subjects.
+const PATH: [(&str, &str); 5] = [
+    ("full-buffer", "Buffers"),
+    ("hot-key", "Partitions"),
+    ("acks-1-loss", "Delivery"),
+    ("zombie", "Transactions"),
+    ("tour", "All four"),
+];
+
+/// The parts of the list, in order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Section {
+    /// With an index into [`PATH`].
+    Path(usize),
+    Rehearsals(Option<Level>),
+    Library,
+}
+
+impl Section {
+    fn of(entry: &Entry) -> Self {
+        match PATH.iter().position(|(name, _)| *name == entry.name) {
+            Some(index) => Self::Path(index),
+            None if entry.category == "incidents" => Self::Rehearsals(entry.level),
+            None => Self::Library,
+        }
+    }
+}
+
+/// The heading that an entry is listed under.
+fn heading(entry: &Entry) -> &str {
+    match Section::of(entry) {
+        Section::Path(_) => "start here",
+        Section::Rehearsals(_) => "on-call rehearsals",
+        Section::Library => &entry.category,
+    }
+}
 
 /// The state of the list.
 #[derive(Clone, Debug)]
@@ -53,9 +87,7 @@ pub enum Choice {
 impl Picker {
     /// The list over the whole library.
     pub fn new(theme: Theme) -> Self {
-        let mut picker = Self::over(library::list(), theme);
-        picker.select(FIRST);
-        picker
+        Self::over(library::list(), theme)
     }
 
     /// The list over these scenarios.
@@ -94,7 +126,7 @@ impl Picker {
         keymap::lookup(Context::Picker, None, key)
     }
 
-    /// Scenarios that contain every word that was typed.
+    /// Scenarios that contain every word that was typed, in display order.
     pub fn matching(&self) -> Vec<&Entry> {
         let contains = |entry: &&Entry| {
             let level = entry.level.map_or("", Level::word);
@@ -102,6 +134,7 @@ impl Picker {
                 &[
                     &entry.name,
                     &entry.category,
+                    heading(entry),
                     &entry.title,
                     &entry.question,
                     level,
@@ -109,7 +142,15 @@ impl Picker {
                 .join(" "),
             )
         };
-        self.entries.iter().filter(contains).collect()
+        let mut matching: Vec<_> = self.entries.iter().filter(contains).collect();
+        matching.sort_by_key(|entry| Section::of(entry));
+        matching
+    }
+
+    /// Selects the scenario that the filter names, or else the first match.
+    fn select_best(&mut self) {
+        self.selected = 0;
+        self.select(self.filter.text().trim());
     }
 
     fn selected(&self) -> Option<&Entry> {
@@ -157,10 +198,10 @@ fn take(picker: &mut Picker, msg: Msg) -> Choice {
             picker.filter.take();
             picker.selected = 0;
         }
-        Msg::Edit(edit) if picker.filter.apply(edit) => picker.selected = 0,
+        Msg::Edit(edit) if picker.filter.apply(edit) => picker.select_best(),
         Msg::Paste(text) => {
             picker.filter.paste(&text);
-            picker.selected = 0;
+            picker.select_best();
         }
         Msg::Scroll(by) => picker.scroll(by),
         _ => {}

@@ -189,9 +189,12 @@ impl Teller<'_> {
                 for msg in [Msg::OpenPrompt, Msg::Paste(line.to_owned()), Msg::Accept] {
                     self.apply(msg);
                 }
-                // What was jumped over is not told.
+                // Of what was skipped, only the current caption is printed.
                 if self.run.session.now() != before {
                     self.changes.take(&self.run.scene());
+                    if let Some((at, caption)) = self.run.session.captions().next_back() {
+                        writeln!(self.out, "{at} caption: {}", text::visible(&caption.say))?;
+                    }
                 }
             }
         }

@@ -1,6 +1,7 @@
 //! Frame by frame: time passes, the script's keys are pressed, the screen is drawn.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -10,20 +11,26 @@ use ratatui::layout::Rect;
 use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
-use super::{Request, moment};
+use super::{Request, auto, moment};
 
 use crate::scenario::Scenario;
 use crate::session::Session;
+use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue::News;
 use crate::tui::keymap::Context;
 use crate::tui::model::{Layer, Origin, Sheet};
 use crate::tui::msg::{Effect, Life, Msg};
+use crate::tui::pace::{Motion, Pace};
+use crate::tui::scene::Scene;
+use crate::tui::settings::Switch;
 use crate::tui::text;
 use crate::tui::{Load, Patience, Run};
 
 /// How long viewers get to read what a presenter pauses at, or what a tool printed.
 const READING: SimSpan = SimSpan::from_seconds(2);
+/// Events of a dry run between two checks for Ctrl+C.
+const EVENTS_SLICE: u64 = 100_000;
 /// How long a command stands at the prompt before it is given.
 const BEFORE_ENTER: SimSpan = SimSpan::from_millis(600);
 
@@ -66,7 +73,7 @@ pub(super) struct Director {
     run: Run,
     load: Load,
     area: Rect,
-    shown: Shown,
+    pub(super) shown: Shown,
     script: Track,
     /// What the director does unasked: typing the journal, going on from a mark. Simulated time and
     /// the script wait for it.
@@ -110,6 +117,9 @@ impl Director {
         }
         let mut news = News::default();
         news.take(&run.scene());
+        if SimSpan::ZERO < request.from {
+            news.take_captions(&run.scene());
+        }
         Self {
             journal,
             news,
@@ -126,6 +136,23 @@ impl Director {
             to: request.to.map_or(end, moment).min(end),
             has_left: false,
         }
+    }
+
+    /// Replaces the script with one that is paced by a dry run. `None` if interrupted.
+    pub(super) fn automate(&mut self, fps: u32, interrupted: &AtomicBool) -> Option<()> {
+        let mut dry = self.run.session.clone();
+        while dry.advance_to(self.to, EVENTS_SLICE).progress == Progress::BudgetSpent {
+            if interrupted.load(Ordering::Relaxed) {
+                return None;
+            }
+        }
+        let scene = Scene::new(&self.run.model, &dry);
+        self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
+        // The script has its own pauses.
+        self.run
+            .model
+            .change(|settings| settings.presenter = Switch::Off);
+        Some(())
     }
 
     /// The frame of this moment of the recording.
@@ -240,6 +267,10 @@ impl Director {
                 Some(Action::Press(key)) => self.press(&key),
                 Some(Action::Tell(msg)) => self.tell(msg),
                 Some(Action::Say(words)) => self.run.model.caption = Some(words),
+                Some(Action::Pause) => self.run.model.pace.motion = Motion::Paused,
+                Some(Action::Play(speed)) => {
+                    self.run.model.pace = Pace::new(Motion::Running, speed)
+                }
                 Some(Action::Read) if self.run.model.layer != Layer::None => {
                     track.actions.push_front(Action::Tell(Msg::Close));
                     track.actions.push_front(Action::Wait(READING));
@@ -252,10 +283,11 @@ impl Director {
     /// What happened since the last frame and is worth a place to jump to.
     fn markers(&mut self) -> Vec<String> {
         let scene = self.run.scene();
-        self.news
-            .take(&scene)
-            .iter()
-            .map(|cue| text::visible(&cue.words(&scene)).into_owned())
+        let (cues, captions) = (self.news.take(&scene), self.news.take_captions(&scene));
+        cues.iter()
+            .map(|cue| cue.words(&scene))
+            .chain(captions.iter().map(|(_, caption)| caption.say.clone()))
+            .map(|label| text::visible(&label).into_owned())
             .collect()
     }
 

@@ -42,6 +42,11 @@ impl Shown {
         bytes
     }
 
+    /// The last frame and its cursor.
+    pub(super) fn frame(&self) -> Option<(&Buffer, Option<Position>)> {
+        Some((self.frame.as_ref()?, self.cursor))
+    }
+
     /// The next frame is written whole, as for somebody who sees nothing yet.
     pub(super) fn forget(&mut self) {
         *self = Self::default();

@@ -21,6 +21,7 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 use crate::tui::key::Key;
 use crate::tui::msg::Msg;
+use crate::tui::pace::Speed;
 
 /// One thing that is done.
 #[derive(Clone, Debug, PartialEq)]
@@ -39,6 +40,10 @@ pub(super) enum Action {
     Tell(Msg),
     /// Let what lies on top be read, if anything does, and close it.
     Read,
+    /// Stop the simulated clock.
+    Pause,
+    /// Run at this speed.
+    Play(Speed),
 }
 
 /// Actions in their order.

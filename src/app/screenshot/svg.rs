@@ -3,19 +3,16 @@
 //! Text is stretched to its columns, so that it lines up in any monospaced font; everything that a
 //! font would join badly is drawn (see `glyph`).
 
-mod glyph;
-mod palette;
 mod pen;
 
 use std::fmt::Write;
 
-use ratatui::buffer::{Buffer, Cell};
+use ratatui::buffer::Buffer;
 use ratatui::style::Modifier;
 
-pub use palette::Background;
-
 use super::cells;
-use glyph::Shape;
+use super::glyph::Shape;
+use super::palette::{Background, Ink, Look};
 use pen::Pen;
 
 /// A cell in tenths of a pixel, for text of 14 pixels.
@@ -26,15 +23,6 @@ const FONT_SIZE: u32 = 140;
 const BASELINE: u32 = 128;
 /// Around the frame.
 const MARGIN: u32 = 100;
-/// How strong dimmed text is, in percent.
-const DIM_PERCENT: u8 = 62;
-
-/// Colour and strength.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Ink {
-    color: (u8, u8, u8),
-    percent: u8,
-}
 
 impl Ink {
     /// As attributes, for a fill or a stroke.
@@ -44,39 +32,6 @@ impl Ink {
         match self.percent {
             100 => color,
             percent => format!("{color} {what}-opacity=\".{percent:02}\""),
-        }
-    }
-}
-
-/// How the text of a cell looks.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Look {
-    ink: Ink,
-    modifier: Modifier,
-    ground: Option<(u8, u8, u8)>,
-}
-
-impl Look {
-    fn of(cell: &Cell, background: Background) -> Self {
-        let (mut text, mut ground) = (palette::rgb(cell.fg), palette::rgb(cell.bg));
-        if cell.modifier.contains(Modifier::REVERSED) {
-            let (over, under) = (ground, text);
-            text = over.or(Some(background.ground()));
-            ground = under.or(Some(background.text()));
-        }
-        let percent = if cell.modifier.contains(Modifier::DIM) {
-            DIM_PERCENT
-        } else {
-            100
-        };
-        let ink = Ink {
-            color: text.unwrap_or(background.text()),
-            percent,
-        };
-        Self {
-            ink,
-            modifier: cell.modifier,
-            ground,
         }
     }
 }

@@ -35,6 +35,8 @@ fn main() -> ExitCode {
             parsed(options),
             options.get_one("input-format").map(String::as_str),
         ),
+        Some(("shot", options)) => code(shot::run(options)),
+        Some(("record", options)) => code(record::run(options)),
         _ => dispatch(parsed(&matches)),
     }
 }
@@ -51,10 +53,14 @@ fn dispatch(cli: Cli) -> ExitCode {
         Some(Action::List) => catalog::list().into(),
         Some(Action::Show { name }) => catalog::show(&name).into(),
         Some(Action::Rehearse(args)) => rehearse::run(&args),
-        Some(Action::Record(args)) => code(record::run(args)),
-        Some(Action::Shot(args)) => code(shot::run(args)),
         Some(Action::Diff(args)) => code(diff::run(args)),
-        Some(Action::Keys(_) | Action::New(_) | Action::Lint(_)) => unreachable!("run by main"),
+        Some(
+            Action::Keys(_)
+            | Action::New(_)
+            | Action::Lint(_)
+            | Action::Shot(_)
+            | Action::Record(_),
+        ) => unreachable!("run by main"),
         Some(Action::Swarm(args)) => swarm(args),
         Some(Action::Schema) => catalog::print(&kdrill::scenario::schema()).into(),
         Some(Action::Config { action }) => code(config::configure(action)),

@@ -1,5 +1,7 @@
 //! From the command line to a recording.
 
+use clap::ArgMatches;
+use clap::parser::ValueSource;
 use kdrill::cli::{AsciicastName, RecordArgs};
 use kdrill::headless::{Exit, protect_inputs};
 use kdrill::recording::{self, Asciicast, Request, Script};
@@ -9,7 +11,11 @@ use kdrill::tui::pace::Speed;
 use crate::config;
 
 /// Makes the recording that is asked for.
-pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
+pub fn run(matches: &ArgMatches) -> Result<Exit, Exit> {
+    let args: RecordArgs = crate::parsed(matches);
+    let mut options = recording::Options::default();
+    options.is_auto = matches.get_flag("auto");
+    options.keeps_fps = matches.value_source("fps") == Some(ValueSource::CommandLine);
     protect_inputs(
         args.output.as_deref(),
         args.keys.iter().chain(&args.looks.config),
@@ -19,7 +25,7 @@ pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
         .as_deref()
         .map_or(Ok(Script::default()), Script::read)
         .map_err(crate::wrong_usage)?;
-    Ok(recording::run(&Request {
+    let request = Request {
         settings: config::for_file(&args.looks)?,
         journal: args.follow_journal,
         scenario: args.scenario,
@@ -40,5 +46,6 @@ pub fn run(args: RecordArgs) -> Result<Exit, Exit> {
             AsciicastName::V3 => Asciicast::V3,
         },
         output: args.output,
-    }))
+    };
+    Ok(recording::run_with(&request, &options))
 }

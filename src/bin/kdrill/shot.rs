@@ -1,5 +1,6 @@
 //! Runs `kdrill shot`.
 
+use clap::ArgMatches;
 use kdrill::cli::{ShotArgs, StillFormatName};
 use kdrill::headless::{Exit, protect_inputs};
 use kdrill::scenario::Overrides;
@@ -8,7 +9,16 @@ use kdrill::still::{self, Background, Request, StillFormat};
 use crate::config;
 
 /// Writes the still that is asked for.
-pub fn run(args: ShotArgs) -> Result<Exit, Exit> {
+pub fn run(options: &ArgMatches) -> Result<Exit, Exit> {
+    let args: ShotArgs = crate::parsed(options);
+    let is_key = options
+        .get_raw("at")
+        .is_some_and(|mut at| at.any(|it| it == "key"));
+    let run = if is_key {
+        still::run_at_key
+    } else {
+        still::run
+    };
     protect_inputs(args.output.as_deref(), &args.looks.config)?;
     let settings = config::for_file(&args.looks)?;
     let background = args
@@ -20,7 +30,7 @@ pub fn run(args: ShotArgs) -> Result<Exit, Exit> {
         StillFormatName::Ansi => StillFormat::Ansi,
         StillFormatName::Svg => StillFormat::Svg(background),
     };
-    Ok(still::run(&Request {
+    Ok(run(&Request {
         settings,
         pane: args.pane,
         scenario: args.scenario,

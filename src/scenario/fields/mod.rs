@@ -7,6 +7,7 @@ mod consumer;
 mod expect;
 mod keys;
 mod load;
+mod narration;
 mod producer;
 mod rehearsal;
 mod scenario;

@@ -26,7 +26,6 @@ const EVENT: Field = optional(
     Kind::Name,
     "an exception that the application received, or an event kind such as `leader-changed`",
 );
-
 const OFTEN: Field = optional(
     "count",
     Kind::Table(&COUNT),
@@ -37,6 +36,11 @@ const FOR: Field = default(
     DURATION,
     "0s",
     "how long the condition must hold continuously",
+);
+const WARNING: Field = optional(
+    "warning",
+    Kind::Name,
+    "name of a warning that must be active, such as `buffer-bound`",
 );
 const ALERT_NAME: Field = optional("alert", Kind::Text, "name of an alert that must be firing");
 
@@ -142,22 +146,23 @@ pub(crate) static ALERT: TableSpec = TableSpec {
         EQUALS,
         BETWEEN,
         GROWTH,
+        ACROSS,
         EVENT,
         PRODUCER,
-        ACROSS,
         MESSAGE,
         OFTEN,
+        WARNING,
         FOR,
         optional("say", Kind::Text, "message shown when the alert fires"),
     ],
 };
 
-static CONDITION: TableSpec = TableSpec {
+pub(super) static CONDITION: TableSpec = TableSpec {
     name: "when = { … }",
-    help: "A condition. Set exactly one of `metric`, `event` and `alert`",
+    help: "A condition. Set exactly one of `metric`, `event`, `warning` and `alert`",
     fields: &[
-        METRIC, BELOW, ABOVE, EQUALS, BETWEEN, GROWTH, EVENT, PRODUCER, ACROSS, MESSAGE, OFTEN,
-        ALERT_NAME, FOR,
+        METRIC, BELOW, ABOVE, EQUALS, BETWEEN, GROWTH, ACROSS, EVENT, PRODUCER, MESSAGE, OFTEN,
+        WARNING, ALERT_NAME, FOR,
     ],
 };
 
@@ -176,9 +181,9 @@ pub(crate) static VICTORY: TableSpec = TableSpec {
         EQUALS,
         BETWEEN,
         GROWTH,
+        ACROSS,
         EVENT,
         PRODUCER,
-        ACROSS,
         MESSAGE,
         OFTEN,
         FOR,

@@ -1,5 +1,6 @@
 //! The run, the cluster, its links and topics, the timeline.
 
+use super::narration::{NARRATION, VIEW};
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
     Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default, optional,
@@ -89,6 +90,12 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             Kind::Tables(&VICTORY, Merge::Replace),
             "recovery conditions that win a rehearsal",
         ),
+        optional("view", Kind::Table(&VIEW), "how the dashboard opens"),
+        optional(
+            "narration",
+            Kind::Tables(&NARRATION, Merge::Replace),
+            "captions that explain the run",
+        ),
     ],
 };
 
@@ -97,7 +104,7 @@ const EXTENDS: Field = optional(
     Kind::Path,
     "path or built-in name of a base scenario. Tables merge by key; producers, topics and \
      consumers by name, brokers by id, and links by endpoints. Arrays of load, script, quota, \
-     timeline, expect, alert, step and victory replace those of the base",
+     timeline, expect, alert, step, victory and narration replace those of the base",
 );
 
 pub(crate) static SCENARIO: TableSpec = TableSpec {

@@ -12,6 +12,7 @@ mod expect;
 mod keys;
 mod load;
 mod metric;
+mod narration;
 mod producer;
 mod quota;
 mod rdkafka;
@@ -28,6 +29,7 @@ use std::sync::Arc;
 
 use crate::insight::expect::spec::Spec;
 use crate::kafka::version::KafkaVersion;
+use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{Plan, Predicates};
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
@@ -41,6 +43,7 @@ use super::problem::{Findings, Problem};
 use super::read::Fields;
 use super::sources::Sources;
 use super::tree::{Place, SourceId};
+use super::view::View;
 use dialect::Dialect;
 
 /// Keys and sampled sizes of all producers together at most.
@@ -56,6 +59,8 @@ pub(crate) struct Lowered {
     pub(crate) expectations: Vec<Spec>,
     pub(crate) plan: Option<Arc<Plan>>,
     pub(crate) predicates: Predicates,
+    pub(crate) view: View,
+    pub(crate) narration: Vec<Caption>,
 }
 
 /// What the parts of a scenario share while they are lowered.
@@ -139,6 +144,7 @@ pub(crate) fn lower(
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let plan = rehearsal::plan(&mut world, root, &config);
+    let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());
     Some(Lowered {
         setup: Setup {
             config: Arc::new(config),
@@ -148,6 +154,8 @@ pub(crate) fn lower(
         expectations,
         plan: plan.map(Arc::new),
         predicates: world.predicates,
+        view,
+        narration,
     })
 }
 
@@ -303,8 +311,16 @@ impl<'w> World<'w> {
 
     /// The file that a value stands in, as the start of relative paths.
     fn home(&self, place: Place) -> SourceId {
-        let is_option = self.sources.path(place.source) == super::set::SHOWN_AS;
-        if is_option { self.main } else { place.source }
+        if self.is_override(place) {
+            self.main
+        } else {
+            place.source
+        }
+    }
+
+    /// Whether a value comes from `--set` or a `set` entry.
+    fn is_override(&self, place: Place) -> bool {
+        self.sources.path(place.source) == super::set::SHOWN_AS
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::command::units::show_duration;
 use crate::command::{self, Names};
 use crate::insight::expect::spec::{Across, Options};
+use crate::insight::warning::DIAGNOSES;
 use crate::rehearsal::plan::{
     AlertRule, Goal, Objective, Plan, Predicate, Requirement, Secrecy, StepRule, Sustained, Trigger,
 };
@@ -19,7 +20,7 @@ use super::timeline::pointed_at;
 use super::{World, expect, metric};
 
 /// What each form of a condition is made of, besides `for`.
-const FORMS: [(&str, &[&str]); 3] = [
+const FORMS: [(&str, &[&str]); 4] = [
     (
         "metric",
         &[
@@ -32,6 +33,7 @@ const FORMS: [(&str, &[&str]); 3] = [
         ],
     ),
     ("event", &["producer", "message", "count"]),
+    ("warning", &[]),
     ("alert", &[]),
 ];
 /// Keys that are no part of a condition.
@@ -206,13 +208,9 @@ fn commands(world: &mut World<'_>, node: &Node, names: &Names) -> Option<Require
 fn sustained(
     world: &mut World<'_>,
     fields: &Fields<'_>,
-    (config, alerts): (&Config, &[&str]),
+    context: (&Config, &[&str]),
 ) -> Option<Sustained> {
-    let (predicate, mut words) = match expect::form(world, fields, &FORMS, &BESIDE)? {
-        "metric" => metric(world, fields, config)?,
-        "event" => event(world, fields)?,
-        _ => alert(world, fields, alerts)?,
-    };
+    let (predicate, mut words) = predicate(world, fields, context)?;
     let hold = fields.duration("for").unwrap_or_default();
     if hold.as_nanos() > 0 {
         append(&mut words, format_args!(" for {}", show_duration(hold)));
@@ -222,6 +220,38 @@ fn sustained(
         hold,
         words,
     })
+}
+
+/// A table's condition and its description. `alerts` has the names that it can refer to.
+pub(super) fn predicate(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    (config, alerts): (&Config, &[&str]),
+) -> Option<(Predicate, String)> {
+    match expect::form(world, fields, &FORMS, &BESIDE)? {
+        "metric" => metric(world, fields, config),
+        "event" => event(world, fields),
+        "warning" => warning(world, fields),
+        _ => alert(world, fields, alerts),
+    }
+}
+
+fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, String)> {
+    let name = fields.text("warning")?;
+    let names: Vec<&str> = DIAGNOSES.iter().map(|it| it.name()).collect();
+    if let Some(name) = names.iter().find(|known| **known == name) {
+        return Some((
+            Predicate::Warning(name),
+            format!("warning {name} is active"),
+        ));
+    }
+    let problem = Problem::new(format!("unknown warning `{name}`"));
+    let problem = problem.at(fields.place_of("warning"), "");
+    world.problem(match nearest(name, names.iter().copied()) {
+        None => problem.hint(format!("warnings: {}", names.join(", "))),
+        near => problem.maybe(near),
+    });
+    None
 }
 
 fn metric(

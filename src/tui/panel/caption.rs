@@ -4,6 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::session::Session;
 use crate::tui::cue::{self, What};
 use crate::tui::model::Model;
 use crate::tui::scene::Scene;
@@ -13,6 +14,10 @@ use crate::tui::{text, tour};
 
 /// From this width on, two lines hold a caption.
 const WIDTH_ROOMY: u16 = 100;
+/// Columns taken by the marker before a caption and the padding around it.
+const MARGINS: u16 = 5;
+/// A longer caption is truncated.
+const ROWS_MAX: usize = 3;
 
 /// Lines of the band: the same whatever it says, so that no pane moves.
 pub fn lines(model: &Model, width: u16) -> u16 {
@@ -22,6 +27,16 @@ pub fn lines(model: &Model, width: u16) -> u16 {
         Switch::Off if width < WIDTH_ROOMY => 3,
         Switch::Off => 2,
     }
+}
+
+/// [`lines`] with narration shown: enough for the scenario's longest caption.
+pub(crate) fn height(model: &Model, session: &Session, width: u16) -> u16 {
+    let text_width = width.saturating_sub(MARGINS).max(1);
+    let captions = session.narration().iter();
+    let longest = captions
+        .map(|it| text::wrap(&text::visible(&it.say), text_width).len())
+        .max();
+    lines(model, width).max(longest.unwrap_or(0).min(ROWS_MAX) as u16)
 }
 
 /// Draws the band.
@@ -78,13 +93,19 @@ fn clock(scene: &Scene<'_>) -> Vec<String> {
     lines.to_vec()
 }
 
-/// What a script says; else the playbook; else what happened last; else the scenario's question.
+/// The first of: a script's text, the latest caption or playbook entry, the latest event, and the
+/// scenario's question.
 fn words(scene: &Scene<'_>) -> String {
     if let Some(said) = scene.model.caption.as_ref().filter(|said| !said.is_empty()) {
         return said.clone();
     }
     let cues = cue::so_far(scene);
     let narrated = cues.iter().rfind(|cue| !matches!(cue.what, What::Fact(_)));
+    if let Some((at, caption)) = scene.session.captions().next_back()
+        && narrated.is_none_or(|cue| cue.at < at)
+    {
+        return caption.say.clone();
+    }
     narrated.or(cues.last()).map_or_else(
         || scene.session.scenario().asks().to_owned(),
         |cue| cue.words(scene),

@@ -6,7 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
-use super::{Picker, preview};
+use super::{PATH, Picker, Section, heading, preview};
 use crate::scenario::library::Entry;
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -135,15 +135,13 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     let inside = inside(outline);
     let mut rows = Vec::new();
     let mut category = None;
+    let selected = picker.selected();
     let mut chosen_row = 0;
     for entry in &matching {
-        if category.replace(&entry.category) != Some(&entry.category) {
-            rows.push(Row::Category(&entry.category));
+        if category.replace(heading(entry)) != Some(heading(entry)) {
+            rows.push(Row::Category(heading(entry)));
         }
-        if picker
-            .selected()
-            .is_some_and(|selected| selected.name == entry.name)
-        {
+        if selected == Some(entry) {
             chosen_row = rows.len();
         }
         rows.push(Row::Scenario(entry));
@@ -209,7 +207,13 @@ fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: (&Row<'_>, bool
                 ..line
             };
             let after = text::put(buffer, left, (2, 0), &text::visible(&entry.name), style);
-            let title = text::visible(&entry.title);
+            let title = match Section::of(entry) {
+                Section::Path(index) => {
+                    format!("{}. {}: {}", index + 1, PATH[index].1, entry.title)
+                }
+                _ => entry.title.clone(),
+            };
+            let title = text::visible(&title);
             let start = after.max(22) + 1;
             let room = left.width.saturating_sub(start);
             let title = text::fit(&title, room, theme.glyphs.ellipsis);

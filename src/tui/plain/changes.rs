@@ -1,4 +1,5 @@
-//! What changed since the last look, in lines: events, warnings, alerts, steps, expectations.
+//! What changed since the last look, in lines: events, warnings, alerts, steps, expectations
+//! and captions.
 
 use crate::insight::events::kind::{Severity, severity};
 use crate::insight::events::message::sentence;
@@ -33,6 +34,9 @@ impl Changes {
                 What::Judged(..) => "expectation: ",
             };
             changes.push((cue.at, format!("{kind}{}", cue.words(scene))));
+        }
+        for (at, caption) in self.news.take_captions(scene) {
+            changes.push((at, format!("caption: {}", caption.say)));
         }
         changes
             .iter()

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use super::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
 use super::{CELL_HEIGHT, CELL_WIDTH, Ink};
+use crate::app::screenshot::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
 
 /// Widths of lines, in tenths of a pixel.
 const LIGHT: u32 = 11;

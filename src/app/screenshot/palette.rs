@@ -1,7 +1,7 @@
-//! Colours as SVG writes them. A terminal's sixteen colours and its own two are nowhere defined;
-//! these are ours.
+//! The colours of SVG and GIF output, including those that a terminal would define.
 
-use ratatui::style::Color;
+use ratatui::buffer::Cell;
+use ratatui::style::{Color, Modifier};
 
 use crate::tui::theme::ThemeName;
 
@@ -49,8 +49,51 @@ impl Background {
     }
 }
 
+/// How strong dimmed text is, in percent.
+const DIM_PERCENT: u8 = 62;
+
+/// Colour and strength.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Ink {
+    pub(super) color: (u8, u8, u8),
+    pub(super) percent: u8,
+}
+
+/// How the text of a cell looks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Look {
+    pub(super) ink: Ink,
+    pub(super) modifier: Modifier,
+    pub(super) ground: Option<(u8, u8, u8)>,
+}
+
+impl Look {
+    pub(super) fn of(cell: &Cell, background: Background) -> Self {
+        let (mut text, mut ground) = (rgb(cell.fg), rgb(cell.bg));
+        if cell.modifier.contains(Modifier::REVERSED) {
+            let (over, under) = (ground, text);
+            text = over.or(Some(background.ground()));
+            ground = under.or(Some(background.text()));
+        }
+        let percent = if cell.modifier.contains(Modifier::DIM) {
+            DIM_PERCENT
+        } else {
+            100
+        };
+        let ink = Ink {
+            color: text.unwrap_or(background.text()),
+            percent,
+        };
+        Self {
+            ink,
+            modifier: cell.modifier,
+            ground,
+        }
+    }
+}
+
 /// A colour; none for the terminal's own.
-pub(super) fn rgb(color: Color) -> Option<(u8, u8, u8)> {
+fn rgb(color: Color) -> Option<(u8, u8, u8)> {
     Some(match color {
         Color::Reset => return None,
         Color::Black => indexed(0),

@@ -1,0 +1,118 @@
+//! `[[narration]]`: captions that explain a run. They use the conditions of rehearsals, but are
+//! not scored and change neither the digest nor the report.
+//!
+//! Invariant: a caption fires at most once, at the start, a sample or the end of the run, so its
+//! time does not depend on speed or rewinding.
+
+use std::sync::Arc;
+
+use crate::insight::Insight;
+use crate::insight::events::row::Event;
+use crate::sim::config::Config;
+use crate::sim::time::{SimSpan, SimTime};
+
+use super::Rehearsal;
+use super::plan::Predicate;
+use super::watch::Watch;
+
+/// One entry of `[[narration]]`.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct Caption {
+    /// The text, on one line.
+    pub say: String,
+    /// The pane that it is about.
+    pub focus: Option<String>,
+    /// Whether it marks the scenario's key moment.
+    pub is_key: bool,
+    pub(crate) trigger: Trigger,
+    pub(crate) delay: SimSpan,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Trigger {
+    At(SimTime),
+    /// A condition, and how long it must hold.
+    When(Predicate, SimSpan),
+}
+
+#[derive(Clone, Debug)]
+enum State {
+    Watching(Watch, SimSpan),
+    Due(SimTime),
+    Fired,
+}
+
+/// The state of all captions in a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Narrator {
+    captions: Arc<[Caption]>,
+    states: Vec<State>,
+    /// Times and caption indexes, oldest first.
+    fired: Vec<(SimTime, usize)>,
+}
+
+impl Narrator {
+    pub(crate) fn new(captions: &Arc<[Caption]>, insight: &mut Insight, config: &Config) -> Self {
+        let states = captions.iter().map(|caption| match &caption.trigger {
+            Trigger::At(at) => State::Due(*at + caption.delay),
+            Trigger::When(predicate, hold) => {
+                State::Watching(Watch::unreported(predicate.clone(), insight, config), *hold)
+            }
+        });
+        let mut narrator = Self {
+            captions: Arc::clone(captions),
+            states: states.collect(),
+            fired: Vec::new(),
+        };
+        narrator.fire_due(SimTime::ZERO);
+        narrator
+    }
+
+    pub(crate) fn observe<'a>(
+        &mut self,
+        events: &(impl Iterator<Item = Event<'a>> + Clone),
+        config: &Config,
+    ) {
+        for state in &mut self.states {
+            if let State::Watching(watch, _) = state {
+                events
+                    .clone()
+                    .for_each(|event| watch.observe(event, config));
+            }
+        }
+    }
+
+    pub(crate) fn sample(
+        &mut self,
+        insight: &Insight,
+        rehearsal: Option<&Rehearsal>,
+        now: SimTime,
+    ) {
+        let firing = rehearsal.map(Rehearsal::firing).unwrap_or_default();
+        for (state, caption) in self.states.iter_mut().zip(&*self.captions) {
+            if let State::Watching(watch, hold) = state {
+                watch.sample(insight, (now, &firing));
+                if watch.holds(*hold, now) {
+                    *state = State::Due(now + caption.delay);
+                }
+            }
+        }
+        self.fire_due(now);
+    }
+
+    pub(crate) fn fire_due(&mut self, now: SimTime) {
+        for (index, state) in self.states.iter_mut().enumerate() {
+            if matches!(*state, State::Due(at) if at <= now) {
+                *state = State::Fired;
+                self.fired.push((now, index));
+            }
+        }
+    }
+
+    pub(crate) fn fired(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
+        self.fired
+            .iter()
+            .map(|&(at, index)| (at, &self.captions[index]))
+    }
+}

@@ -1,0 +1,56 @@
+//! The keys of `[view]` and `[[narration]]`.
+
+use super::rehearsal::CONDITION;
+use super::{DURATION, Kind, TableSpec, default, optional, required};
+use crate::scenario::view::{PANES, PRESETS};
+
+pub(super) static VIEW: TableSpec = TableSpec {
+    name: "[view]",
+    help: "How the dashboard opens. Command-line options take precedence",
+    fields: &[
+        optional("preset", Kind::Word(PRESETS), "pane layout"),
+        optional("focus", Kind::Word(PANES), "focused pane"),
+        optional(
+            "producer",
+            Kind::Name,
+            "producer to pin in the buffer panes",
+        ),
+        optional("topic", Kind::Name, "topic to show first"),
+    ],
+};
+
+pub(super) static NARRATION: TableSpec = TableSpec {
+    name: "[[narration]]",
+    help: "A caption, shown once until the next one. Without `at` or `when`, it is shown at the \
+           start",
+    fields: &[
+        required(
+            "say",
+            Kind::Text,
+            "caption text; text between backticks is highlighted",
+        ),
+        optional(
+            "at",
+            Kind::Either(&[DURATION, Kind::Word(&["end"])]),
+            "time that triggers the caption",
+        ),
+        optional(
+            "when",
+            Kind::Table(&CONDITION),
+            "condition that triggers the caption",
+        ),
+        default(
+            "delay",
+            DURATION,
+            "0s",
+            "time from the trigger to the caption",
+        ),
+        optional("focus", Kind::Word(PANES), "pane to focus"),
+        default(
+            "key",
+            Kind::Flag,
+            "false",
+            "marks the key moment, for `kdrill shot --at key`",
+        ),
+    ],
+};

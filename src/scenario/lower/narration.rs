@@ -1,0 +1,160 @@
+//! Lowers `[view]` and `[[narration]]`.
+//!
+//! Neither affects the run, so an entry that `extends` or `--set` has invalidated is dropped
+//! instead of failing the load.
+
+use crate::rehearsal::narration::{Caption, Trigger};
+use crate::rehearsal::plan::Plan;
+use crate::scenario::Overrides;
+use crate::scenario::problem::Problem;
+use crate::scenario::read::Fields;
+use crate::scenario::sources::Location;
+use crate::scenario::tree::Place;
+use crate::scenario::view::View;
+use crate::sim::config::Config;
+use crate::sim::time::SimTime;
+use crate::text::strings::nearest;
+
+use super::{World, rehearsal, too_many};
+
+const CAPTIONS_MAX: usize = 200;
+
+pub(super) fn lower(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    overrides: &Overrides,
+    config: &Config,
+    plan: Option<&Plan>,
+) -> (View, Vec<Caption>) {
+    let filter = Filter {
+        is_overridden: !overrides.set.is_empty() || overrides.vary.is_some(),
+        blind: root
+            .table("scenario")
+            .filter(|table| table.flag("blind"))
+            .map(|table| table.place_of("blind")),
+    };
+    let alerts = plan.iter().flat_map(|plan| &plan.alerts);
+    let alerts: Vec<&str> = alerts.map(|alert| alert.name.as_str()).collect();
+    if let Some(extra) = root.items("narration").get(CAPTIONS_MAX) {
+        world.problem(too_many("captions", CAPTIONS_MAX, extra.place));
+    }
+    let mut captions = Vec::new();
+    let mut key = None;
+    for fields in root.tables("narration").iter().take(CAPTIONS_MAX) {
+        let place = fields.place_of("key");
+        if fields.flag("key")
+            && let Some(first) = key.replace(place)
+        {
+            let problem = Problem::new("more than one caption has `key = true`");
+            world.problem(problem.at(place, "remove one").at(first, "also set here"));
+        }
+        captions.extend(filter.apply(world, fields.place, |world| {
+            caption(world, fields, (config, &alerts))
+        }));
+    }
+    let view = root
+        .table("view")
+        .map(|fields| view(world, &fields, &filter, config));
+    (view.unwrap_or_default(), captions)
+}
+
+/// Decides which entries apply.
+struct Filter {
+    is_overridden: bool,
+    /// Where `blind = true` is set.
+    blind: Option<Place>,
+}
+
+impl Filter {
+    /// Lowers the entry at `place`, unless it no longer applies.
+    fn apply<T>(
+        &self,
+        world: &mut World<'_>,
+        place: Place,
+        lower: impl FnOnce(&mut World<'_>) -> Option<T>,
+    ) -> Option<T> {
+        // What was written before a scenario became blind would reveal the cause. Base files are
+        // opened after the files that extend them.
+        let predates = |blind: Place| world.is_override(blind) || blind.source < place.source;
+        if !world.is_override(place) && self.blind.is_some_and(predates) {
+            return None;
+        }
+        let outer = std::mem::take(world.findings);
+        let entry = lower(world);
+        let problems = std::mem::replace(world.findings, outer).into_problems();
+        let entry = entry.filter(|_| problems.is_empty());
+        let is_as_written = place.source == world.main && !self.is_overridden;
+        for problem in problems {
+            if is_as_written || problem.marks.iter().any(|it| world.is_override(it.place)) {
+                world.problem(problem);
+            } else if !matches!(world.sources.location(place.source), Location::Library(_)) {
+                world
+                    .findings
+                    .note(problem.hint("this caption or view setting is ignored"));
+            }
+        }
+        entry
+    }
+}
+
+fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Config) -> View {
+    let producers: Vec<&str> = config.producers.iter().map(|it| it.name.as_str()).collect();
+    let topics: Vec<&str> = config.topics.iter().map(|it| it.name.as_str()).collect();
+    let mut value = |key, known: Option<&[&str]>| {
+        let (name, place) = (fields.text(key)?, fields.place_of(key));
+        filter.apply(world, place, |world| {
+            if let Some(known) = known.filter(|known| !known.contains(&name)) {
+                let problem = Problem::new(format!("unknown {key} `{name}`")).at(place, "");
+                world.problem(problem.maybe(nearest(name, known.iter().copied())));
+            }
+            Some(name.to_owned())
+        })
+    };
+    View {
+        preset: value("preset", None),
+        focus: value("focus", None),
+        producer: value("producer", Some(&producers)),
+        topic: value("topic", Some(&topics)),
+    }
+}
+
+fn caption(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    context: (&Config, &[&str]),
+) -> Option<Caption> {
+    let words: Vec<&str> = fields.text("say")?.split_whitespace().collect();
+    if words.is_empty() {
+        world.problem(Problem::new("`say` is empty").at(fields.place_of("say"), ""));
+    }
+    if fields.has("at") && fields.has("when") {
+        let problem = Problem::new("`when` cannot be used with `at`");
+        world.problem(
+            problem
+                .at(fields.place_of("when"), "")
+                .at(fields.place_of("at"), ""),
+        );
+    }
+    let end = SimTime::ZERO + world.duration;
+    let trigger = match (fields.table("when"), fields.text("at")) {
+        (Some(when), _) => Trigger::When(
+            rehearsal::predicate(world, &when, context)?.0,
+            when.duration("for").unwrap_or_default(),
+        ),
+        (None, Some("end")) => Trigger::At(end),
+        (None, Some(_)) => Trigger::At(world.moment(fields, "at")?),
+        (None, None) => Trigger::At(SimTime::ZERO),
+    };
+    let delay = fields.duration("delay").unwrap_or_default();
+    if matches!(trigger, Trigger::At(at) if end.since(at) < delay) {
+        let problem = Problem::new("`delay` moves the caption past the end of the run");
+        world.problem(problem.at(fields.place_of("delay"), ""));
+    }
+    Some(Caption {
+        say: words.join(" "),
+        focus: fields.text("focus").map(str::to_owned),
+        is_key: fields.flag("key"),
+        trigger,
+        delay,
+    })
+}

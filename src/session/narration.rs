@@ -1,0 +1,34 @@
+//! The scenario's opening view and captions.
+
+use crate::rehearsal::narration::Caption;
+use crate::scenario::view::View;
+use crate::sim::time::SimTime;
+
+use super::Session;
+
+impl Session {
+    /// How the scenario asks to be shown.
+    pub fn view(&self) -> &View {
+        &self.scenario.view
+    }
+
+    /// All captions that apply to the scenario, in file order.
+    pub fn narration(&self) -> &[Caption] {
+        &self.scenario.narration
+    }
+
+    /// Whether the scenario has captions.
+    pub fn is_narrated(&self) -> bool {
+        !self.narration().is_empty()
+    }
+
+    /// The captions that have fired up to now, with their times, oldest first.
+    pub fn captions(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
+        self.narrator.fired()
+    }
+
+    /// The latest caption.
+    pub fn caption(&self) -> Option<&Caption> {
+        self.captions().next_back().map(|(_, caption)| caption)
+    }
+}
