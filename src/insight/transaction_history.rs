@@ -113,13 +113,18 @@ impl Lane {
             .filter(|_| lag > Some(0))
             .map(|it| it.last_stable_offset);
         self.set(Activity::Idle, now, view.is_some());
-        self.set(Activity::Unstable, now, held.is_some());
+        // A marker since the previous sample dates the end of the gap more precisely.
+        let marker = self.last(Activity::Commit).max(self.last(Activity::Abort));
+        let changed = marker
+            .filter(|&at| held.is_none() && now.since(at) < interval)
+            .unwrap_or(now);
+        self.set(Activity::Unstable, changed, held.is_some());
         if let Some((offset, since)) = self.held_at
             && held == Some(offset)
         {
             self.set(Activity::Stalled, since, now.since(since) >= STALL);
         } else {
-            self.set(Activity::Stalled, now, false);
+            self.set(Activity::Stalled, changed, false);
             self.held_at = held.map(|offset| (offset, now));
         }
     }
@@ -163,7 +168,8 @@ impl TransactionHistory {
     ) {
         for view in producers {
             if let Some(lane) = self.producer(view.index, config) {
-                lane.set(Activity::Idle, now, view.state == ProcessState::Running);
+                let is_alive = matches!(view.state, ProcessState::Running | ProcessState::Paused);
+                lane.set(Activity::Idle, now, is_alive);
                 lane.set(Activity::Paused, now, view.state == ProcessState::Paused);
             }
         }

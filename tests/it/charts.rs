@@ -92,3 +92,16 @@ fn a_producer_without_a_client_has_no_axis() {
         assert!(!screen.contains("0┤"), "{screen}");
     }
 }
+
+#[test]
+fn frequent_commits_are_folded_and_counted() {
+    // 200 transactions of one record and one marker each.
+    let screen = shot("marker-cost --at 10s --pane markers");
+    assert_in_order(row(&screen, "each-0"), "cccccccc LSO=HW 400, 200 committed");
+}
+
+#[test]
+fn the_first_page_has_the_worst_lane_of_each_kind() {
+    let screen = shot("shard-ids --at 15s --pane markers --size 80x24");
+    assert_in_order(&screen, "shard-3 exited shard-0 fares-3 A fares-0 LSO more");
+}

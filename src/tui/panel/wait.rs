@@ -293,7 +293,7 @@ impl Wait<'_> {
         };
         let [reported, actual] = self.curves();
         let (mut reported, mut actual) = (key(reported, self.metric), key(actual, self.truth));
-        if area.height < 10 || area.width < 50 {
+        if area.height < 12 || area.width < 50 {
             reported.extend(actual);
             return vec![reported, self.waiting(area.width)];
         }

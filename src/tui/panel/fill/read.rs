@@ -21,6 +21,8 @@ const OUTLOOK_SPAN: SimSpan = SimSpan::from_seconds(2);
 const BREATH: SimSpan = SimSpan::from_seconds(1);
 /// A pool that fills more slowly than in this time is called steady.
 const OUTLOOK_MAX: SimSpan = SimSpan::from_seconds(600);
+/// Four batches of the default size: a single batch must not look like pressure.
+const TOP_MIN: f64 = 4.0 * 16_384.0;
 
 impl<'a> Fill<'a> {
     /// The pane now.
@@ -118,7 +120,7 @@ fn top(scene: &Scene<'_>, states: &[Vec<Option<Sample>>; 4], total: f64) -> f64 
     if peak <= 0.0 {
         0.0
     } else if peak <= total {
-        bytes_top(peak * 1.25).min(total)
+        bytes_top(peak * 1.25).max(TOP_MIN).min(total)
     } else {
         bytes_top(peak)
     }

@@ -17,6 +17,9 @@ impl Fill<'_> {
     /// All lines above the chart.
     pub(super) fn words(&self, area: Rect) -> Vec<Line<'static>> {
         let width = area.width;
+        if area.height < 2 {
+            return vec![self.sums(width)];
+        }
         if area.height < DETAILS_HEIGHT_MIN {
             return vec![self.keys(width), self.sums(width)];
         }

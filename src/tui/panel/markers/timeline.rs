@@ -160,12 +160,15 @@ impl<'a> Timeline<'a> {
         line
     }
 
-    /// Explains the symbols on screen, the most important first.
+    /// Explains the symbols on screen; the most important first if not all fit.
     fn draw_legend(&self, mut symbols: BTreeSet<Symbol>, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         symbols.remove(&Symbol::One(Activity::Idle));
-        let keys = symbols.iter().rev().map(|symbol| symbol.look(theme));
-        let lines = legend::keys(theme, area.width, keys);
+        let keys = symbols.iter().map(|symbol| symbol.look(theme));
+        let mut lines = legend::keys(theme, area.width, keys.clone());
+        if lines.len() > self.legend_height.into() {
+            lines = legend::keys(theme, area.width, keys.rev());
+        }
         for (y, line) in (0..self.legend_height).zip(&lines) {
             text::put_line(buffer, area, y, line);
         }
@@ -180,12 +183,12 @@ impl<'a> Timeline<'a> {
             Some(Subject::Lag(_))
         );
         let shown = |symbol| match symbol {
-            // The pause may be the fault that a blind rehearsal asks for.
-            Symbol::One(Activity::Paused) if self.scene.is_secret() => Symbol::One(Activity::Idle),
             Symbol::One(Activity::Stalled) => Symbol::One(Activity::Unstable),
             other => other,
         };
-        let cells = strip::layout(row.lane, scale, has_lag_row);
+        // The pause may be the fault that a blind rehearsal asks for.
+        let hidden = self.scene.is_secret().then_some(Activity::Paused);
+        let cells = strip::layout(row.lane, scale, has_lag_row, hidden);
         cells.into_iter().map(|cell| cell.map(shown)).collect()
     }
 

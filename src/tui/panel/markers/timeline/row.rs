@@ -82,7 +82,14 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
                     Activity::Exit,
                 ];
                 let seen = trouble.map(|event| row.lane.last(event).is_some());
-                Reverse((row.lane.is(Activity::Stalled), seen))
+                // A producer that starts late usually replaces one that failed.
+                let is_late = matches!(row.subject, Subject::Producer(_))
+                    && row
+                        .lane
+                        .runs(Activity::Idle)
+                        .first()
+                        .is_some_and(|run| run.from.as_seconds() >= 1.0);
+                Reverse((row.lane.is(Activity::Stalled), seen, is_late))
             });
         }
         ranked.extend(

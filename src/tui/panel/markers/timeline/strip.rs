@@ -73,11 +73,16 @@ impl Scale {
 }
 
 /// The cells of a lane. Unless the lag has its own row, a stall hides steady traffic.
-pub(super) fn layout(lane: &Lane, scale: Scale, has_lag_row: bool) -> Vec<Option<Symbol>> {
+pub(super) fn layout(
+    lane: &Lane,
+    scale: Scale,
+    has_lag_row: bool,
+    hidden: Option<Activity>,
+) -> Vec<Option<Symbol>> {
     let mut states = vec![None; scale.cells.into()];
     let mut events: Vec<Vec<(SimTime, Activity)>> = vec![Vec::new(); states.len()];
     let mut commits = vec![0; states.len()];
-    for &activity in Activity::VARIANTS {
+    for &activity in Activity::VARIANTS.iter().filter(|&&it| Some(it) != hidden) {
         for run in lane.runs(activity) {
             for x in scale.columns(run).into_iter().flatten() {
                 if !activity.is_event() {
@@ -151,7 +156,11 @@ pub(super) fn line(mut cells: &[Option<Symbol>], theme: &Theme) -> Line<'static>
         let text = match cell {
             Some(Symbol::One(event)) if event.is_event() => {
                 let fits = rest.iter().take_while(is_blank).count() >= name.len();
-                if fits && name.starts_with(glyph) {
+                let follows_letter = line
+                    .spans
+                    .last()
+                    .is_some_and(|span| span.content.ends_with(char::is_alphabetic));
+                if fits && !follows_letter && name.starts_with(glyph) {
                     name
                 } else {
                     glyph
