@@ -1,5 +1,6 @@
 //! Time that one frame of the whole dashboard takes, drawn into a buffer: at most 2 ms at 200×60 and
-//! 1 ms at 120×36, in the middle of the busiest scenario of the library.
+//! 1 ms at 120×36, in the middle of the busiest scenario of the library. A frame of a fleet of 300
+//! producers and 2,400 partitions may take three times as long.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -17,19 +18,67 @@ use kdrill::tui::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-/// A run two thirds through, with everything in its panes.
-fn run() -> Run {
-    let source = Source::Embedded("full-buffer".to_owned());
-    let scenario = load(source, &Overrides::default()).expect("the library loads");
+/// 50 services of six producers, each with a topic and a consumer group. A broker dies at 5 s.
+fn fleet() -> Source {
+    let mut text = r#"
+        scenario = { format = 1, title = "A fleet", duration = "20s", seed = 7 }
+        cluster = { brokers = 12, link = { rtt = "1ms", bandwidth = "10Gbit/s" } }
+        timeline = [{ at = "5s", do = "broker kill 2" }]
+    "#
+    .to_owned();
+    text.extend((0..50).map(|n| {
+        let client = if n % 4 == 3 { "librdkafka" } else { "java" };
+        format!(
+            r#"
+            [[topic]]
+            name = "topic{n}"
+            partitions = 48
+            replication-factor = 3
+            config.min.insync.replicas = 2
+
+            [[producer]]
+            name = "service{n}"
+            client = "{client}"
+            count = 6
+
+            [[producer.load]]
+            topic = "topic{n}"
+            rate = 200
+            arrival = "poisson"
+            pacing = "open"
+            key = {{ uniform = 10000, format = "id-{{n}}" }}
+            value = {{ bytes = 500 }}
+
+            [[consumer]]
+            group = "readers{n}"
+            topic = "topic{n}"
+            members = 3
+            rate = 50000
+            "#
+        )
+    }));
+    Source::Text {
+        name: "fleet".to_owned(),
+        text,
+    }
+}
+
+fn run(source: Source, seconds: u64) -> Run {
+    let scenario = load(source, &Overrides::default()).expect("the scenario loads");
     let mut session = Session::new(Arc::new(scenario));
-    let _reached = session.advance_to(SimTime::from_seconds(130), u64::MAX);
+    let _reached = session.advance_to(SimTime::from_seconds(seconds), u64::MAX);
     let settings = Settings::new(Colors::True, Charset::Unicode);
     Run::new(session, settings, Speed::REAL, Origin::CommandLine)
 }
 
 fn frame(criterion: &mut Criterion) {
-    let mut run = run();
-    let mut group = criterion.benchmark_group("frame");
+    let full_buffer = Source::Embedded("full-buffer".to_owned());
+    frames(criterion, "frame", run(full_buffer, 130));
+    frames(criterion, "fleet-frame", run(fleet(), 12));
+}
+
+fn frames(criterion: &mut Criterion, name: &str, mut run: Run) {
+    let mut group = criterion.benchmark_group(name);
     for (width, height) in [(80, 24), (120, 36), (200, 60)] {
         let area = Rect::new(0, 0, width, height);
         let mut buffer = Buffer::empty(area);

@@ -27,12 +27,32 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "Fork the run into branches A and B, shown side by side",
     ),
     ("drop a|b", "Discard a branch and continue with the other"),
+    (
+        "chart METRIC…|off",
+        "Chart metrics; `*` matches within a name",
+    ),
+    ("producers [FILTER]", "List producers by service"),
+    (
+        "topics [FILTER]",
+        "List topics; Enter shows their partitions",
+    ),
+    ("heatmap [FILTER]", "Show records/s by partition and time"),
     ("help [WORD…]", "List or search keys and commands"),
     ("COMMAND | grep [-i] [-v] TEXT", "Filter a command's output"),
 ];
 
 /// The words that commands of the screen begin with.
-const VERBS: [&str; 5] = ["goto", "save", "fork", "drop", "help"];
+const VERBS: [&str; 9] = [
+    "goto",
+    "save",
+    "fork",
+    "drop",
+    "help",
+    "chart",
+    "producers",
+    "topics",
+    "heatmap",
+];
 
 /// One of the two branches of a run that was split.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,7 +131,7 @@ pub fn verb(line: &str) -> Option<&'static str> {
     VERBS.into_iter().find(|verb| *verb == first)
 }
 
-/// Reads a command of the screen; `None` for a line that is none.
+/// Reads a command of the screen; `None` for other lines, and for commands that only open a view.
 pub fn parse(line: &str) -> Option<Result<ScreenCommand, CommandProblem>> {
     match verb(line)? {
         "goto" => Some(goto(line).map(ScreenCommand::Goto)),

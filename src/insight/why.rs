@@ -10,6 +10,7 @@ mod actions;
 mod cluster;
 mod consumers;
 mod producer;
+pub(crate) mod row;
 
 use super::Insight;
 use super::warning::Subject;
@@ -124,24 +125,28 @@ pub fn why(question: Question, simulation: &Simulation, insight: &Insight) -> Ve
         simulation,
         insight,
     };
-    let mut chains: Vec<Chain> = Vec::new();
-    for effect in case.asked(question) {
-        let chain = case.chain(effect);
-        let root = chain.last().cloned();
-        // What comes from the same deed is told once, by its longest way.
-        let is_same = |other: &Chain| {
-            other.last() == root.as_ref() && other.iter().any(|link| chain.contains(link))
-        };
-        match chains.iter().position(is_same) {
-            Some(place) if chains[place].len() < chain.len() => chains[place] = chain,
-            None if chains.len() < CHAINS_MAX => chains.push(chain),
-            _ => {}
-        }
-    }
-    chains
+    case.chains(case.asked(question))
 }
 
 impl<'a> Case<'a> {
+    fn chains(self, effects: Vec<Effect>) -> Vec<Chain> {
+        let mut chains: Vec<Chain> = Vec::new();
+        for effect in effects {
+            let chain = self.chain(effect);
+            let root = chain.last().cloned();
+            // What comes from the same deed is told once, by its longest way.
+            let is_same = |other: &Chain| {
+                other.last() == root.as_ref() && other.iter().any(|link| chain.contains(link))
+            };
+            match chains.iter().position(is_same) {
+                Some(place) if chains[place].len() < chain.len() => chains[place] = chain,
+                None if chains.len() < CHAINS_MAX => chains.push(chain),
+                _ => {}
+            }
+        }
+        chains
+    }
+
     fn config(self) -> &'a Config {
         self.simulation.config()
     }

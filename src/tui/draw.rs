@@ -118,13 +118,19 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     let overlay = Overlay::read(&scene, plan.dashboard.body);
     let focused = plan.focused(model).map(|slot| {
         let inside = slot::content_area(&scene, slot);
-        let panel = panel::read(&scene, model.focus, inside);
-        (panel.extent(inside), panel.listing())
+        let (panel, rows) = panel::read_rows(&scene, model.focus, inside);
+        (panel.extent(inside), panel.listing(), rows)
     });
+    let views = scene.views(model.focus).len();
+    let view = model.view_mut();
+    view.views = views;
+    view.sheet_left_max = overlay.as_ref().map_or(0, Overlay::left_max);
     model.layer_extent = overlay.map_or_else(Extent::default, |overlay| overlay.extent());
-    if let Some((extent, listing)) = focused {
+    if let Some((extent, listing, rows)) = focused {
         model.extents[model.focus.index()] = extent;
         model.listing = listing;
+        model.view_mut().rows = rows;
+        model.reveal_selection();
     }
 }
 

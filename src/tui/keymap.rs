@@ -11,6 +11,7 @@ use crate::tui::model::{Detail, Layer, Model, Origin, Rehearsing, Sheet};
 use crate::tui::msg::{Life, Msg};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::preset::Preset;
+use crate::tui::view::action::Action;
 
 pub use table::{ACTIONS, KEYMAP};
 
@@ -129,7 +130,9 @@ impl When {
             Self::SeveralProducers => model.producers > 1 && model.focus.is_of_one_producer(),
             Self::Small => model.detail == Detail::Dashboard,
             Self::Expanded => model.detail == Detail::Expanded,
-            Self::Closable => model.detail == Detail::Expanded || !model.filter.is_empty(),
+            Self::Closable => {
+                model.detail == Detail::Expanded || !model.filter.is_empty() || model.can_go_up()
+            }
             Self::Whole => model.fork.is_none(),
             Self::Forked => model.fork.is_some(),
             Self::FromPicker => model.origin == Origin::Picker,
@@ -140,7 +143,9 @@ impl When {
             Self::Sortable => !model.listing.columns().is_empty(),
             Self::InPreset => model.settings.preset != Preset::Overview,
             Self::Touring => model.tour.is_some(),
-            Self::Scrollable => model.extents[model.focus.index()].scroll_max() > 0,
+            Self::Scrollable => {
+                model.extents[model.focus.index()].scroll_max() > 0 || !model.view().rows.is_empty()
+            }
         }
     }
 }
@@ -224,7 +229,13 @@ impl Keymap {
     /// `q` away must not leave by it from the help.
     fn own(&self, binding: &Binding) -> Option<&[Key]> {
         let follows = binding.msg == Msg::Quit && binding.context != Context::Everywhere;
-        let (_, keys) = self.rebound.iter().find(|(msg, _)| **msg == binding.msg)?;
+        let Some((_, keys)) = self.rebound.iter().find(|(msg, _)| **msg == binding.msg) else {
+            // These defaults yield, because existing configuration files may use their keys.
+            let yields =
+                binding.context == Context::Dashboard && Action::of(&binding.msg).is_some();
+            let mut taken = self.rebound.iter().flat_map(|(_, keys)| keys);
+            return (yields && taken.any(|key| binding.keys.contains(key))).then_some(&[]);
+        };
         (binding.context == Context::Dashboard || follows).then_some(keys)
     }
 }
@@ -262,6 +273,9 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
     KEYMAP.iter().filter(move |binding| {
         binding.context == context
             && !binding.footer.is_empty()
+            && Action::of(&binding.msg)
+                .zip(model)
+                .is_none_or(|(action, model)| action.is_offered(model))
             && !keys(binding, model).is_empty()
             && is_so(binding.when, model)
     })

@@ -14,6 +14,8 @@
 //!                           footer
 //! ```
 
+pub(super) mod overview;
+
 use ratatui::layout::Rect;
 
 use crate::tui::pane::Pane;
@@ -22,11 +24,7 @@ use crate::tui::pane::Pane;
 pub const WIDTH_MIN: u16 = 80;
 /// The smallest height that the dashboard is made for.
 pub const HEIGHT_MIN: u16 = 24;
-/// From this width on there are three columns.
-const WIDTH_WIDE: u16 = 160;
-/// From this size on every pane has its own place in two columns.
-const WIDTH_FULL: u16 = 100;
-const BODY_HEIGHT_FULL: u16 = 30;
+
 /// What a pane of a preset needs at least.
 const PANE_WIDTH_MIN: u16 = 38;
 const PANE_HEIGHT_MIN: u16 = 8;
@@ -95,24 +93,6 @@ pub const LATENCY_LINES: u16 = 8;
 /// Lines of the ledger with one item on each.
 pub const LEDGER_LINES: u16 = 12;
 
-/// Lines that consumer groups and members take from the partitions at most.
-const CONSUMER_LINES_MAX: u16 = 6;
-/// The same on a small screen.
-const CONSUMER_LINES_COMPACT_MAX: u16 = 4;
-
-/// The same, of transactional ids and lanes.
-const LANE_LINES_MAX: u16 = 9;
-const LANE_LINES_COMPACT_MAX: u16 = 6;
-
-/// Panes that share one place on a small screen.
-const SHARED: &[Pane] = &[
-    Pane::Cluster,
-    Pane::Warnings,
-    Pane::Events,
-    Pane::Expectations,
-    Pane::Ledger,
-];
-
 /// Whether the terminal is large enough for the dashboard.
 pub const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
@@ -145,13 +125,7 @@ pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboar
 
 /// Places for panes in a body of this size.
 pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
-    if body.width >= WIDTH_WIDE {
-        wide(body, wants)
-    } else if body.width >= WIDTH_FULL && body.height >= BODY_HEIGHT_FULL {
-        full(body, wants)
-    } else {
-        compact(body, wants)
-    }
+    overview::slots(body, wants, overview::Idle::default())
 }
 
 /// The rows of a preset, as many rows and panes as there is room for; the first row is twice as
@@ -189,117 +163,6 @@ pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Ve
         last.panes = focus.alone();
     }
     slots
-}
-
-/// Two columns and one shared place.
-fn compact(body: Rect, wants: Wants) -> Vec<Slot> {
-    let [left, right] = columns(body, 52);
-    let upper = share(body.height, 48);
-    let [fill, load] = rows(left, upper);
-    let [wait, rest] = rows(right, upper);
-    let markers = marker_lines(wants, (CONSUMER_LINES_COMPACT_MAX, LANE_LINES_COMPACT_MAX));
-    let [markers, shared] = rows(rest, markers);
-    vec![
-        one(fill, &[Pane::Fill]),
-        one(wait, &[Pane::Wait]),
-        one(load, &[Pane::Partitions]),
-        one(markers, &[Pane::Markers]),
-        one(shared, SHARED),
-    ]
-}
-
-/// Lines of a pane of `content` lines, its outline included.
-const fn outlined(content: u16) -> u16 {
-    content.saturating_add(2)
-}
-
-/// Lines that the load pane would like: a heading, a row each, the hottest keys. A cause takes
-/// their line where there is none to spare, so that nothing moves when it shows.
-const fn load_lines(wants: Wants) -> u16 {
-    outlined(wants.partitions.saturating_add(2))
-}
-
-/// Lines that the markers' pane would like, for lanes or, where nobody is transactional, for
-/// consumers: so many at most.
-fn marker_lines(wants: Wants, (consumers_max, lanes_max): (u16, u16)) -> u16 {
-    outlined(match wants.lanes {
-        0 => wants.consumers.clamp(1, consumers_max),
-        lanes => lanes.clamp(2, lanes_max),
-    })
-}
-
-/// Two columns and the ledger below them.
-fn full(body: Rect, wants: Wants) -> Vec<Slot> {
-    let [main, ledger] = rows(body, body.height.saturating_sub(2));
-    let [left, right] = columns(main, 54);
-    // What partitions do not need goes to the charts.
-    let spare = (main.height + 2).saturating_sub(load_lines(wants).saturating_add(5));
-    let upper = spare.clamp(12, share(main.height, 46).max(12));
-    let [fill, below] = rows(left, upper);
-    let markers = marker_lines(wants, (CONSUMER_LINES_MAX, LANE_LINES_MAX));
-    let load = load_lines(wants).min(below.height.saturating_sub(markers));
-    // An empty pane keeps one line.
-    let load = if wants.has_no_markers() {
-        (below.height + 1).saturating_sub(markers)
-    } else {
-        load
-    };
-    let [load, markers] = rows(below, load);
-    let [wait, rest] = rows(right, upper);
-    let machines = outlined(wants.machines.saturating_add(1)).min(share(rest.height, 40));
-    let [cluster, rest] = rows(rest, machines);
-    // A person who rehearses follows the playbook; what kdrill would say is hidden.
-    let (warned, told) = match wants.playbook {
-        0 => (36, 50),
-        _ => (0, 34),
-    };
-    let [warnings, rest] = rows(rest, share(rest.height, warned).max(outlined(1)));
-    let events = (u32::from(rest.height) * told).div_ceil(100) as u16;
-    let [events, expectations] = rows(rest, events);
-    vec![
-        one(fill, &[Pane::Fill]),
-        one(wait, &[Pane::Wait]),
-        one(load, &[Pane::Partitions]),
-        one(markers, &[Pane::Markers]),
-        one(cluster, &[Pane::Cluster]),
-        one(warnings, &[Pane::Warnings]),
-        one(events, &[Pane::Events]),
-        one(expectations, &[Pane::Expectations]),
-        one(ledger, &[Pane::Ledger]),
-    ]
-}
-
-/// Three columns.
-fn wide(body: Rect, wants: Wants) -> Vec<Slot> {
-    let [left, rest] = columns(body, 38);
-    let [middle, right] = columns(rest, 51);
-    let spare = (body.height + 1).saturating_sub(load_lines(wants));
-    let upper = spare.clamp(share(body.height, 42), share(body.height, 58));
-    let [fill, load] = rows(left, upper);
-    let [wait, below] = rows(middle, upper);
-    let machines = outlined(wants.machines.saturating_add(1 + LATENCY_LINES));
-    let markers = wants.lanes.min(LANE_LINES_MAX).saturating_add(1).max(4);
-    let [cluster, markers] = rows(below, machines.min(below.height.saturating_sub(markers)));
-    let tall = outlined(LEDGER_LINES);
-    let ledger = if body.height >= 40 { tall } else { outlined(2) };
-    let [upper, ledger] = rows(right, (body.height + 1).saturating_sub(ledger));
-    let expected = wants.expectations.max(wants.playbook).max(1);
-    let expectations = outlined(expected)
-        .min(share(body.height, if wants.playbook > 0 { 40 } else { 28 }))
-        .max(3);
-    let [upper, expectations] = rows(upper, (upper.height + 1).saturating_sub(expectations));
-    let [warnings, events] = rows(upper, share(upper.height, 45));
-    vec![
-        one(fill, &[Pane::Fill]),
-        one(wait, &[Pane::Wait]),
-        one(load, &[Pane::Partitions]),
-        one(markers, &[Pane::Markers]),
-        one(cluster, &[Pane::Cluster]),
-        one(warnings, &[Pane::Warnings]),
-        one(events, &[Pane::Events]),
-        one(expectations, &[Pane::Expectations]),
-        one(ledger, &[Pane::Ledger]),
-    ]
 }
 
 const fn one(outline: Rect, panes: &'static [Pane]) -> Slot {

@@ -73,7 +73,8 @@ impl Order {
     pub fn places<Row>(self, rows: &[Row], keys: &[SortKey<Row>]) -> Vec<usize> {
         let mut places: Vec<usize> = (0..rows.len()).collect();
         if let Some((_, figure)) = self.column.and_then(|column| keys.get(column)) {
-            places.sort_by(|&one, &other| figure(&rows[other]).total_cmp(&figure(&rows[one])));
+            let values: Vec<f64> = rows.iter().map(figure).collect();
+            places.sort_by(|&one, &other| values[other].total_cmp(&values[one]));
         }
         if self.direction == Direction::Rising {
             places.reverse();

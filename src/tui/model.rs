@@ -214,7 +214,8 @@ pub struct RunFacts {
 
 impl Model {
     /// The screen as it is when a run begins.
-    pub fn new(settings: Settings, facts: RunFacts, origin: Origin) -> Self {
+    pub fn new(mut settings: Settings, facts: RunFacts, origin: Origin) -> Self {
+        settings.reset_view();
         Self {
             theme: settings.looks(),
             focus: first_pane(&settings),
@@ -266,6 +267,8 @@ impl Model {
         self.prompt.clear();
         self.search.take();
         self.sheet_scroll = 0;
+        self.view_mut().sheet_left = 0;
+        self.view_mut().sheet_title = None;
         self.layer = Layer::Sheet(sheet);
     }
 
@@ -282,6 +285,10 @@ impl Model {
 
     /// Moves the focus.
     pub(crate) fn focus_on(&mut self, pane: Pane) {
+        if self.focus != pane {
+            self.view_mut().selected = None;
+            self.view_mut().rows.clear();
+        }
         self.focus = pane;
         if pane >= Pane::Cluster {
             self.shared = pane;

@@ -82,7 +82,7 @@ pub enum Msg {
     OpenCard,
     /// What the focused pane shows comes from.
     AskWhy,
-    /// To the moment with this number in what lies on top, from 1.
+    /// To the moment with this number in what lies on top, from 1. 128 and above are reserved.
     Jump(u8),
     /// Say that the page is seen.
     Acknowledge,

@@ -7,6 +7,7 @@
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
+use crate::tui::layout::overview::{self, Idle};
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::model::{Detail, Model};
 use crate::tui::panel::{caption, difference};
@@ -37,9 +38,19 @@ impl Plan {
     /// The plan for a terminal of this size.
     pub fn of(area: Rect, scene: &Scene<'_>) -> Self {
         let model = scene.model;
-        let wants = scene.wants();
+        let other = scene.other();
+        let (own, others) = (scene.idle(), other.as_ref().unwrap_or(scene).idle());
+        let idle = Idle {
+            buffers: own.buffers && others.buffers,
+            warnings: own.warnings && others.warnings,
+        };
+        let wants = (scene.wants(), idle);
         let differences = model.fork.map_or(0, |_| difference::lines(area.height));
-        let captions = caption::lines(model, area.width);
+        let captions = if model.view().hides_captions {
+            caption::lines(model, area.width)
+        } else {
+            caption::height(model, scene.session, area.width)
+        };
         let upper = Rect {
             height: area.height.saturating_sub(differences + captions),
             ..area
@@ -61,8 +72,10 @@ impl Plan {
             difference,
             band,
         };
-        match (model.fork, scene.other()) {
-            (Some(focus), Some(other)) => plan.with_branches(model, focus, [wants, other.wants()]),
+        match (model.fork, other) {
+            (Some(focus), Some(other)) => {
+                plan.with_branches(model, focus, [wants, (other.wants(), idle)])
+            }
             _ => plan,
         }
     }
@@ -75,7 +88,7 @@ impl Plan {
             .find(|slot| slot.panes.contains(&model.focus))
     }
 
-    fn with_branches(mut self, model: &Model, focus: Branch, wants: [Wants; 2]) -> Self {
+    fn with_branches(mut self, model: &Model, focus: Branch, wants: [(Wants, Idle); 2]) -> Self {
         let body = self.dashboard.body;
         let has_room = match model.detail {
             Detail::Dashboard => body.width >= WIDTH_BOTH && body.height >= HEIGHT_BOTH,
@@ -98,7 +111,7 @@ impl Plan {
             Branch::A => 0,
             Branch::B => 1,
         };
-        let slots = |half: Rect, wants: Wants| {
+        let slots = |half: Rect, wants| {
             let half = Rect {
                 y: half.y + 1,
                 height: half.height.saturating_sub(1),
@@ -114,12 +127,12 @@ impl Plan {
 }
 
 /// The places that are shown: all, those of a preset, or the whole body for the focused pane.
-fn shown(model: &Model, body: Rect, wants: Wants) -> Vec<Slot> {
+fn shown(model: &Model, body: Rect, (wants, idle): (Wants, Idle)) -> Vec<Slot> {
     match (
         model.detail,
         model.settings.layouts.rows(model.settings.preset),
     ) {
-        (Detail::Dashboard, None) => layout::slots(body, wants),
+        (Detail::Dashboard, None) => overview::slots(body, wants, idle),
         (Detail::Dashboard, Some(rows)) => layout::preset(body, rows, model.focus, wants),
         (Detail::Expanded, _) => vec![Slot {
             outline: body,

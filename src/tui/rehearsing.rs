@@ -8,6 +8,7 @@ use crate::tui::msg::{Msg, Trouble};
 use crate::tui::pace::Motion;
 use crate::tui::pane::Pane;
 use crate::tui::run::Run;
+use crate::tui::view::action::Action;
 
 /// Words of the prompt that are the screen's own in a rehearsal, with what they do.
 pub(super) const WORDS: [(&str, &str); 4] = [
@@ -37,16 +38,17 @@ pub(super) fn brief(model: &mut Model) {
 
 /// Whether somebody looks at a pane by it: the first look after a page is its detection.
 pub(super) fn is_look(msg: &Msg) -> bool {
-    matches!(
-        msg,
-        Msg::Focus(_)
-            | Msg::FocusNext
-            | Msg::FocusPrevious
-            | Msg::Expand
-            | Msg::OpenCard
-            | Msg::OpenFilter
-            | Msg::Preset(_)
-    )
+    matches!(Action::of(msg), Some(Action::Open | Action::NextView))
+        || matches!(
+            msg,
+            Msg::Focus(_)
+                | Msg::FocusNext
+                | Msg::FocusPrevious
+                | Msg::Expand
+                | Msg::OpenCard
+                | Msg::OpenFilter
+                | Msg::Preset(_)
+        )
 }
 
 /// A word of the prompt that is the screen's own.

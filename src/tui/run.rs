@@ -1,6 +1,9 @@
 //! A run with its screen's state: everything between input and terminal. The loop and the tests
 //! drive exactly this.
 
+mod navigate;
+mod view_command;
+
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -28,6 +31,7 @@ use crate::tui::scene::{Scene, ask_for_series, is_secret};
 use crate::tui::seek::{self, EVENTS_SLICE, Target, Wait};
 use crate::tui::settings::{Settings, Switch};
 use crate::tui::update::update;
+use crate::tui::view::action::Action;
 
 /// Simulated time between two looks at what there is to be sampled, where nobody sees it pass.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
@@ -74,13 +78,15 @@ impl Run {
         model.pace.speed = speed;
         ask_for_series(&mut session);
         rehearsing::prepare(&mut model, &session);
-        Self {
+        let mut run = Self {
             model,
             session,
             other: None,
             patience: Patience::default(),
             horizon: SimTime::NEVER,
-        }
+        };
+        run.open_view();
+        run
     }
 
     /// The same before a person, who is briefed first where it is a rehearsal.
@@ -114,8 +120,10 @@ impl Run {
     /// Takes a message, lets the session do what it asks for, and returns what is left for the
     /// terminal and the person's folders.
     pub fn apply(&mut self, msg: Msg, load: &Load) -> Vec<Effect> {
+        self.follow();
         let is_look = rehearsing::is_look(&msg);
-        let effects = update(&mut self.model, msg);
+        let msg = Action::of(&msg).map_or(Some(msg), |action| self.act(action));
+        let effects = msg.map_or_else(Vec::new, |msg| update(&mut self.model, msg));
         if is_look {
             self.session
                 .viewed(&format!("pane: {}", self.model.focus.name()));
@@ -144,6 +152,7 @@ impl Run {
 
     /// Finds out how far things can be scrolled on a screen of this size.
     pub fn measure(&mut self, area: Rect) {
+        self.follow();
         draw::measure(&mut self.model, (&self.session, self.other.as_ref()), area);
     }
 
@@ -180,6 +189,9 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
             rehearsing::failed("hidden until the debrief")
         }
         Effect::Why(question) => {
+            if run.explain_selection().is_some() {
+                return None;
+            }
             let (simulation, insight) = (run.session.simulation(), run.session.insight());
             Msg::Explained(why(question, simulation, insight))
         }
@@ -219,6 +231,9 @@ fn command(run: &mut Run, line: &str) -> Msg {
         text: problem.message,
         hint: problem.hint,
     };
+    if let Some(answer) = view_command::run(run, line) {
+        return Msg::Answered(answer);
+    }
     match screen::parse(line) {
         Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
         Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
@@ -271,6 +286,7 @@ fn sought(run: &mut Run, target: Target) -> Msg {
     };
     let mut gone = Ok(());
     let way = moved(run, |session| gone = seek::go(session, to, wait));
+    view_command::backfill(run, view_command::REPLAY_TIME_SEEKING);
     match gone {
         Ok(()) => Msg::Sought(Sought {
             way,
@@ -314,8 +330,8 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
             return advanced;
         }
         let scene = run.scene();
-        if let Some(cue) = cue::pause_after(&scene, from) {
-            return Msg::Cued(cue.words(&scene));
+        if let Some(text) = cue::pause_text(&scene, from) {
+            return Msg::Cued(text);
         }
         if target <= way.to || is_late() {
             return advanced;
@@ -338,6 +354,7 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
         ask_for_series(&mut run.session);
     }
     run.model.producers = run.session.simulation().config().producers.len();
+    run.follow();
     let life = if run.session.is_over() {
         Life::Over
     } else {
@@ -353,6 +370,9 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
 
 /// What the word at the end of `line` could become.
 fn complete(session: &Session, line: &str) -> Completion {
+    if let Some(paths) = view_command::complete(session.simulation().config(), line) {
+        return paths;
+    }
     let offers = command::complete(line, line.len(), session.names());
     let (begun, of_screen) = screen::complete(line);
     let start = offers.first().map(|offer| offer.replace.start);
@@ -379,6 +399,17 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
             let same = before.scenario().text == run.session.scenario().text;
             run.model.run = run.session.end().since(SimTime::ZERO);
             run.model.producers = run.session.scenario().config.producers.len();
+            if same {
+                for metric in &run.model.view().charted {
+                    // The previous session sampled these within the same limit.
+                    let _tracked = run.session.track(*metric);
+                }
+            } else {
+                // Indices into the previous scenario may now name something else.
+                run.model.change(Settings::reset_view);
+                run.model.producer = 0;
+                run.open_view();
+            }
             let what = if same {
                 "the same scenario"
             } else {

@@ -1,5 +1,8 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
+use std::borrow::Cow;
+use std::cmp::Reverse;
+
 use crate::command::screen::Branch;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
@@ -13,14 +16,17 @@ use crate::sim::config::Config;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::{ProducerView, QueueView};
+use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::layout::Wants;
+use crate::tui::layout::overview::Idle;
 use crate::tui::line_edit::LineEdit;
-use crate::tui::listing::SortKey;
+use crate::tui::listing::{Order, SortKey};
 use crate::tui::model::{Detail, Model, Rehearsing};
 use crate::tui::pane::Pane;
+use crate::tui::panel::{self, markers, producers};
 use crate::tui::seek::{self, Told};
 use crate::tui::theme::Theme;
+use crate::tui::view::View;
 use crate::tui::widget::chart::Sample;
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
@@ -28,6 +34,8 @@ use crate::tui::zoom::TimeWindow;
 
 /// Partitions whose rates panes ask for at most.
 const PARTITIONS_ASKED_MAX: usize = 128;
+/// Beyond this many producers, tables read the last sample.
+const PRODUCERS_LIVE_MAX: usize = 32;
 /// Topics that have charts at most.
 const TOPICS_ASKED_MAX: usize = 4;
 
@@ -44,6 +52,8 @@ pub struct Scene<'a> {
     pub branch: Option<Branch>,
     /// The other branch, where the run was split: axes are shared with it.
     beside: Option<&'a Session>,
+    /// Index of the producer that both branches show.
+    producer: usize,
 }
 
 /// Asks the session to sample what panes show beyond what it samples anyway. The run does not
@@ -125,6 +135,11 @@ impl<'a> Scene<'a> {
             marks: seek::marks(session, told),
             branch: model.fork,
             beside: None,
+            producer: if model.is_pinned() {
+                model.producer
+            } else {
+                session.insight().sampler().pressure().followed
+            },
         }
     }
 
@@ -140,6 +155,7 @@ impl<'a> Scene<'a> {
         Some(Self {
             branch: self.branch.map(Branch::other),
             beside: Some(self.session),
+            producer: self.producer,
             ..Self::new(self.model, beside)
         })
     }
@@ -148,13 +164,24 @@ impl<'a> Scene<'a> {
     pub fn wants(&self) -> Wants {
         let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
         let config = self.config();
+        let simulation = self.session.simulation();
+        let partitions = match (self.pane_view(Pane::Partitions), self.topic()) {
+            (View::Topics, _) => config.topics.len(),
+            (_, Some(topic)) => simulation.partitions_of(topic) as usize,
+            (_, None) => simulation.partitions().count(),
+        };
+        // The producers table gets as much space as a playbook.
+        let playbook = match self.pane_view(Pane::Expectations) {
+            View::Producers => producers::ranges(self).len() + 1,
+            _ => self.playbook_lines(),
+        };
         Wants {
-            partitions: cells(self.session.simulation().partitions().count()),
+            partitions: cells(partitions),
             machines: cells(config.brokers.len().saturating_add(config.producers.len())),
             consumers: cells(config.groups.len().saturating_add(config.consumers.len())),
             lanes: cells(self.lane_lines()),
             expectations: cells(self.session.insight().judgements().len()),
-            playbook: cells(self.playbook_lines()),
+            playbook: cells(playbook),
         }
     }
 
@@ -166,20 +193,62 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// Lines that lanes and transactional ids may come to need: nothing moves when they do.
+    /// Lines that the transaction markers may come to need; 0 without transactions.
     fn lane_lines(&self) -> usize {
-        let producers = self.config().producers.iter();
-        let mut ids: Vec<_> = producers
-            .filter_map(|producer| producer.client.transactional_id())
-            .collect();
-        ids.sort_unstable();
-        ids.dedup();
-        let partitions = self.session.simulation().partitions().count();
-        if ids.is_empty() {
-            0
+        if self.config().is_transactional() {
+            markers::timeline::rows(self).max(1)
         } else {
-            3 * ids.len() + 2 * partitions
+            0
         }
+    }
+
+    /// The panes that have had nothing to show, and that the scenario does not point at.
+    pub(crate) fn idle(&self) -> Idle {
+        let insight = self.session.insight();
+        let captions = self.session.narration().iter().map(|it| &it.focus);
+        let mut focused = captions.chain([&self.session.view().focus]).flatten();
+        Idle {
+            buffers: !insight.sampler().pressure().was_seen
+                && self.model.view().charted.is_empty()
+                && !focused.any(|pane| pane == "fill" || pane == "wait"),
+            warnings: self.is_secret() || insight.warnings().all().is_empty(),
+        }
+    }
+
+    /// Whether the run is so large that tables read the last sample instead of the engine.
+    pub(crate) fn is_fleet(&self) -> bool {
+        let insight = self.session.insight();
+        insight.partitions().len() > PARTITIONS_ASKED_MAX
+            || insight.producers().len() > PRODUCERS_LIVE_MAX
+    }
+
+    /// All partitions, ordered by topic.
+    pub(crate) fn partitions(&self) -> Cow<'a, [PartitionView]> {
+        if self.is_fleet() {
+            self.session.insight().partitions().into()
+        } else {
+            self.session.simulation().partition_views().into()
+        }
+    }
+
+    /// Orders rows by falling severity if they exceed `height` and the user has not sorted them.
+    pub(crate) fn worst_first<S: Ord>(
+        &self,
+        pane: Pane,
+        order: &mut [usize],
+        height: u16,
+        severity: impl Fn(usize) -> S,
+    ) {
+        if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
+        {
+            order.sort_by_cached_key(|&index| Reverse(severity(index)));
+        }
+    }
+
+    /// The rows that are scrolled into `height` lines.
+    pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
+        let first = usize::from(self.model.scroll_of(pane, panel::list(rows.len(), height)));
+        &rows[first..rows.len().min(first + usize::from(height))]
     }
 
     /// What stands in a pane's place in this run.
@@ -197,6 +266,7 @@ impl<'a> Scene<'a> {
     /// The name of what stands in a pane's place where there is little room.
     pub fn short_name(&self, pane: Pane) -> &'static str {
         match self.content(pane) {
+            _ if self.pane_view(pane) == View::Producers => "Producers",
             Content::Playbook => "Play",
             _ => pane.short_name(),
         }
@@ -317,7 +387,7 @@ impl<'a> Scene<'a> {
     /// The producer that panes of one producer show, if there is any.
     pub fn producer(&self) -> Option<ProducerIndex> {
         let last = self.config().producers.len().checked_sub(1)?;
-        Some(ProducerIndex(self.model.producer.min(last) as u16))
+        Some(ProducerIndex(self.producer.min(last) as u16))
     }
 
     /// A producer's state now.
@@ -330,6 +400,9 @@ impl<'a> Scene<'a> {
         let name = names::producer(self.config(), producer);
         match self.config().producers.len() {
             1 => name.to_owned(),
+            count if self.model.is_pinned() => {
+                format!("{name} ({} of {count}) pinned", producer.index() + 1)
+            }
             count => format!("{name} ({} of {count})", producer.index() + 1),
         }
     }

@@ -10,6 +10,7 @@ use ratatui::style::Style;
 use crate::tui::keymap::Keymap;
 use crate::tui::preset::{Layouts, Preset};
 use crate::tui::theme::{Charset, Colors, Marker, Theme, ThemeName};
+use crate::tui::view::ViewState;
 
 /// The value that leaves a setting to the terminal.
 const AUTO: &str = "auto";
@@ -40,6 +41,9 @@ pub struct Settings {
     /// Styles in place of the theme's, by name.
     pub styles: Vec<(&'static str, Style)>,
     terminal: (Colors, Charset),
+    /// Scenarios may not change the preset.
+    is_preset_forced: bool,
+    pub(crate) view: ViewState,
 }
 
 /// On or off.
@@ -88,7 +92,35 @@ impl Settings {
             layouts: Layouts::default(),
             styles: Vec::new(),
             terminal: (colors, charset),
+            is_preset_forced: false,
+            view: ViewState::default(),
         }
+    }
+
+    /// Sets a preset that overrides the scenario's, even if it is the overview.
+    pub fn force_preset(&mut self, preset: Preset) {
+        self.preset = preset;
+        self.is_preset_forced = true;
+    }
+
+    /// Takes a scenario's preset, unless the user has chosen one.
+    pub(crate) fn suggest_preset(&mut self, preset: Preset) {
+        if self.preset == Preset::Overview && !self.is_preset_forced {
+            self.preset = preset;
+            self.view.scenario_preset = Some(preset);
+        }
+    }
+
+    /// Forgets what belonged to the previous run.
+    pub(crate) fn reset_view(&mut self) {
+        if self.view.scenario_preset == Some(self.preset) {
+            self.preset = Preset::Overview;
+        }
+        self.view = ViewState {
+            followed: Some(0),
+            hides_captions: self.view.hides_captions,
+            ..ViewState::default()
+        };
     }
 
     /// The looks that they come to.

@@ -117,8 +117,13 @@ fn close(model: &mut Model) -> Vec<Effect> {
         Layer::Filter => {
             model.filter.take();
         }
-        Layer::Search(sheet) => model.open(sheet),
+        Layer::Search(sheet) => {
+            let title = model.view_mut().sheet_title.take();
+            model.open(sheet);
+            model.view_mut().sheet_title = title;
+        }
         Layer::None if model.tour.is_some() => tour::end(model),
+        Layer::None if model.can_go_up() => model.go_up(),
         Layer::None if model.detail == Detail::Expanded => model.detail = Detail::Dashboard,
         Layer::None if !model.filter.is_empty() => {
             model.filter.take();

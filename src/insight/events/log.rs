@@ -7,6 +7,8 @@
 //!   is counted there, so a storm of refusals does not wash the log away. A mark that only
 //!   repeats one of the last marks is counted there, until it has paused for [`MARK_PAUSE`].
 
+mod bursts;
+
 use std::collections::VecDeque;
 
 use crate::sim::extension::Occurrence;
@@ -16,6 +18,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::kind::{FactKind, Severity, severity};
 use super::row::{Event, Row};
+
+pub(crate) use bursts::Burst;
 
 /// Entries of the log at most.
 pub const ENTRIES_MAX: usize = 4_096;
@@ -55,6 +59,7 @@ pub struct Marker {
 #[derive(Clone, Debug, Default)]
 pub struct EventLog {
     entries: VecDeque<Entry>,
+    bursts: VecDeque<Burst>,
     markers: Vec<Marker>,
     occurrences: VecDeque<(SimTime, Occurrence)>,
     occurrences_seen: usize,
@@ -71,6 +76,7 @@ impl EventLog {
     pub fn push(&mut self, stamped: &Stamped) {
         self.seen += 1;
         self.mark(stamped);
+        bursts::push(&mut self.bursts, stamped);
         if let Some(last) = self.entries.back_mut()
             && repeats(&last.first.fact, &stamped.fact)
         {
@@ -130,6 +136,11 @@ impl EventLog {
                 .next_if(|row| facts.peek().is_none_or(|fact| fact.at <= row.at))
                 .or_else(|| facts.next())
         })
+    }
+
+    /// The facts with repeats folded, oldest first.
+    pub(crate) fn bursts(&self) -> impl DoubleEndedIterator<Item = &Burst> {
+        self.bursts.iter()
     }
 
     /// The lines kept, oldest first.
@@ -204,9 +215,13 @@ fn deserves_mark(fact: &Fact) -> bool {
 
 /// Whether `next` only repeats `fact`: the same happened to the same producer.
 fn repeats(fact: &Fact, next: &Fact) -> bool {
-    if FactKind::of(fact) != FactKind::of(next) || producer_of(fact) != producer_of(next) {
-        return false;
-    }
+    FactKind::of(fact) == FactKind::of(next)
+        && producer_of(fact) == producer_of(next)
+        && has_same_details(fact, next)
+}
+
+/// Whether two facts of a repetitive kind agree, apart from their producer.
+fn has_same_details(fact: &Fact, next: &Fact) -> bool {
     match (fact, next) {
         (
             Fact::RecordRefused { exception: one, .. },

@@ -11,6 +11,9 @@
 //!   coarser each may become, down to [`BUCKETS_MIN`] buckets.
 //! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
 
+pub(crate) mod pressure;
+pub(crate) mod traffic;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::kafka::metric_name::ProducerMetric;
@@ -25,9 +28,11 @@ use super::reading::Reading;
 use super::registry::{Derivation, MetricId, Scope};
 use super::series::{BUCKETS_MIN, Bucket, Series};
 use super::subject::{Statistics, Subject};
+use pressure::Pressure;
+use traffic::Traffic;
 
 /// Producers whose shown metrics are always sampled at most.
-pub const PRODUCERS_SHOWN_MAX: usize = 256;
+pub const PRODUCERS_SHOWN_MAX: usize = 512;
 /// Consumer groups whose shown metrics are always sampled at most.
 pub const GROUPS_SHOWN_MAX: usize = 64;
 /// Partitions whose shown metrics are always sampled at most.
@@ -68,6 +73,8 @@ pub struct Sampler {
     asked: [usize; 2],
     /// Every client metric of every producer; empty when there are too many producers.
     sums: Vec<(MetricId, Bucket)>,
+    pressure: Pressure,
+    traffic: Traffic,
 }
 
 /// Where to find the last sample of a watched metric.
@@ -127,6 +134,8 @@ impl Sampler {
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(BUCKETS_MIN, BUCKETS_MAX),
             asked: [0; 2],
+            pressure: Pressure::default(),
+            traffic: Traffic::default(),
             sums: sums.map(|metric| (metric, Bucket::EMPTY)).collect(),
         };
         for metric in shown {
@@ -271,6 +280,7 @@ impl Sampler {
     pub fn bytes_copied(&self) -> usize {
         let series = self.entries.iter().map(|entry| entry.series.bytes_copied());
         series.sum::<usize>()
+            + size_of_val(self.pressure.loads.as_slice())
             + self.probes.len() * size_of::<Probe>()
             + self.sums.len() * size_of::<(MetricId, Bucket)>()
     }
@@ -289,8 +299,19 @@ impl Sampler {
         })
     }
 
+    pub(crate) const fn pressure(&self) -> &Pressure {
+        &self.pressure
+    }
+
+    pub(crate) const fn traffic(&self) -> &Traffic {
+        &self.traffic
+    }
+
     /// Takes one sample of everything.
     pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
+        let now = reading.simulation.now();
+        self.pressure.sample(reading.producers, now);
+        self.traffic.sample(reading.partitions, now);
         for entry in &mut self.entries {
             entry.probe.sample(reading, self.sample);
             entry.series.push(entry.probe.value);
@@ -465,7 +486,7 @@ fn shown(config: &Config) -> Vec<Metric> {
 }
 
 /// What the first screen shows of a producer.
-fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
+pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
     const OWN: [OwnFigure; 13] = [
         OwnFigure::TrueWaitShare,
         OwnFigure::TrueBufferpoolWaitRatio,

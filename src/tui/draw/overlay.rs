@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Clear, Widget};
+use ratatui::widgets::{Clear, Paragraph, Widget};
 
 use crate::tui::layout::centered;
 use crate::tui::model::{Extent, Layer, Sheet};
@@ -23,6 +23,8 @@ pub(super) struct Overlay {
     title: String,
     lines: Vec<Line<'static>>,
     first: u16,
+    /// Cells scrolled out on the left.
+    left: u16,
     outline: Rect,
 }
 
@@ -46,6 +48,7 @@ impl Overlay {
             title,
             lines,
             first: model.sheet_scroll,
+            left: model.view().sheet_left,
             outline: centered(body, width, height),
         })
     }
@@ -53,6 +56,14 @@ impl Overlay {
     /// How much there is, and how much of it fits.
     pub(super) fn extent(&self) -> Extent {
         panel::list(self.lines.len(), inside(self.outline).height)
+    }
+
+    /// How far it can scroll sideways.
+    pub(super) fn left_max(&self) -> u16 {
+        let widest = self.lines.iter().map(Line::width).max().unwrap_or(0);
+        u16::try_from(widest)
+            .unwrap_or(u16::MAX)
+            .saturating_sub(inside(self.outline).width)
     }
 
     /// All of its lines.
@@ -85,8 +96,21 @@ impl Overlay {
         let name = Span::styled(&self.title, theme.styles.frame.title_focused).into();
         let value = Span::styled(more, theme.styles.text.dim).into();
         (&Title { theme, name, value }).render(outline, buffer);
-        for (row, line) in (0..extent.visible).zip(&self.lines[usize::from(first)..]) {
-            text::put_line(buffer, inside(outline), row, line);
+        let left = self.left.min(self.left_max());
+        for (row, line) in inside(outline)
+            .rows()
+            .zip(&self.lines[usize::from(first)..])
+        {
+            Paragraph::new(line.clone())
+                .scroll((0, left))
+                .render(row, buffer);
+            let style = theme.styles.text.accent;
+            if left > 0 && line.width() > 0 {
+                buffer.set_string(outline.x, row.y, "<", style);
+            }
+            if line.width() > usize::from(left + row.width) {
+                buffer.set_string(outline.right() - 1, row.y, ">", style);
+            }
         }
     }
 }
@@ -94,6 +118,8 @@ impl Overlay {
 /// Title and lines of a sheet, as far as they have what is looked for.
 fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
     let (title, mut lines) = whole(scene, sheet, room);
+    let own_title = scene.model.view().sheet_title.as_deref();
+    let title = own_title.map_or(title, |it| text::visible(it).into_owned());
     let search = &scene.model.search;
     if search.is_empty() {
         return (title, lines);
@@ -121,7 +147,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
             card::lines(theme, &content, width),
         ),
         Sheet::Why(chains) => (
-            format!("Why: {}", content.name()),
+            format!("Why: {}", scene.pane_name(scene.model.focus)),
             why::lines(theme, chains, width),
         ),
         Sheet::Problems(words) => (
@@ -135,8 +161,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
     }
 }
 
-/// What a tool printed: the columns of a table stand below each other where there is room for all
-/// of them.
+/// What a tool printed. Tables keep their columns and scroll sideways; prose wraps.
 fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
     let with_gaps = |gap: &str| {
         let lines = words.lines().map(|line| line.replace('\t', gap));
@@ -146,6 +171,10 @@ fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
     let fits = |lines: &Vec<String>| lines.iter().all(|line| text::width(line) <= width);
     let whole = ["  ", " "].map(with_gaps).into_iter().find(fits);
     let lines = whole.unwrap_or_else(|| with_gaps("  "));
+    let has_columns = |line: &String| line.split("  ").filter(|it| !it.is_empty()).count() > 2;
+    if lines.iter().any(has_columns) {
+        return lines.into_iter().map(Line::from).collect();
+    }
     lines
         .iter()
         .flat_map(|line| text::fold(line, width))

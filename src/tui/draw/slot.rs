@@ -14,13 +14,15 @@ use crate::tui::pane::Pane;
 use crate::tui::panel::{self, Panel, difference, trend};
 use crate::tui::scene::Scene;
 use crate::tui::text;
+use crate::tui::view::View;
+use crate::tui::view::selection::RowKey;
 use crate::tui::widget::frame::{Title, inside};
 
 /// Draws a place whose lines are drawn.
 pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
-    let pane = slot.shown(scene.model.shared);
+    let pane = slot.shown(scene.shared());
     let area = content_area(scene, slot);
-    let panel = panel::read(scene, pane, area);
+    let (panel, rows) = panel::read_rows(scene, pane, area);
     (&title(scene, slot, panel.as_ref())).render(slot.outline, buffer);
     let height = panel.height(area);
     if trend::draw(scene, pane, below(area, height.saturating_add(1)), buffer) == 0 {
@@ -28,8 +30,43 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     } else {
         panel.draw(Rect { height, ..area }, buffer);
     }
+    if scene.model.is_focused(pane) {
+        draw_selection(buffer, scene, &rows, panel.extent(area), area);
+    }
     if let Some(row) = difference::row(scene, pane, area.width) {
         text::put_line(buffer, inside(slot.outline), area.height, &row);
+    }
+}
+
+/// Highlights the selected row and marks it in the margin.
+fn draw_selection(
+    buffer: &mut Buffer,
+    scene: &Scene<'_>,
+    rows: &[RowKey],
+    extent: Extent,
+    area: Rect,
+) {
+    let Some(selected) = scene.model.view().selected else {
+        return;
+    };
+    let (pane, theme, top) = (scene.model.focus, scene.theme(), selected.heading_lines());
+    let height = extent.visible.min(area.height.saturating_sub(top));
+    let mut visible = scene.visible(pane, rows, height).to_vec();
+    if pane == Pane::Events {
+        visible.reverse();
+    }
+    for (line, _) in below(area, top)
+        .rows()
+        .zip(visible)
+        .filter(|(_, key)| *key == selected)
+    {
+        buffer.set_style(line, theme.styles.text.selected);
+        buffer.set_string(
+            line.x - 1,
+            line.y,
+            theme.glyphs.selected,
+            theme.styles.text.accent,
+        );
     }
 }
 
@@ -41,7 +78,7 @@ pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
 }
 
 fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel) -> Title<'a> {
-    let pane = slot.shown(scene.model.shared);
+    let pane = slot.shown(scene.shared());
     let inside = content_area(scene, slot);
     let mut name = if slot.panes.len() > 1 {
         tabs(scene, slot, pane)
@@ -90,7 +127,11 @@ fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
             panel.listing().columns().get(column)?
         ))
     });
-    filter.into_iter().chain(sorted).collect()
+    let topic = scene
+        .topic()
+        .filter(|_| pane == Pane::Partitions && scene.pane_view(pane) != View::Topics);
+    let topic = topic.map(|it| format!(" {}", names::topic(scene.config(), it)));
+    topic.into_iter().chain(filter).chain(sorted).collect()
 }
 
 /// `1 Accumulator fill trips`
@@ -103,7 +144,7 @@ fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
     };
     let mut spans = vec![
         Span::styled(format!("{} ", pane.digit()), styles.text.accent),
-        Span::styled(scene.content(pane).name(), style),
+        Span::styled(scene.pane_name(pane), style),
     ];
     if scene.model.is_focused(pane) && extent.scroll_max() > 0 {
         spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
@@ -120,14 +161,24 @@ fn value_room(outline: Rect, name: &Line<'_>) -> u16 {
 
 /// The producer that a pane is about, in full and then short: what fits beside the value is taken.
 fn producer_words(scene: &Scene<'_>, pane: Pane) -> Vec<String> {
-    let Some(producer) = scene.producer().filter(|_| pane.is_of_one_producer()) else {
+    let is_of_one = pane.is_of_one_producer() && scene.pane_view(pane) == View::Standard;
+    let Some(producer) = scene.producer().filter(|_| is_of_one) else {
         return Vec::new();
     };
     let name = names::producer(scene.config(), producer);
-    [scene.producer_words(producer).as_str(), name]
-        .into_iter()
-        .map(|words| text::visible(words).into_owned())
-        .collect()
+    let pinned = if scene.model.is_pinned() {
+        " pinned"
+    } else {
+        ""
+    };
+    [
+        &scene.producer_words(producer),
+        &format!("{name}{pinned}"),
+        name,
+    ]
+    .into_iter()
+    .map(|words| text::visible(words).into_owned())
+    .collect()
 }
 
 /// Which way there is more, for the focused pane.

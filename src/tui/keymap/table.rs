@@ -11,6 +11,7 @@ use crate::tui::pane::Pane;
 use crate::tui::preset::Preset;
 use crate::tui::seek::Target;
 use crate::tui::settings::Setting;
+use crate::tui::view::action::Action;
 
 const fn key(code: KeyCode) -> Key {
     Key {
@@ -78,9 +79,15 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Forked   [char('f')] "f" Msg::Flip, "switch to the other branch of a fork",
         "other branch";
     Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "open the command prompt", "command";
-    Dashboard Small    [char('e'), key(KeyCode::Enter)] "e" Msg::Expand,
+    Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open.msg(),
+        "open the selected row, or else expand the pane", "open";
+    Dashboard Always   [char('v')] "v" Action::NextView.msg(),
+        "next view of the pane: topics, heat map, offsets, producers", "view";
+    Dashboard Always   [char('p')] "p" Action::Pin.msg(),
+        "pin the producer, or follow the one under most pressure", "unpin";
+    Dashboard Small    [char('e')] "e" Msg::Expand,
         "expand or restore the focused pane", "expand";
-    Dashboard Expanded [char('e'), key(KeyCode::Enter)] "e" Msg::Expand,
+    Dashboard Expanded [char('e')] "e" Msg::Expand,
         "", "restore";
     Dashboard Sortable [char('o')] "o" Msg::Sort, "sort the focused table by its next column", "sort";
     Dashboard Sortable [char('O')] "O" Msg::Reverse, "reverse the sort order", "";
@@ -96,13 +103,13 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Always   [key(KeyCode::F(5))] "F5" Msg::Preset(Preset::Rehearsal),
         "preset: rehearsal", "";
     Dashboard Closable [key(KeyCode::Esc)] "Esc" Msg::Close,
-        "close the filter or the expanded pane", "close";
+        "leave the drill-down, selection, expanded pane or filter", "close";
     Dashboard FromPicker [key(KeyCode::Esc)] "Esc" Msg::Close, "return to the scenario picker",
         "scenarios";
     Dashboard SeveralProducers [key(KeyCode::Right)] "Right" Msg::ProducerNext,
-        "show the next producer", "producer" as "Left Right";
+        "pin the next producer", "producer" as "Left Right";
     Dashboard SeveralProducers [key(KeyCode::Left)] "Left" Msg::ProducerPrevious,
-        "show the previous producer", "";
+        "pin the previous producer", "";
     Dashboard Always   [key(KeyCode::Tab)] "Tab" Msg::FocusNext, "focus the next pane", "focus";
     Dashboard Always   [key(KeyCode::BackTab)] "Shift+Tab" Msg::FocusPrevious,
         "focus the previous pane", "";
@@ -116,9 +123,9 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Always   [char('8')] "8" Msg::Focus(Pane::Expectations), "", "";
     Dashboard Always   [char('9')] "9" Msg::Focus(Pane::Ledger), "", "";
     Dashboard Scrollable [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up),
-        "scroll the focused pane up", "";
+        "select or scroll up", "";
     Dashboard Scrollable [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
-        "scroll the focused pane down", "scroll" as "Up Down";
+        "select or scroll down", "scroll" as "Up Down";
     Dashboard Scrollable [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp),
         "page up", "";
     Dashboard Scrollable [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
@@ -128,7 +135,7 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Always   [char('/')] "/" Msg::OpenFilter, "filter the rows of the focused pane, or the events",
         "filter";
     Dashboard Always   [char('w')] "w" Msg::AskWhy,
-        "why: explain the state of the focused pane", "why";
+        "why: explain the selected row or the focused pane", "why";
     Dashboard Always   [char('i')] "i" Msg::OpenCard,
         "fidelity: what is exact, approximated or absent in this pane", "fidelity";
     Dashboard Going    [key(KeyCode::End)] "End" Msg::Seek(Target::Moment(Moment::End)),
@@ -151,6 +158,7 @@ pub static KEYMAP: &[Binding] = rows! {
         "presenter mode: captions, large clock, pause at each mark", "";
     Dashboard Always   [char('m')] "m" Msg::Turn(Setting::Mouse),
         "toggle the mouse; Shift+drag selects text", "";
+    Dashboard Always   [char('c')] "c" Action::Captions.msg(), "hide or show captions", "captions";
     Dashboard Always   [char('T')] "T" Msg::Tour, "start the dashboard tour", "";
     Settings Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "previous setting", "";
     Settings Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down),
@@ -172,6 +180,9 @@ pub static KEYMAP: &[Binding] = rows! {
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";
     Text Always [key(KeyCode::Down), char('j')] "Down" Msg::Scroll(Scroll::Down), "scroll down",
         "scroll" as "Up Down";
+    Text Always [key(KeyCode::Left), char('h')] "Left" Action::Left.msg(), "scroll left", "";
+    Text Always [key(KeyCode::Right), char('l')] "Right" Action::Right.msg(),
+        "scroll right", "sideways" as "Left Right";
     Text Always [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp), "page up", "";
     Text Always [key(KeyCode::PageDown), char(' ')] "PgDn" Msg::Scroll(Scroll::PageDown),
         "page down", "";
@@ -242,6 +253,10 @@ pub static ACTIONS: &[(&str, Msg)] = &[
     ("mark-after", Msg::Seek(Target::MarkAfter)),
     ("command", Msg::OpenPrompt),
     ("expand", Msg::Expand),
+    ("open", Action::Open.msg()),
+    ("view", Action::NextView.msg()),
+    ("pin", Action::Pin.msg()),
+    ("captions", Action::Captions.msg()),
     ("focus-next", Msg::FocusNext),
     ("focus-previous", Msg::FocusPrevious),
     ("producer-next", Msg::ProducerNext),

@@ -8,6 +8,7 @@ use ratatui::widgets::Widget;
 
 use crate::insight::metrics::latency::{Percentiles, Stage};
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
+use crate::insight::metrics::sampler::pressure::Load;
 use crate::insight::names;
 use crate::sim::fact::{BrokerState, LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -23,10 +24,13 @@ use crate::tui::scene::Scene;
 use crate::tui::shorten::Shortener;
 use crate::tui::text;
 use crate::tui::theme::Theme;
+use crate::tui::view::selection::RowKey;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
 /// A disk that is further behind than this is in trouble.
 const BACKLOG_BAD: SimSpan = SimSpan::from_seconds(1);
+/// A broker with this many pending requests is listed before the others.
+const REQUESTS_MANY: u32 = 100;
 /// A producer's name takes at most this many cells.
 const NAME_CELLS: u16 = 12;
 /// A broker's id with its rack takes at most this many cells.
@@ -105,55 +109,55 @@ pub struct Cluster<'a> {
     pub control: Control,
     /// The places of the brokers that are shown, in order.
     places: Vec<usize>,
+    links_down: usize,
     first: u16,
 }
 
 impl<'a> Cluster<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>) -> Self {
-        let config = scene.config();
-        let indices = (0..config.brokers.len()).map(|index| BrokerIndex(index as u16));
-        let brokers: Vec<BrokerRow> = indices
-            .clone()
-            .map(|broker| read_broker(scene, broker))
+        Self::read_rows(scene, u16::MAX).0
+    }
+
+    /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
+    pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
+        let (config, height) = (scene.config(), height.saturating_sub(1));
+        let indices = (0..config.brokers.len() as u16).map(BrokerIndex);
+        let brokers: Vec<_> = indices.clone().map(|it| read_broker(scene, it)).collect();
+        let places = broker_order(scene, &brokers, height);
+        let order = producer_order(scene, height.saturating_sub(places.len() as u16));
+        let keys = places
+            .iter()
+            .map(|&it| RowKey::Broker(BrokerIndex(it as u16)));
+        let keys: Vec<_> = keys
+            .chain(order.iter().copied().map(RowKey::producer))
             .collect();
-        let views =
-            (0..config.producers.len()).map(|index| scene.view(ProducerIndex(index as u16)));
-        let producers = views
-            .filter(|view| {
-                scene.shows(Pane::Cluster, || {
-                    names::producer(config, view.index).to_owned()
-                })
-            })
-            .map(|view| {
-                let cells = indices
-                    .clone()
-                    .map(|broker| read_link(scene, &view, broker))
-                    .collect();
-                (names::producer(config, view.index).to_owned(), cells)
-            })
-            .collect();
+        let visible = scene.visible(Pane::Cluster, &keys, height);
+        let read_producer = |&index: &usize| {
+            if scene.is_fleet() && !visible.contains(&RowKey::producer(index)) {
+                return (String::new(), Vec::new());
+            }
+            let view = scene.view(ProducerIndex(index as u16));
+            let links = indices.clone().map(|it| read_link(scene, &view, it));
+            (config.producers[index].name.clone(), links.collect())
+        };
+        let producers: Vec<_> = order.iter().map(read_producer).collect();
         let first = scene.model.scroll[Pane::Cluster.index()];
         let latency = scene.session.insight().latency();
         let of = |stage: Stage| Some((stage, latency.percentiles(scene.producer()?, stage)?));
         let latencies = Stage::ALL.into_iter().filter_map(of).collect();
-        Self {
+        let pane = Self {
             theme: scene.theme(),
-            places: scene.arranged(Pane::Cluster, &brokers, &SORT_KEYS, |row| {
-                format!(
-                    "{} {} {}",
-                    row.id,
-                    row.rack.as_deref().unwrap_or(""),
-                    state(scene.theme(), row.state).0
-                )
-            }),
+            places,
             brokers,
+            links_down: links_down(scene, &producers),
             producers,
             latencies,
             cross_rack_bytes: cross_rack_bytes(scene),
             control: control(scene),
             first,
-        }
+        };
+        (pane, keys)
     }
 
     fn broker_cells(&self, row: &BrokerRow) -> Vec<Span<'static>> {
@@ -346,12 +350,7 @@ impl Panel for Cluster<'_> {
             .iter()
             .filter(|broker| broker.state == BrokerState::Running)
             .count();
-        let cut = self
-            .producers
-            .iter()
-            .flat_map(|(_, cells)| cells)
-            .filter(|cell| matches!(cell.link, LinkState::Cut | LinkState::Refusing))
-            .count();
+        let cut = self.links_down;
         let all = self.brokers.len();
         let style = if running < all {
             styles.tone.bad
@@ -519,5 +518,50 @@ impl Cluster<'_> {
             })
                 .render(area, buffer);
         }
+    }
+}
+
+fn broker_order(scene: &Scene<'_>, brokers: &[BrokerRow], height: u16) -> Vec<usize> {
+    let mut order = scene.arranged(Pane::Cluster, brokers, &SORT_KEYS, |row| {
+        let rack = row.rack.as_deref().unwrap_or("");
+        format!("{} {rack} {}", row.id, state(scene.theme(), row.state).0)
+    });
+    scene.worst_first(Pane::Cluster, &mut order, height, |index| {
+        let row = &brokers[index];
+        (
+            row.state != BrokerState::Running,
+            row.backlog > BACKLOG_BAD,
+            (row.requests / REQUESTS_MANY).checked_ilog10(),
+        )
+    });
+    order
+}
+
+fn producer_order(scene: &Scene<'_>, height: u16) -> Vec<usize> {
+    let producers = &scene.config().producers;
+    let loads = &scene.session.insight().sampler().pressure().loads;
+    let mut order: Vec<_> = (0..producers.len()).collect();
+    order.retain(|&it| scene.shows(Pane::Cluster, || producers[it].name.clone()));
+    scene.worst_first(Pane::Cluster, &mut order, height, |it| {
+        loads.get(it).map(Load::severity)
+    });
+    order
+}
+
+/// Links that are cut or refusing. In a fleet, only those that a client has tried to use count.
+fn links_down(scene: &Scene<'_>, producers: &[(String, Vec<LinkCell>)]) -> usize {
+    let is_down = |link| matches!(link, LinkState::Cut | LinkState::Refusing);
+    if scene.is_fleet() && !scene.is_secret() {
+        let views = scene.session.insight().producers().iter();
+        views
+            .flat_map(|view| &view.connections)
+            .filter(|it| is_down(it.link) && matches!(it.node, Node::Broker(_)))
+            .count()
+    } else {
+        producers
+            .iter()
+            .flat_map(|(_, cells)| cells)
+            .filter(|it| is_down(it.link))
+            .count()
     }
 }

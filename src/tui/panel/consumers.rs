@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use super::partitions::severity::LAG_MIN;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::names;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
@@ -18,35 +19,56 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
-
-/// Members that are read for one frame at most, over all groups.
-const MEMBERS_MAX: usize = 200;
+use crate::tui::view::selection::RowKey;
 
 /// What the pane shows.
 #[derive(Debug)]
 pub struct Consumers<'a> {
     /// Looks.
     pub theme: &'a Theme,
-    /// A line for each group, and below it one for each member.
+    /// The visible lines.
     pub lines: Vec<Line<'static>>,
     /// Members that read nothing, over all groups.
     pub idle: u32,
     /// Records behind, over all groups.
     pub lag: u64,
-    first: u16,
+    rows: usize,
 }
 
 impl<'a> Consumers<'a> {
     /// The pane now.
-    pub fn read(scene: &'a Scene<'a>) -> Self {
+    pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let groups = scene.session.insight().groups();
-        Self {
-            theme: scene.theme(),
-            lines: lines(scene),
-            idle: groups.iter().map(|group| group.idle).sum(),
-            lag: groups.iter().filter_map(GroupView::lag).sum(),
-            first: scene.model.scroll[Pane::Markers.index()],
+        let lags: Vec<_> = groups.iter().map(|it| it.lag().unwrap_or(0)).collect();
+        let consumers = &scene.config().consumers;
+        let mut rows: Vec<_> = groups
+            .iter()
+            .map(|it| vec![RowKey::Group(it.index)])
+            .collect();
+        for (index, consumer) in (0..).zip(consumers) {
+            if let Some(group) = rows.get_mut(consumer.group.index()) {
+                group.push(RowKey::Consumer(consumer.group, ConsumerIndex(index)));
+            }
         }
+        let mut order: Vec<_> = (0..groups.len()).collect();
+        let height = area.height.saturating_sub(consumers.len() as u16);
+        scene.worst_first(Pane::Markers, &mut order, height, |it| {
+            (
+                groups[it].state != GroupState::Stable,
+                (lags[it] / LAG_MIN).checked_ilog10(),
+            )
+        });
+        let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
+        keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key).to_string()));
+        let visible = scene.visible(Pane::Markers, &keys, area.height).iter();
+        let pane = Self {
+            theme: scene.theme(),
+            lines: visible.map(|&key| line(scene, key)).collect(),
+            idle: groups.iter().map(|group| group.idle).sum(),
+            lag: lags.iter().sum(),
+            rows: keys.len(),
+        };
+        (pane, keys)
     }
 }
 
@@ -64,31 +86,27 @@ impl Panel for Consumers<'_> {
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        list(self.lines.len(), area.height)
+        list(self.rows, area.height)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        for (row, line) in (0..area.height).zip(self.lines.iter().skip(first)) {
+        for (row, line) in (0..area.height).zip(&self.lines) {
             text::put_line_cut(buffer, area, row, line, self.theme.glyphs.ellipsis);
         }
     }
 }
 
-fn lines(scene: &Scene<'_>) -> Vec<Line<'static>> {
-    let simulation = scene.session.simulation();
-    let consumers = scene.config().consumers.len().min(MEMBERS_MAX);
-    let members: Vec<ConsumerView> = (0..consumers)
-        .map(|place| simulation.consumer(ConsumerIndex(place as u16)))
-        .collect();
-    let mut lines = Vec::new();
-    for group in scene.session.insight().groups() {
-        lines.push(group_line(scene, group));
-        let own = members.iter().filter(|view| view.group == group.index);
-        lines.extend(own.map(|view| member_line(scene, group, view)));
+fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {
+    let groups = scene.session.insight().groups();
+    match key {
+        RowKey::Group(group) => group_line(scene, &groups[group.index()]),
+        RowKey::Consumer(group, member) => member_line(
+            scene,
+            &groups[group.index()],
+            &scene.session.simulation().consumer(member),
+        ),
+        _ => Line::default(),
     }
-    lines.retain(|line| scene.shows(Pane::Markers, || line.to_string()));
-    lines
 }
 
 fn group_line(scene: &Scene<'_>, group: &GroupView) -> Line<'static> {

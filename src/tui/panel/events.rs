@@ -1,4 +1,4 @@
-//! What happened, the newest at the bottom.
+//! The event log, newest at the bottom, with repeats folded.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,7 +7,10 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::events::kind::Severity;
-use crate::insight::events::row::Row;
+use crate::insight::events::log::Burst;
+use crate::insight::events::row::{Event, Row};
+use crate::sim::config::Config;
+use crate::text::number;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -15,6 +18,11 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
+use crate::tui::view::View;
+use crate::tui::view::selection::RowKey;
+
+/// Below this width, times have one decimal.
+const WIDTH_PRECISE: u16 = 50;
 
 /// What the pane shows.
 #[derive(Debug)]
@@ -33,52 +41,113 @@ pub struct Events<'a> {
 impl<'a> Events<'a> {
     /// The pane now: only the entries that fit are put into words.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let theme = scene.theme();
-        let log = scene.session.insight().log();
-        let filter = scene
-            .filter(Pane::Events)
-            .map(LineEdit::text)
-            .unwrap_or_default();
-        let kinds = area.width >= if scene.is_expanded() { 100 } else { 140 };
-        let words = |entry: &Row<'_>| {
-            let said = entry.event.text(scene.config());
-            (entry.event.kind(), text::visible(&said).into_owned())
-        };
-        let passes = |entry: &Row<'_>| {
-            !scene.hides_row(entry)
-                && scene.shows(Pane::Events, || {
-                    let (kind, said) = words(entry);
-                    format!("{kind} {said}")
-                })
-        };
-        let matching = if filter.is_empty() && !scene.is_secret() {
-            log.rows_newest_first().count()
-        } else {
-            log.rows_newest_first().filter(passes).count()
-        };
-        let up = scene
-            .model
-            .scroll_of(Pane::Events, list(matching, area.height));
-        let mut lines: Vec<Line<'static>> = log
-            .rows_newest_first()
-            .filter(passes)
-            .skip(usize::from(up))
-            .take(usize::from(area.height))
-            .map(|entry| {
-                let (kind, said) = words(&entry);
-                line(theme, &entry, if kinds { kind } else { "" }, &said)
-            })
-            .collect();
-        lines.reverse();
+        Self::read_rows(scene, area).0
+    }
 
-        Self {
-            theme,
-            matching,
-            seen: log.seen(),
-            filter,
-            lines,
+    /// The pane, and its rows from the newest.
+    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+        let items = items(scene);
+        let visible = scene.visible(Pane::Events, &items, area.height).iter();
+        let pane = Self {
+            theme: scene.theme(),
+            matching: items.len(),
+            seen: scene.session.insight().log().seen(),
+            filter: scene
+                .filter(Pane::Events)
+                .map(LineEdit::text)
+                .unwrap_or_default(),
+            lines: visible
+                .rev()
+                .map(|it| line(scene, it, area.width))
+                .collect(),
+        };
+        (pane, keys(&items).collect())
+    }
+}
+
+/// One row of the pane.
+#[derive(Clone, Copy)]
+pub(crate) struct Item<'a> {
+    pub(crate) row: Row<'a>,
+    burst: Option<&'a Burst>,
+}
+
+impl Item<'_> {
+    /// The time, kind, whole message and repeats.
+    pub(crate) fn full_text(&self, config: &Config) -> String {
+        let Row { at, count, event } = self.row;
+        let text = format!("{at}  {}\n\n{}", event.kind(), event.text(config));
+        if count == 1 {
+            return text;
+        }
+        let subjects = self.burst.and_then(Burst::subjects);
+        let subjects = subjects.map_or_else(String::new, |(n, noun)| format!(" from {n} {noun}"));
+        let until = self.burst.map_or_else(String::new, |it| {
+            format!(", the last at {}", it.entry.last_at)
+        });
+        format!(
+            "{text}\n\nFirst of {} similar events{subjects}{until}.",
+            number::count(count)
+        )
+    }
+
+    /// `300 producers`, or a plain count.
+    fn repeats(&self) -> Option<String> {
+        match self.burst.and_then(Burst::subjects) {
+            Some((count, noun)) => Some(format!("{} {noun}", number::count(count as u64))),
+            None => (self.row.count > 1).then(|| number::count(self.row.count)),
         }
     }
+}
+
+/// The rows, newest first. A filter searches the unfolded log, where every name appears.
+fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
+    let log = scene.session.insight().log();
+    let single = |row| Item { row, burst: None };
+    let mut items = Vec::new();
+    if scene.filter(Pane::Events).is_some() || scene.pane_view(Pane::Events) == View::UnfoldedEvents
+    {
+        items.extend(log.rows_newest_first().map(single));
+    } else {
+        items.extend(log.occurrences(0).rev().map(single));
+        items.extend(log.bursts().rev().map(|burst| Item {
+            row: Row {
+                at: burst.entry.first.at,
+                count: burst.entry.count,
+                event: Event::Fact(&burst.entry.first.fact),
+            },
+            burst: Some(burst),
+        }));
+        items.sort_by_key(|it| std::cmp::Reverse(it.row.at));
+    }
+    items.retain(|Item { row, .. }| {
+        let words = || {
+            format!(
+                "{} {}",
+                row.event.kind(),
+                text::visible(&row.event.text(scene.config()))
+            )
+        };
+        !scene.hides_row(row) && scene.shows(Pane::Events, words)
+    });
+    items
+}
+
+fn keys(items: &[Item<'_>]) -> impl Iterator<Item = RowKey> {
+    let simultaneous = items.chunk_by(|a, b| a.row.at == b.row.at);
+    simultaneous.flat_map(|rows| {
+        (0..rows.len() as u32)
+            .rev()
+            .map(|ordinal| RowKey::Event(rows[0].row.at, ordinal))
+    })
+}
+
+/// The row with this key.
+pub(crate) fn find<'a>(scene: &Scene<'a>, key: RowKey) -> Option<Item<'a>> {
+    let items = items(scene);
+    keys(&items)
+        .position(|it| it == key)
+        .map(|index| items[index])
 }
 
 fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
@@ -91,7 +160,8 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
     }
 }
 
-fn line(theme: &Theme, entry: &Row<'_>, kind: &str, said: &str) -> Line<'static> {
+fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
+    let (theme, entry) = (scene.theme(), item.row);
     let styles = theme.styles;
     let severity = entry.event.severity();
     let (mark, tone) = style_of(theme, severity);
@@ -100,18 +170,41 @@ fn line(theme: &Theme, entry: &Row<'_>, kind: &str, said: &str) -> Line<'static>
     } else {
         styles.text.plain
     };
-    let mut spans = vec![
-        Span::styled(format!("{:>9} ", entry.at.to_string()), styles.text.dim),
-        Span::styled(format!("{mark} "), tone),
-    ];
-    if !kind.is_empty() {
-        spans.push(Span::styled(format!("{kind:<21} "), styles.text.dim));
+    let decimals = if width < WIDTH_PRECISE { 1 } else { 3 };
+    let cells = format!("{:.decimals$}", scene.now().as_seconds()).len();
+    let time = format!("{:>cells$.decimals$}s ", entry.at.as_seconds());
+    let message = text::visible(&entry.event.text(scene.config())).into_owned();
+    // Messages start with the exception or state change; the count follows that.
+    let (lead, rest) = message.split_at(message.find(": ").unwrap_or(message.len()));
+    let mut spans = vec![Span::styled(format!("{mark} "), tone)];
+    // The time gives way to an exception name that would be cut.
+    if lead.contains(' ') || time.len() + lead.len() + 3 <= usize::from(width) {
+        spans.insert(0, Span::styled(time, styles.text.dim));
     }
-    if entry.count > 1 {
-        let times = format!("{}{} ", theme.glyphs.times, entry.count);
-        spans.push(Span::styled(times, styles.text.strong));
+    if width >= if scene.is_expanded() { 100 } else { 140 } {
+        spans.push(Span::styled(
+            format!("{:<21} ", entry.event.kind()),
+            styles.text.dim,
+        ));
     }
-    spans.push(Span::styled(said.to_owned(), plain));
+    let repeats = item
+        .repeats()
+        .map_or_else(String::new, |it| format!(" {}{it}", theme.glyphs.times));
+    let used: u16 = spans.iter().map(|it| text::width(&it.content)).sum();
+    let room = width.saturating_sub(used + text::width(&repeats));
+    let room = if rest.is_empty() {
+        room.max(width / 2)
+    } else {
+        width
+    };
+    spans.extend([
+        Span::styled(
+            text::fit(lead, room, theme.glyphs.ellipsis).into_owned(),
+            plain,
+        ),
+        Span::styled(repeats, styles.text.strong),
+        Span::styled(rest.to_owned(), plain),
+    ]);
     Line::from(spans)
 }
 
@@ -119,7 +212,7 @@ impl Panel for Events<'_> {
     fn value(&self, _room: u16) -> Line<'static> {
         let styles = self.theme.styles;
         if self.filter.is_empty() {
-            return Line::from(Span::styled(self.seen.to_string(), styles.text.dim));
+            return Line::from(Span::styled(number::count(self.seen), styles.text.dim));
         }
         Span::styled(format!("{} matching", self.matching), styles.text.dim).into()
     }

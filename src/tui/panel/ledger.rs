@@ -59,13 +59,17 @@ struct Item {
 impl<'a> Ledger<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>) -> Self {
+        Self::for_height(scene, u16::MAX)
+    }
+
+    pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();
         let views = insight.producers();
         let outside = views.iter().flat_map(|view| &view.threads);
         let outside = outside.map(|thread| thread.outside + thread.spilled).sum();
         let account_of = |producer: ProducerIndex| {
-            let sent = simulation.producer(producer).totals.records_sent;
+            let sent = simulation.producer_totals(producer).records_sent;
             insight.ledger().account_of(producer, sent)
         };
         let producers = if scene.is_expanded() {
@@ -81,9 +85,23 @@ impl<'a> Ledger<'a> {
         } else {
             Vec::new()
         };
-        let places = scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
+        let mut places = scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
             name.clone()
         });
+        scene.worst_first(
+            Pane::Ledger,
+            &mut places,
+            height.saturating_sub(LEDGER_LINES + 2),
+            |index| {
+                let tally = &producers[index].1.tally;
+                [
+                    tally.acknowledged_lost,
+                    tally.failed() + tally.refused,
+                    tally.duplicated,
+                ]
+                .map(u64::checked_ilog10)
+            },
+        );
         let first = scene.model.scroll[Pane::Ledger.index()];
         let total = insight.account(simulation);
         Self {

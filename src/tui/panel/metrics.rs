@@ -18,6 +18,7 @@ use crate::tui::theme::Theme;
 
 /// Cells of one column of metrics.
 const COLUMN_CELLS: u16 = 58;
+const NO_DATA: &str = "no data";
 const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(_, value, _)| {
     value.filter(|value| !value.is_nan()).unwrap_or(-1.0)
 })];
@@ -98,7 +99,7 @@ impl<'a> Metrics<'a> {
                 width: cells.saturating_sub(3),
                 height: 1,
             };
-            let quiet = value == "NaN" || value.starts_with("0 ") || value == "0";
+            let quiet = value == NO_DATA || value.starts_with("0 ") || value == "0";
             let style = if quiet {
                 styles.text.dim
             } else {
@@ -114,7 +115,7 @@ impl<'a> Metrics<'a> {
 /// A metric's value with its unit.
 fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
     let Some(value) = value.filter(|value| !value.is_nan()) else {
-        return "NaN".to_owned();
+        return NO_DATA.to_owned();
     };
     match unit {
         MetricUnit::Bytes => number::bytes_f64(value),

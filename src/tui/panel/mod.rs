@@ -16,7 +16,9 @@ pub mod markers;
 pub mod metrics;
 pub mod partitions;
 pub mod playbook;
+pub(super) mod producers;
 pub mod queue;
+mod rollup;
 pub mod room;
 pub mod settings;
 pub mod sheet;
@@ -35,6 +37,8 @@ use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::scene::{Content, Scene};
+use crate::tui::view::View;
+use crate::tui::view::selection::RowKey;
 
 /// A pane with everything it shows.
 pub trait Panel: Debug {
@@ -60,23 +64,67 @@ pub trait Panel: Debug {
 
 /// A pane as it is now, for this inside.
 pub fn read<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Box<dyn Panel + 'a> {
-    let pane = match scene.content(pane) {
-        Content::Queue(queue) => return Box::new(queue::Queue::read(scene, queue, area)),
-        Content::Room(queue) => return Box::new(room::Room::read(scene, queue, area)),
-        Content::Consumers => return Box::new(consumers::Consumers::read(scene)),
-        Content::Playbook => return Box::new(playbook::Playbook::read(scene, area)),
-        Content::Usual(pane) => pane,
-    };
-    match pane {
-        Pane::Fill => Box::new(fill::Fill::read(scene, area)),
-        Pane::Wait => Box::new(wait::Wait::read(scene, area)),
-        Pane::Partitions => Box::new(partitions::Partitions::read(scene, area)),
-        Pane::Markers => Box::new(markers::Markers::read(scene, area)),
-        Pane::Cluster => Box::new(cluster::Cluster::read(scene)),
-        Pane::Warnings => Box::new(warnings::Warnings::read(scene, area)),
-        Pane::Events => Box::new(events::Events::read(scene, area)),
-        Pane::Expectations => Box::new(expectations::Expectations::read(scene)),
-        Pane::Ledger => Box::new(ledger::Ledger::read(scene)),
+    read_rows(scene, pane, area).0
+}
+
+/// A panel, and the row on each of its lines if it has rows to select.
+type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
+
+/// [`read`], with the rows.
+pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
+    match (scene.pane_view(pane), scene.content(pane)) {
+        (View::Chart, _) => without_rows(MetricChart(scene)),
+        (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
+        (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
+        (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),
+        (View::Producers, _) => with_rows(producers::read(scene, area)),
+        (View::Consumers, _) | (_, Content::Consumers) => {
+            with_rows(consumers::Consumers::read(scene, area))
+        }
+        (_, Content::Queue(queue)) => without_rows(queue::Queue::read(scene, queue, area)),
+        (_, Content::Room(queue)) => without_rows(room::Room::read(scene, queue, area)),
+        (_, Content::Playbook) => without_rows(playbook::Playbook::read(scene, area)),
+        (View::Standard | View::UnfoldedEvents, Content::Usual(pane)) => match pane {
+            Pane::Fill => without_rows(fill::Fill::read(scene, area)),
+            Pane::Wait => without_rows(wait::Wait::read(scene, area)),
+            Pane::Partitions => with_rows(partitions::Partitions::read_rows(scene, area)),
+            Pane::Markers => without_rows(markers::timeline::Timeline::read(scene, area)),
+            Pane::Cluster => with_rows(cluster::Cluster::read_rows(scene, area.height)),
+            Pane::Warnings => with_rows(warnings::Warnings::read_rows(scene, area)),
+            Pane::Events => with_rows(events::Events::read_rows(scene, area)),
+            Pane::Expectations => without_rows(expectations::Expectations::read(scene)),
+            Pane::Ledger => without_rows(ledger::Ledger::for_height(scene, area.height)),
+        },
+    }
+}
+
+fn with_rows<'a>((panel, rows): (impl Panel + 'a, Vec<RowKey>)) -> Selectable<'a> {
+    (Box::new(panel), rows)
+}
+
+fn without_rows<'a>(panel: impl Panel + 'a) -> Selectable<'a> {
+    (Box::new(panel), Vec::new())
+}
+
+/// The metrics that the `chart` command named.
+#[derive(Debug)]
+struct MetricChart<'a>(&'a Scene<'a>);
+
+impl Panel for MetricChart<'_> {
+    fn value(&self, _room: u16) -> Line<'static> {
+        Line::default()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        whole(area)
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        trend::metric_chart::draw(self.0, &self.0.model.view().charted, area, buffer);
     }
 }
 

@@ -1,8 +1,11 @@
 //! Per-partition load: what comes in, what waits, who leads, and whether it is shared evenly.
 
 mod bars;
+pub(super) mod by_topic;
 mod columns;
+pub(super) mod heat_map;
 mod read;
+pub(super) mod severity;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -32,8 +35,6 @@ const QUEUE_BATCHES_MIN: u32 = 8;
 const KEYS_WIDTH_MIN: u16 = 36;
 /// From this height on, the pane says why a partition is flagged.
 const CAUSE_HEIGHT_MIN: u16 = 7;
-/// From this height on, the pane says how many partitions it leaves out.
-const UNREAD_HEIGHT_MIN: u16 = 3;
 
 const SORT_KEYS: [SortKey<Row>; 6] = [
     ("records/s", |row| row.records.unwrap_or(0.0)),
@@ -90,9 +91,9 @@ pub struct Row {
 pub struct Partitions<'a> {
     /// Looks.
     pub theme: &'a Theme,
-    /// All partitions in order.
+    /// The partitions in order. In a fleet, only visible rows have a name and a leader id.
     pub rows: Vec<Row>,
-    /// Partitions beyond the rows.
+    /// Always 0: every partition has a row.
     pub unread: usize,
     /// Why a partition has far more than the others, where one has.
     pub cause: Option<String>,
@@ -186,11 +187,7 @@ impl Partitions<'_> {
 
     /// Lines that rows take in `height` lines, without the heading and what stands below.
     pub fn visible(&self, height: u16) -> u16 {
-        let below = [
-            self.shows_keys(height),
-            self.shows_cause(height),
-            self.shows_unread(height),
-        ];
+        let below = [self.shows_keys(height), self.shows_cause(height)];
         let below = below.into_iter().filter(|shows| *shows).count() as u16;
         height.saturating_sub(1 + below) + u16::from(self.shares_line(height))
     }
@@ -203,10 +200,6 @@ impl Partitions<'_> {
 
     fn shows_cause(&self, height: u16) -> bool {
         self.cause.is_some() && height >= CAUSE_HEIGHT_MIN
-    }
-
-    fn shows_unread(&self, height: u16) -> bool {
-        self.unread > 0 && height >= UNREAD_HEIGHT_MIN
     }
 
     fn shows_keys(&self, height: u16) -> bool {
@@ -314,15 +307,6 @@ impl Partitions<'_> {
         let words = self.cause.as_deref().unwrap_or_default();
         let line = format!("{}{words}", self.theme.glyphs.alert);
         Line::from(Span::styled(line, self.theme.styles.tone.warn))
-    }
-
-    /// What the rows and the bars do not cover.
-    fn unread_words(&self) -> Line<'static> {
-        let words = match self.unread {
-            1 => "1 more partition not shown".to_owned(),
-            unread => format!("{} more partitions not shown", number::count(unread as u64)),
-        };
-        Line::styled(words, self.theme.styles.text.dim)
     }
 
     fn keys(&self, width: u16) -> Line<'static> {
@@ -485,12 +469,10 @@ impl Partitions<'_> {
         .collect()
     }
 
-    /// What stands below the rows: what is left out, a cause, the hottest keys.
+    /// What stands below the rows: a cause and the hottest keys.
     fn draw_notes(&self, area: Rect, buffer: &mut Buffer) {
         let height = area.height;
-        if self.shows_unread(height) {
-            text::put_line(buffer, area, self.visible(height) + 1, &self.unread_words());
-        }
+
         if self.shares_line(height) {
             let mut line = self.cause_words();
             let used = u16::try_from(line.width()).unwrap_or(u16::MAX);

@@ -13,6 +13,7 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
+use crate::tui::view::selection::RowKey;
 
 /// What the pane shows.
 #[derive(Debug)]
@@ -31,35 +32,51 @@ pub struct Warnings<'a> {
 impl<'a> Warnings<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
+        Self::read_rows(scene, area).0
+    }
+
+    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let theme = scene.theme();
         if scene.is_secret() {
-            return Self::hidden(scene, area);
+            return (Self::hidden(scene, area), Vec::new());
         }
         let all = scene.session.insight().warnings().all();
-        let (active, past): (Vec<&Warning>, Vec<&Warning>) = all
-            .iter()
-            .filter(|warning| scene.shows(Pane::Warnings, || warning.text.clone()))
-            .partition(|warning| warning.standing == Standing::Active);
-        let mut lines = Vec::new();
-        for warning in &active {
-            lines.extend(active_lines(theme, warning, area.width));
-        }
-        for warning in past.iter().rev() {
-            lines.extend(past_lines(theme, warning, area.width));
+        let (active, past): (Vec<_>, Vec<_>) = (0..all.len())
+            .filter(|&it| scene.shows(Pane::Warnings, || all[it].text.clone()))
+            .partition(|&it| all[it].standing == Standing::Active);
+        let first = scene.model.scroll[Pane::Warnings.index()];
+        // Wrapping is costly, and only the focused pane needs to know its length.
+        let needed = if scene.model.is_focused(Pane::Warnings) {
+            usize::MAX
+        } else {
+            usize::from(first) + usize::from(area.height)
+        };
+        let (mut lines, mut keys) = (Vec::new(), Vec::new());
+        for &index in active.iter().chain(past.iter().rev()) {
+            let wrap = if all[index].standing == Standing::Active {
+                active_lines
+            } else {
+                past_lines
+            };
+            lines.extend(wrap(theme, &all[index], area.width));
+            keys.resize(lines.len(), RowKey::Warning(index));
+            if lines.len() >= needed {
+                break;
+            }
         }
         if all.is_empty() {
             let words = "no warnings";
             lines.push(Line::from(Span::styled(words, theme.styles.text.dim)));
         }
-        let first = scene.model.scroll[Pane::Warnings.index()];
-        Self {
+        let pane = Self {
             theme,
             active: active.len(),
             past: past.len(),
             is_hidden: false,
             lines,
             first,
-        }
+        };
+        (pane, keys)
     }
 }
 

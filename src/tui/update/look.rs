@@ -31,10 +31,10 @@ pub(super) fn look_at(model: &mut Model, msg: &Msg) {
         Msg::ZoomIn => zoom_to(model, model.zoom.closer(model.run)),
         Msg::ZoomOut => zoom_to(model, model.zoom.wider(model.run)),
         Msg::Scroll(by) => scroll(model, by),
-        Msg::ProducerNext => model.producer = (model.producer + 1) % model.producers.max(1),
+        Msg::ProducerNext => model.pin((model.producer + 1) % model.producers.max(1)),
         Msg::ProducerPrevious => {
             let producers = model.producers.max(1);
-            model.producer = (model.producer + producers - 1) % producers;
+            model.pin((model.producer + producers - 1) % producers);
         }
         Msg::OpenPrompt => model.layer = Layer::Prompt,
         Msg::OpenFilter => open_filter(model),
@@ -42,6 +42,7 @@ pub(super) fn look_at(model: &mut Model, msg: &Msg) {
             let pane = model.focus.index();
             model.orders[pane] = model.orders[pane].next(model.listing.columns().len());
             model.scroll[pane] = 0;
+            model.view_mut().selected = None;
         }
         Msg::Reverse => {
             let order = &mut model.orders[model.focus.index()];
@@ -110,6 +111,14 @@ fn zoom_to(model: &mut Model, zoom: Zoom) {
 
 fn scroll(model: &mut Model, by: Scroll) {
     let pane = model.focus;
+    if model.layer == Layer::None && !model.view().rows.is_empty() {
+        model.select(if pane == Pane::Events {
+            reversed(by)
+        } else {
+            by
+        });
+        return;
+    }
     let extent = model.extents[pane.index()];
     let layer_extent = model.layer_extent;
     let (place, extent, by) = match &mut model.layer {

@@ -2,78 +2,121 @@
 
 use ratatui::layout::Rect;
 
+use super::severity::{self, Lags};
 use super::{HotKey, Partitions, QUEUE_BATCHES_MIN, Row, SORT_KEYS, history_cells};
 use crate::insight::metrics::metric::{Metric, PartitionFigure};
-use crate::insight::metrics::reading::{Spread, lags, of_topic};
+use crate::insight::metrics::reading::{Spread, of_topic};
 use crate::insight::names;
 use crate::insight::skew::{self, Cause, Finding};
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::tui::pane::Pane;
-use crate::tui::panel::list;
 use crate::tui::scene::Scene;
 use crate::tui::text;
+use crate::tui::view::selection::RowKey;
 
-/// Rows that are read for one frame at most.
-const ROWS_MAX: usize = 1_000;
 /// Hottest keys that are shown at most.
 const KEYS_MAX: usize = 8;
 
 impl<'a> Partitions<'a> {
     /// The pane now.
     pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let simulation = scene.session.simulation();
-        let views = simulation.partition_views();
-        let lags = lags(scene.session.insight().groups());
+        Self::read_rows(scene, area).0
+    }
+
+    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+        let all = scene.partitions();
+        let views = scene.topic().map_or(&*all, |topic| of_topic(&all, topic));
+        let lags = Lags::read(scene);
         let mut rows: Vec<Row> = views
             .iter()
-            .take(ROWS_MAX)
-            .map(|view| read_row(scene, view, lags.get(&view.index).copied()))
+            .map(|view| read_row(scene, view, lags.of(view)))
             .collect();
-        let places = scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
-        let extent = list(places.len(), area.height);
-        let first = usize::from(scene.model.scroll_of(Pane::Partitions, extent));
-        let cells = history_cells(area.width);
-        for &place in places.iter().skip(first).take(usize::from(area.height)) {
-            let metric =
-                Metric::Partition(views[place].index.name(), PartitionFigure::RecordsInRate);
-            rows[place].history = scene.means(metric, cells);
+        if !scene.is_fleet() || scene.filter(Pane::Partitions).is_some() {
+            for (row, view) in rows.iter_mut().zip(views) {
+                label(scene, row, view);
+            }
         }
-        let spread = least_even(&views);
+        let places = scene.arranged(Pane::Partitions, &rows, &SORT_KEYS, |row| row.name.clone());
+        let spread = least_even(views);
         let topic = spread.map(|spread| spread.fullest.name().topic);
         let cause = topic
-            .and_then(|topic| why_records(scene, of_topic(&views, topic)))
-            .or_else(|| why_queue(scene, &rows))
+            .and_then(|topic| why_records(scene, of_topic(views, topic)))
+            .or_else(|| why_queue(scene, views))
             .filter(|_| !scene.is_secret());
         let hottest = topic.map_or(Vec::new(), |topic| hottest(scene, topic));
-        let unread = views.len() - rows.len();
+
         let first = scene.model.scroll[Pane::Partitions.index()];
-        Self {
+        let mut pane = Self {
             theme: scene.theme(),
             rows,
-            unread,
+            unread: 0,
             cause,
             spread,
             hottest,
             places,
             first,
+        };
+        let (height, severities) = (pane.visible(area.height), severity::of_all(views, &lags));
+        scene.worst_first(Pane::Partitions, &mut pane.places, height, |it| {
+            severities[it]
+        });
+        for &index in scene.visible(Pane::Partitions, &pane.places, height) {
+            let (row, view) = (&mut pane.rows[index], &views[index]);
+            label(scene, row, view);
+            row.history = history(scene, view, history_cells(area.width));
         }
+        let keys = pane
+            .places
+            .iter()
+            .map(|&it| RowKey::Partition(views[it].index))
+            .collect();
+        (pane, keys)
     }
+}
+
+fn label(scene: &Scene<'_>, row: &mut Row, view: &PartitionView) {
+    row.name = names::partition(scene.config(), view.index);
+    row.leader = view.leader.map(|it| names::broker(scene.config(), it));
+}
+
+fn history(scene: &Scene<'_>, view: &PartitionView, cells: u16) -> Vec<Option<f64>> {
+    if !scene.is_fleet() {
+        return scene.means(
+            Metric::Partition(view.name(), PartitionFigure::RecordsInRate),
+            cells,
+        );
+    }
+    let (traffic, window) = (scene.session.insight().sampler().traffic(), scene.window());
+    let interval = |x| traffic.between(window.start_of(x, cells), window.start_of(x + 1, cells));
+    (0..cells)
+        .map(|x| Some(interval(x)?.rates(view.index)?.records))
+        .collect()
 }
 
 fn read_row(scene: &Scene<'_>, view: &PartitionView, lag: Option<u64>) -> Row {
     let rate = |figure| scene.last(Metric::Partition(view.index.name(), figure));
+    let (records, bytes) = if scene.is_fleet() {
+        let recent = scene.session.insight().sampler().traffic().recent();
+        recent
+            .rates(view.index)
+            .map(|it| (it.records, it.bytes))
+            .unzip()
+    } else {
+        (
+            rate(PartitionFigure::RecordsInRate),
+            rate(PartitionFigure::BytesInRate),
+        )
+    };
     Row {
-        name: names::partition(scene.config(), view.index),
+        name: String::new(),
         topic: view.topic,
         broker: view.leader,
-        leader: view
-            .leader
-            .map(|broker| names::broker(scene.config(), broker)),
+        leader: None,
         isr: view.isr.len(),
         replicas: view.replicas.len(),
-        records: rate(PartitionFigure::RecordsInRate),
-        bytes: rate(PartitionFigure::BytesInRate),
+        records,
+        bytes,
         queued_batches: view.queued_batches,
         queued_bytes: view.queued_bytes,
         records_total: view.records_in,
@@ -104,7 +147,7 @@ fn why_records(scene: &Scene<'_>, topic: &[PartitionView]) -> Option<String> {
 }
 
 /// Why the longest queue is so long, where it is too long and a broker is the reason.
-fn why_queue(scene: &Scene<'_>, rows: &[Row]) -> Option<String> {
+fn why_queue(scene: &Scene<'_>, rows: &[PartitionView]) -> Option<String> {
     let longest = rows.iter().max_by_key(|row| row.queued_bytes)?;
     let topic = rows.iter().filter(|row| row.topic == longest.topic);
     let (count, sum) = topic.fold((0_u64, 0_u64), |(count, sum), row| {
@@ -113,10 +156,15 @@ fn why_queue(scene: &Scene<'_>, rows: &[Row]) -> Option<String> {
     let mean = sum as f64 / count.max(1) as f64;
     let is_long = QUEUE_BATCHES_MIN <= longest.queued_batches
         && longest.queued_bytes as f64 > skew::FLAG_FACTOR * mean;
-    let leader = longest.broker.filter(|_| is_long)?;
+    let leader = longest.leader.filter(|_| is_long)?;
     let is_slow = skew::slow_brokers(scene.session.simulation()).contains(&leader);
     let words = Cause::SlowBroker(leader).words(scene.config());
-    is_slow.then(|| format!("{} blocked: {words}", longest.name))
+    is_slow.then(|| {
+        format!(
+            "{} blocked: {words}",
+            names::partition(scene.config(), longest.index)
+        )
+    })
 }
 
 fn hottest(scene: &Scene<'_>, topic: TopicIndex) -> Vec<HotKey> {

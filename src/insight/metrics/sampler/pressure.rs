@@ -1,0 +1,168 @@
+//! How much pressure each producer is under, and which one the dashboard follows.
+//!
+//! The choice depends only on samples, so it is the same at any frame rate and after a rewind.
+
+use crate::insight::metrics::latency::Latency;
+use crate::sim::fact::BlockedOn;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{ProcessState, ProducerTotals, ProducerView, ThreadState};
+
+/// Rates cover the last complete interval of this length.
+pub(super) const RATE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
+/// A producer is followed for at least this long, unless it exits.
+const HOLD: SimSpan = SimSpan::from_seconds(3);
+/// Scores that differ by less than this are equal.
+const NOISE: f64 = 0.05;
+/// Another producer takes over once its score is this many times higher.
+const LEAD: f64 = 1.25;
+/// A buffer that never reaches this fill is idle.
+const IDLE_FILL: f64 = 0.02;
+/// The batch age that scores highest, in seconds.
+const AGE_MAX: f64 = 10.0;
+
+/// The load on one producer.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Load {
+    /// Used share of the buffer or queue.
+    pub(crate) fill: f64,
+    /// Share of thread time spent waiting for buffer space.
+    pub(crate) wait_ratio: f64,
+    /// Failed and refused records per second.
+    pub(crate) error_rate: f64,
+    /// Accepted records per second.
+    pub(crate) send_rate: f64,
+    /// `None` while the producer has no client.
+    pub(crate) score: Option<f64>,
+    baseline: ProducerTotals,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pressure {
+    /// By producer index.
+    pub(crate) loads: Vec<Load>,
+    /// Index of the producer to show.
+    pub(crate) followed: usize,
+    /// Whether any buffer has filled noticeably, or any `send()` has blocked, so far.
+    pub(crate) was_seen: bool,
+    held_until: SimTime,
+    interval_start: SimTime,
+}
+
+impl Pressure {
+    pub(super) fn sample(&mut self, producers: &[ProducerView], now: SimTime) {
+        self.loads.resize(producers.len(), Load::default());
+        let elapsed = now.since(self.interval_start);
+        for (load, view) in self.loads.iter_mut().zip(producers) {
+            if elapsed >= RATE_INTERVAL {
+                load.end_interval(view, elapsed.as_seconds());
+                self.interval_start = now;
+            }
+            let blocked = load.wait_ratio.max(is_stuck(view, now).into());
+            load.fill = fill(view);
+            load.score = matches!(view.state, ProcessState::Running | ProcessState::Paused)
+                .then(|| load.fill + blocked + load.delivery_score(view));
+            self.was_seen |= load.fill >= IDLE_FILL || blocked > 0.0;
+        }
+        self.follow(now);
+    }
+
+    fn follow(&mut self, now: SimTime) {
+        let scores = self.loads.iter().enumerate().rev();
+        let scores = scores.filter_map(|(index, load)| Some((index, load.score?)));
+        let Some((worst, score)) = scores.max_by(|a, b| a.1.total_cmp(&b.1)) else {
+            return;
+        };
+        let current = self.loads[self.followed].score;
+        if current.is_none_or(|it| now >= self.held_until && score > it * LEAD + NOISE) {
+            self.followed = worst;
+            self.held_until = now + HOLD;
+        }
+    }
+}
+
+impl Load {
+    /// A producer's p99 acknowledgement latency. It scans a histogram, so it is not sampled.
+    pub(crate) fn p99_ms(latency: &Latency, producer: ProducerIndex) -> Option<f64> {
+        latency.quantile_ms(producer, 0.99)
+    }
+
+    /// The score in steps, so that noise does not reorder a table.
+    pub(crate) fn severity(&self) -> u32 {
+        self.score.map_or(0, |score| 1 + (score / NOISE) as u32)
+    }
+
+    fn end_interval(&mut self, view: &ProducerView, seconds: f64) {
+        let (now, before) = (view.totals, self.baseline);
+        let rate = |of: fn(&ProducerTotals) -> f64| (of(&now) - of(&before)).max(0.0) / seconds;
+        self.send_rate = rate(|it| it.records_sent as f64);
+        self.error_rate = rate(|it| errors(it) as f64);
+        self.wait_ratio = rate(|it| it.true_wait.as_seconds()) / view.threads.len().max(1) as f64;
+        self.baseline = now;
+    }
+
+    /// Errors, and old batches, each weigh as much as a half-full buffer. Sending at all only
+    /// outranks an idle producer.
+    fn delivery_score(&self, view: &ProducerView) -> f64 {
+        let fails = self.error_rate > 0.0 || errors(&view.totals) > errors(&self.baseline);
+        let age = view
+            .queue
+            .map_or(view.buffer.oldest_batch_age, |queue| queue.oldest_age);
+        let age = age.map_or(0.0, |age| (age.as_seconds() / AGE_MAX).min(1.0));
+        0.5 * (f64::from(fails) + age) + LEAD * NOISE * f64::from(self.send_rate > 0.0)
+    }
+}
+
+const fn errors(totals: &ProducerTotals) -> u64 {
+    totals.records_failed + totals.records_refused
+}
+
+/// Whether a `send()` has long been waiting for metadata, which the wait ratio does not count.
+fn is_stuck(view: &ProducerView, now: SimTime) -> bool {
+    view.threads.iter().any(|thread| match thread.state {
+        ThreadState::Blocked {
+            on: BlockedOn::Metadata { .. },
+            since,
+        } => now.since(since) >= RATE_INTERVAL,
+        _ => false,
+    })
+}
+
+fn fill(view: &ProducerView) -> f64 {
+    let share = |used: u64, total: u64| used as f64 / total.max(1) as f64;
+    if let Some(queue) = view.queue {
+        let messages = queue
+            .messages_max
+            .map_or(0.0, |max| share(queue.messages, max.into()));
+        return messages.max(share(queue.value_bytes, queue.value_bytes_max));
+    }
+    let total = view.buffer.total_bytes;
+    share(total.saturating_sub(view.buffer.available_bytes), total)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn switching_takes_a_clear_lead_and_the_hold_time_or_an_exit() {
+        let mut pressure = Pressure::default();
+        for (second, scores, followed) in [
+            (0, [Some(0.5), Some(0.6)], 0),
+            (1, [Some(0.5), Some(1.0)], 1),
+            (3, [Some(2.0), Some(1.0)], 1),
+            (4, [Some(2.0), Some(1.0)], 0),
+            (5, [None, Some(0.0)], 1),
+            (9, [None, None], 1),
+        ] {
+            pressure.loads = scores
+                .map(|score| Load {
+                    score,
+                    ..Load::default()
+                })
+                .to_vec();
+            pressure.follow(SimTime::from_seconds(second));
+            assert_eq!(pressure.followed, followed, "at {second} s");
+        }
+    }
+}

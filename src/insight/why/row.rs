@@ -1,0 +1,102 @@
+//! Explains one row of a dashboard table.
+
+use std::ops::Range;
+
+use super::{CHAINS_MAX, Case, Chain, Effect, Link};
+use crate::insight::events::message::count;
+use crate::insight::metrics::reading::of_topic;
+use crate::insight::skew::{self, Finding};
+use crate::insight::warning::Warning;
+use crate::insight::{Insight, names};
+use crate::sim::Simulation;
+use crate::sim::fact::Fact;
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
+
+/// What a row is about.
+pub(crate) enum About<'a> {
+    Producers(Range<u16>),
+    /// A topic, or one of its partitions.
+    Topic(TopicIndex, Option<PartitionIndex>),
+    Broker(BrokerIndex),
+    Group(GroupIndex),
+    Warning(&'a Warning),
+    Event(&'a Fact),
+}
+
+/// The causal chains of a row; none if it is healthy.
+pub(crate) fn explain(about: About<'_>, simulation: &Simulation, insight: &Insight) -> Vec<Chain> {
+    let case = Case {
+        simulation,
+        insight,
+    };
+    let mut chains = match about {
+        About::Producers(range) => case.producer_chains(range),
+        About::Topic(topic, only) => case.topic_chains(topic, only),
+        About::Broker(broker) => case.chains(case.of_broker(broker)),
+        About::Group(group) => case.chains(vec![Effect::GroupBehind(group)]),
+        About::Warning(it) => case.chains(case.of_subject(it.subject, it.name)),
+        About::Event(fact) => case.chains(case.of_fact(fact)),
+    };
+    chains.truncate(CHAINS_MAX);
+    chains
+}
+
+impl Case<'_> {
+    fn producer_chains(self, range: Range<u16>) -> Vec<Chain> {
+        let producers = range.map(ProducerIndex);
+        let effects = producers.clone().flat_map(|it| self.of_producer(it));
+        let mut chains = self.chains(effects.collect());
+        for producer in producers {
+            let name = names::producer(self.config(), producer);
+            for (class, records) in self.insight.errors(producer) {
+                let (class, records) = (class.name(), count(*records, "record"));
+                chains.push(vec![Link::now(format!(
+                    "{class}: {records} of {name} so far"
+                ))]);
+            }
+        }
+        chains
+    }
+
+    fn topic_chains(self, topic: TopicIndex, only: Option<PartitionIndex>) -> Vec<Chain> {
+        let views = self.simulation.partition_views();
+        let views = of_topic(&views, topic);
+        let is_asked = |partition| only.is_none_or(|it| it == partition);
+        let (mut effects, mut has_queue) = (Vec::new(), false);
+        for view in views.iter().filter(|view| is_asked(view.index)) {
+            if view.leader.is_none() || view.isr.len() < view.min_isr {
+                effects.extend(self.of_replicas(view.index));
+            }
+            for effect in view.replicas.iter().flat_map(|it| self.of_broker(*it)) {
+                if !effects.contains(&effect) {
+                    effects.push(effect);
+                }
+            }
+            if view.last_stable_offset < view.high_watermark {
+                effects.push(Effect::OpenTransaction(view.index));
+            }
+            has_queue |= view.queued_batches > 0;
+        }
+        for (index, producer) in (0..).zip(&self.config().producers) {
+            if has_queue && producer.loads.iter().any(|load| load.topic == topic) {
+                effects.extend(self.of_producer(ProducerIndex(index)));
+            }
+        }
+        let mut chains = self.chains(effects);
+        if let Finding::Skewed(skew) = skew::find(self.simulation, topic, views)
+            && is_asked(skew.spread.fullest)
+        {
+            let name = names::partition(self.config(), skew.spread.fullest);
+            let factor = skew.spread.max_over_mean;
+            let symptom = format!("{name} has {factor:.2} times the mean record count");
+            chains.insert(
+                0,
+                vec![
+                    Link::now(symptom),
+                    Link::now(skew.cause.words(self.config())),
+                ],
+            );
+        }
+        chains
+    }
+}

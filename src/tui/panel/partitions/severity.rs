@@ -1,0 +1,79 @@
+//! Ranks partitions, in coarse steps so that rows rarely change places.
+
+use super::QUEUE_BATCHES_MIN;
+use crate::insight::skew::FLAG_FACTOR;
+use crate::sim::view::PartitionView;
+use crate::tui::scene::Scene;
+
+/// Consumer lag below this many records does not affect the order.
+pub(crate) const LAG_MIN: u64 = 10_000;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Availability {
+    #[default]
+    Writable,
+    UnderMinIsr,
+    Offline,
+}
+
+/// Greater is worse; earlier fields decide.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Severity {
+    availability: Availability,
+    queue: u32,
+    is_under_replicated: bool,
+    /// Multiples of twice the topic's mean record count.
+    skew: u32,
+    lag: u32,
+    has_records: bool,
+}
+
+/// The severity of each partition of one topic.
+pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<Item = Severity> {
+    let total: u64 = views.iter().map(|view| view.records_in).sum();
+    let skew_per_record = views.len() as f64 / (FLAG_FACTOR * total.max(1) as f64);
+    let magnitude = |value: u64| value.checked_ilog2().map_or(0, |log| 1 + log / 2);
+    views.iter().map(move |view| Severity {
+        availability: match view.leader {
+            None => Availability::Offline,
+            Some(_) if view.isr.len() < view.min_isr => Availability::UnderMinIsr,
+            Some(_) => Availability::Writable,
+        },
+        queue: magnitude((view.queued_batches / QUEUE_BATCHES_MIN).into()),
+        is_under_replicated: view.isr.len() < view.replicas.len(),
+        skew: (view.records_in as f64 * skew_per_record) as u32,
+        lag: magnitude(lags.of(view).unwrap_or(0) / LAG_MIN),
+        has_records: view.records_in > 0,
+    })
+}
+
+/// The severity of each partition of any number of topics.
+pub(super) fn of_all(views: &[PartitionView], lags: &Lags) -> Vec<Severity> {
+    let topics = views.chunk_by(|a, b| a.topic == b.topic);
+    topics.flat_map(|topic| of_topic(topic, lags)).collect()
+}
+
+/// The lag of the slowest group, by partition index.
+pub(super) struct Lags(Vec<Option<u64>>);
+
+impl Lags {
+    pub(super) fn read(scene: &Scene<'_>) -> Self {
+        let mut lags = vec![None; scene.session.simulation().partition_count()];
+        for view in scene
+            .session
+            .insight()
+            .groups()
+            .iter()
+            .flat_map(|it| &it.partitions)
+        {
+            if let Some(worst) = lags.get_mut(view.partition.index()) {
+                *worst = view.lag().max(*worst);
+            }
+        }
+        Self(lags)
+    }
+
+    pub(super) fn of(&self, view: &PartitionView) -> Option<u64> {
+        *self.0.get(view.index.index())?
+    }
+}

@@ -1,0 +1,158 @@
+//! Prompt commands that open a view: `chart`, `producers`, `topics` and `heatmap`.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::{Patience, Run};
+use crate::insight::metrics::{MetricId, inventory, pattern};
+use crate::session::Session;
+use crate::sim::Progress;
+use crate::sim::config::Config;
+use crate::sim::time::SimTime;
+use crate::tui::model::Detail;
+use crate::tui::msg::{Completion, Trouble};
+use crate::tui::pane::Pane;
+use crate::tui::seek::EVENTS_SLICE;
+use crate::tui::view::View;
+
+/// Metrics in one chart at most.
+const CHARTED_MAX: usize = 12;
+/// Real time that replaying the history of a chart may take when it opens, and after a seek.
+const REPLAY_TIME: Duration = Duration::from_secs(2);
+pub(super) const REPLAY_TIME_SEEKING: Duration = Duration::from_millis(200);
+const USAGE: &str = "usage: chart METRIC... or chart off; Tab completes metric paths";
+
+/// Runs a view command; `None` if the line is something else.
+pub(super) fn run(run: &mut Run, line: &str) -> Option<Result<String, Trouble>> {
+    let words: Vec<_> = line.split_whitespace().collect();
+    let (verb, arguments) = words.split_first()?;
+    let (pane, view, notice) = match *verb {
+        "chart" => return Some(chart(run, arguments)),
+        "producers" => (Pane::Expectations, View::Producers, "producers by service"),
+        "topics" => (Pane::Partitions, View::Topics, "load by topic"),
+        "heatmap" => (Pane::Partitions, View::HeatMap, "records/s by partition"),
+        _ => return None,
+    };
+    run.model.show(pane, view);
+    run.model.detail = Detail::Expanded;
+    match pane {
+        Pane::Partitions => run.model.view_mut().topic = None,
+        _ => run.model.view_mut().service = None,
+    }
+    run.model.filtered = pane;
+    run.model.filter.set(&arguments.join(" "));
+    Some(Ok(format!("showing {notice}")))
+}
+
+fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
+    if paths == ["off"] {
+        run.model.view_mut().charted.clear();
+        run.model.detail = Detail::Dashboard;
+        return Ok("chart closed".to_owned());
+    }
+    let metrics = resolve(paths, run.session.simulation().config())?;
+    for session in std::iter::once(&mut run.session).chain(&mut run.other) {
+        if metrics.iter().any(|it| session.track(*it).is_err()) {
+            return Err(trouble(
+                "too many metrics are being sampled",
+                "restart the run to free them",
+            ));
+        }
+    }
+    run.model.view_mut().charted = metrics;
+    run.model.show(Pane::Wait, View::Chart);
+    run.model.detail = Detail::Expanded;
+    let notice = if backfill(run, REPLAY_TIME) {
+        "`chart off` closes the chart"
+    } else {
+        "sampling starts now; rewind to chart earlier values"
+    };
+    Ok(notice.to_owned())
+}
+
+fn resolve(paths: &[&str], config: &Config) -> Result<Vec<MetricId>, Trouble> {
+    let mut metrics = Vec::new();
+    for path in paths {
+        metrics.extend(pattern::expand(path, config).map_err(|problem| {
+            let nearest = problem.nearest.map(|it| format!("did you mean `{it}`?"));
+            trouble(&problem.message, nearest.as_deref().unwrap_or(USAGE))
+        })?);
+    }
+    match metrics.len() {
+        0 => Err(trouble("`chart` requires a metric", USAGE)),
+        1..=CHARTED_MAX => Ok(metrics),
+        count => {
+            let text = format!("{count} metrics match; a chart shows at most {CHARTED_MAX}");
+            Err(trouble(&text, "use a narrower pattern"))
+        }
+    }
+}
+
+fn trouble(text: &str, hint: &str) -> Trouble {
+    Trouble {
+        text: text.to_owned(),
+        hint: Some(hint.to_owned()),
+    }
+}
+
+/// Replays the run if charted metrics lack their history. Returns whether they now have it.
+pub(super) fn backfill(run: &mut Run, budget: Duration) -> bool {
+    let deadline = (run.patience == Patience::Frame).then(|| Instant::now() + budget);
+    let metrics = &run.model.view().charted;
+    std::iter::once(&mut run.session)
+        .chain(&mut run.other)
+        .all(|session| {
+            let sampler = session.insight().sampler();
+            let first_sample = SimTime::ZERO + session.simulation().config().sample;
+            let mut series = metrics.iter().filter_map(|it| sampler.series_of(*it));
+            series.all(|it| it.bucket_start(0) <= first_sample) || replay(session, deadline)
+        })
+}
+
+/// Replaces the session by its replay, unless that misses the deadline.
+fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
+    let mut copy = session.clone();
+    if !copy.approach(SimTime::ZERO) {
+        return false;
+    }
+    while copy.advance_to(session.now(), EVENTS_SLICE).progress == Progress::BudgetSpent {
+        if deadline.is_some_and(|it| it <= Instant::now()) {
+            return false;
+        }
+    }
+    *session = copy;
+    true
+}
+
+/// Completes a metric path after `chart`, up to the first segment that is ambiguous.
+pub(super) fn complete(config: &Config, line: &str) -> Option<Completion> {
+    let begun = line
+        .trim_start()
+        .strip_prefix("chart ")?
+        .rsplit(' ')
+        .next()?;
+    let paths = inventory::select(config, |_| true).map(|it| it.path(config));
+    let paths = paths.chain(["off".to_owned()]);
+    let paths: Vec<_> = paths.filter(|it| it.starts_with(begun)).collect();
+    let mut known = begun.len();
+    loop {
+        let segment_end = |path: &str| {
+            path[known..]
+                .find('.')
+                .map_or(path.len(), |at| known + at + 1)
+        };
+        let words: BTreeSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
+        match words.first() {
+            Some(only) if words.len() == 1 && only.ends_with('.') => known = only.len(),
+            _ => {
+                let words = words.into_iter().map(str::to_owned).collect();
+                return Some(Completion {
+                    start: line.len() - begun.len(),
+                    words,
+                });
+            }
+        }
+    }
+}
