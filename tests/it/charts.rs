@@ -2,6 +2,10 @@
 
 use std::process::Command;
 
+use crossterm::event::KeyCode;
+
+use crate::stage::Stage;
+
 fn shot(arguments: &str) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
     let output = command
@@ -104,4 +108,15 @@ fn frequent_commits_are_folded_and_counted() {
 fn the_first_page_has_the_worst_lane_of_each_kind() {
     let screen = shot("shard-ids --at 15s --pane markers --size 80x24");
     assert_in_order(&screen, "shard-3 exited shard-0 fares-3 A fares-0 LSO more");
+}
+
+#[test]
+fn a_wildcard_charts_every_match() {
+    Stage::new("zombie", (120, 36))
+        .at(20.0)
+        .type_in(":chart topic.fares.*.LastStableOffsetLag")
+        .press(&[KeyCode::Enter])
+        .at(25.0)
+        .shows("topic.fares.0.LastStableOffsetLag 0")
+        .shows("topic.fares.2.LastStableOffsetLag 1");
 }

@@ -23,7 +23,7 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
 use crate::tui::widget::chart::{Band, Chart, Extras, Sample, nice_top, peak, plot_columns};
-use crate::tui::widget::legend::legend;
+use crate::tui::widget::legend::{keys, legend};
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
@@ -165,6 +165,13 @@ impl<'a> Queue<'a> {
     }
 
     fn legend(&self, width: u16) -> Vec<Line<'static>> {
+        if width < ROOMY {
+            // With their values, only two states would fit.
+            let parts = self
+                .parts()
+                .map(|(name, part)| (part.glyph, name, part.style));
+            return keys(self.theme, width, parts);
+        }
         let parts = self.parts().into_iter().chain([("free", self.free())]);
         legend(self.theme, width, parts, number::count)
     }

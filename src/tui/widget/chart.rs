@@ -356,7 +356,7 @@ impl Chart<'_> {
         for y in plot.y..plot.bottom() {
             buffer[(axis, y)].set_symbol(glyphs.axis_y).set_style(style);
         }
-        let middle = plot.height / 2;
+        let middle = (plot.height - 1) / 2;
         for row in 0..plot.height {
             let share = match row {
                 0 => 1.0,

@@ -137,7 +137,10 @@ impl Fill<'_> {
         let written = number::bytes(self.buffer.written_bytes);
         let mut details = vec![format!(" {} {written} written", self.theme.glyphs.dot)];
         if let Outlook::FullIn { by_bytes, .. } = self.outlook {
-            details.push(format!(" ({})", number::seconds(by_bytes.as_seconds())));
+            details.push(format!(
+                " ({} by bytes)",
+                number::seconds(by_bytes.as_seconds())
+            ));
         }
         for detail in details {
             if line.width() + usize::from(text::width(&detail)) > width.into() {
