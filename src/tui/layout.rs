@@ -249,12 +249,14 @@ mod tests {
             width in 0_u16..420, height in 0_u16..130, x in 0_u16..5, y in 0_u16..5,
             partitions in 0_u16.., machines in 0_u16.., consumers in 0_u16..,
             expectations in 0_u16.., lanes in 0_u16.., playbook in 0_u16..,
+            buffers in any::<bool>(), warnings in any::<bool>(),
         ) {
             let area = Rect::new(x, y, width, height);
             let wants = Wants {
                 partitions, machines, consumers, lanes, expectations, playbook,
             };
-            let dashboard = dashboard(area, |body| slots(body, wants));
+            let idle = overview::Idle { buffers, warnings };
+            let dashboard = dashboard(area, |body| overview::slots(body, wants, idle));
             for slot in &dashboard.slots {
                 prop_assert_eq!(slot.outline.intersection(dashboard.body), slot.outline);
             }

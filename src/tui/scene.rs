@@ -207,8 +207,11 @@ impl<'a> Scene<'a> {
         let insight = self.session.insight();
         let captions = self.session.narration().iter().map(|it| &it.focus);
         let mut focused = captions.chain([&self.session.view().focus]).flatten();
+        // On call, the buffer charts show the alert thresholds before any pressure.
+        let is_watched = self.session.rehearsal().is_some() && !self.config().is_transactional();
         Idle {
-            buffers: !insight.sampler().pressure().was_seen
+            buffers: !is_watched
+                && !insight.sampler().pressure().was_seen
                 && self.model.view().charted.is_empty()
                 && !focused.any(|pane| pane == "fill" || pane == "wait"),
             warnings: self.is_secret() || insight.warnings().all().is_empty(),

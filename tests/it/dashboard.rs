@@ -243,3 +243,13 @@ fn every_view_draws_with_any_selection_at_any_size() {
         }
     }
 }
+
+#[test]
+fn a_blocked_partition_is_traced_to_a_slowed_disk_with_little_backlog() {
+    let stage = enter(Stage::new("tour", MEDIUM).at(30.0), ":heatmap rides-1");
+    stage
+        .press(&[Down])
+        .type_in("w")
+        .shows("Why: rides-1")
+        .shows("disk");
+}

@@ -95,7 +95,7 @@ fn the_focused_pane_is_copied_with_its_title() {
 #[test]
 fn the_tour_has_five_captions_which_fit_the_smallest_screen() {
     let mut stage = Stage::new("full-buffer", SMALL).type_in("T");
-    for (place, last_word) in (1..).zip(["speed.", "pane.", "panes.", "--describe.", "themes."]) {
+    for (place, last_word) in (1..).zip(["speed.", "pane.", "panes.", "--describe.", "settings."]) {
         stage = stage
             .shows(&format!("Tour {place}/5"))
             .shows(last_word)
@@ -170,9 +170,10 @@ fn a_click_focuses_a_pane_unless_shift_selects_text() {
 }
 
 #[test]
-fn the_wheel_scrolls_what_is_under_the_pointer() {
-    let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 5, 15); 2]);
-    assert_eq!(first_partition(&stage), "events-2");
+fn the_wheel_moves_through_the_rows_under_the_pointer() {
+    let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 5, 15); 3]);
+    // The first notch selects the first row.
+    stage.shows("▸events-2");
 }
 
 #[test]

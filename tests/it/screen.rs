@@ -298,7 +298,7 @@ fn a_terminal_that_is_too_small_gets_a_sentence() {
     let text = Stage::new("full-buffer", (40, 10)).text();
     assert!(
         text.replace('\n', " ")
-            .contains("kdrill needs 80 columns and 24 lines"),
+            .contains("kdrill needs 80 columns and 24 rows"),
         "{text}"
     );
 }
@@ -316,7 +316,7 @@ fn a_scenario_with_next_to_nothing_in_it_can_be_shown() {
 }
 
 #[test]
-fn the_load_pane_says_how_many_partitions_it_leaves_out() {
+fn the_last_of_thousands_of_partitions_is_reachable() {
     let many = |partitions: u32| {
         written(&format!(
             "# Which of them is full?\n[scenario]\nformat = 1\ntitle = \"Many\"\n\
@@ -326,13 +326,13 @@ fn the_load_pane_says_how_many_partitions_it_leaves_out() {
         ))
     };
     for size in [SMALL, MEDIUM, LARGE] {
-        let shown = |partitions| {
-            let settings = Settings::new(Colors::Sixteen, Charset::Unicode);
-            Stage::of(many(partitions), size, settings).at(3.0).text()
-        };
-        assert!(!shown(1_000).contains("not shown"), "{}", shown(1_000));
-        let text = shown(2_500);
-        assert!(text.contains("1,500 more partitions not shown"), "{text}");
+        let stage = Stage::of(many(2_500), size, Settings::default()).at(0.0);
+        let stage = stage.type_in("3e").press(&vec![
+            KeyCode::PageDown;
+            2_500 / usize::from(size.1 - 6) + 1
+        ]);
+        let stage = stage.shows("▸t-2499").lacks("t-1234");
+        stage.type_in("/1234").shows("t-1234");
     }
 }
 

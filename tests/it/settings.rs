@@ -85,7 +85,7 @@ fn a_key_that_is_bound_anew_works_and_is_the_one_that_is_shown() {
         .type_in("p")
         .shows("paused")
         .type_in("T")
-        .shows("p pauses");
+        .shows("< and Ctrl+F change the speed");
 }
 
 #[test]
@@ -142,7 +142,7 @@ fn init_writes_a_file_once_and_stills_take_it_only_when_it_is_named() {
     assert!(
         kdrill("shot zombie --config kdrill/config.toml")
             .1
-            .contains("+ 1 Accumulator")
+            .contains("+ 4 Transaction markers")
     );
 }
 

@@ -297,7 +297,7 @@ fn a_run_from_the_list_goes_back_to_it() {
     pty.press(b"dead-leader\r");
     pty.wait_for("Ledger");
     pty.press(b"\x1b");
-    pty.wait_for("leave this run");
+    pty.wait_for("return to the scenario picker?");
     pty.press(b"\r");
     pty.wait_for("Scenarios");
     pty.press(b"\x03");

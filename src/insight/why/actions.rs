@@ -47,6 +47,13 @@ impl Case<'_> {
         })
     }
 
+    /// Whether a broker's disk was healed after this fault.
+    pub(super) fn is_disk_healed(self, broker: BrokerIndex, fault: &Link) -> bool {
+        let heals = [BrokerFault::DiskHeal, BrokerFault::DiskRate(None)]
+            .map(|it| Command::Broker(broker, it));
+        matches!(self.deed(|command| heals.contains(command)), Cause::Root(link) if link.at > fault.at)
+    }
+
     /// What a broker's requests became slow by.
     pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
         self.deed(|command| {

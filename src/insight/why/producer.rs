@@ -220,6 +220,13 @@ impl Case<'_> {
         if link == LinkState::Degraded {
             return Cause::Effect(Effect::LinkBroken(here, there));
         }
+        // One connection queues one request at a time, so a slowed disk may show little backlog.
+        if view.disk_backlog > SimSpan::ZERO
+            && let Cause::Root(link) = self.deed_against_disk(broker)
+            && !self.is_disk_healed(broker, &link)
+        {
+            return Cause::Root(link);
+        }
         Cause::Effect(Effect::Load(producer))
     }
 

@@ -323,16 +323,18 @@ fn cross_rack_bytes(scene: &Scene<'_>) -> Option<u64> {
 fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIndex) -> LinkCell {
     use crate::sim::config::Peer;
     let simulation = scene.session.simulation();
-    let link = simulation.link_state(Peer::Producer(view.index), Peer::Broker(broker));
+
     let connection = view
         .connections
         .iter()
         .find(|one| one.node == Node::Broker(broker));
     // What a network does is not written on it: in a blind rehearsal only connections show.
-    let link = if scene.is_secret() {
-        LinkState::Up
-    } else {
-        connection.map_or(link, |connection| connection.link)
+    let link = match connection {
+        _ if scene.is_secret() => LinkState::Up,
+        Some(connection) => connection.link,
+        // Looking a link up scans the whole network.
+        None if scene.is_fleet() => LinkState::Up,
+        None => simulation.link_state(Peer::Producer(view.index), Peer::Broker(broker)),
     };
     LinkCell {
         link,

@@ -10,6 +10,7 @@ use crate::insight::events::kind::Severity;
 use crate::insight::events::log::Burst;
 use crate::insight::events::row::{Event, Row};
 use crate::sim::config::Config;
+use crate::sim::fact::Fact;
 use crate::text::number;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::Extent;
@@ -173,7 +174,11 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
     let decimals = if width < WIDTH_PRECISE { 1 } else { 3 };
     let cells = format!("{:.decimals$}", scene.now().as_seconds()).len();
     let time = format!("{:>cells$.decimals$}s ", entry.at.as_seconds());
-    let message = text::visible(&entry.event.text(scene.config())).into_owned();
+    let mut message = text::visible(&entry.event.text(scene.config())).into_owned();
+    if entry.count > 1 && matches!(entry.event, Event::Fact(Fact::Connected { .. })) {
+        // The count covers all nodes, not only the one in the message.
+        message.insert_str(0, "connections opened: ");
+    }
     // Messages start with the exception or state change; the count follows that.
     let (lead, rest) = message.split_at(message.find(": ").unwrap_or(message.len()));
     let mut spans = vec![Span::styled(format!("{mark} "), tone)];

@@ -388,7 +388,10 @@ impl Widget for &Partitions<'_> {
             .map(|row| text::width(&row.name))
             .max()
             .unwrap_or(0);
-        let readers = if self.rows.iter().any(|row| row.lag.is_some()) {
+        let visible = usize::from(self.visible(area.height));
+        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
+        let places = &self.places[first..(first + visible).min(self.places.len())];
+        let readers = if places.iter().any(|&it| self.rows[it].lag.is_some()) {
             Readers::Some
         } else {
             Readers::None
@@ -400,9 +403,7 @@ impl Widget for &Partitions<'_> {
         let chosen = columns(area.width, name, readers);
         let columns: Vec<Column> = chosen.iter().map(|(_, column)| *column).collect();
         let means = self.means();
-        let visible = usize::from(self.visible(area.height));
-        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let places = &self.places[first..(first + visible).min(self.places.len())];
+
         let shown = places
             .iter()
             .map(|&place| (&self.rows[place], &means[place]));
