@@ -1,21 +1,82 @@
-//! Runs every library scenario headless: its expectations hold, its record counts balance, and its
-//! report matches the regression snapshot in `tests/golden/scenarios`.
+//! Runs every library scenario: its expectations hold, its record counts balance, its captions
+//! fire, no pane shows NaN, and its report matches the regression snapshot in
+//! `tests/golden/scenarios`.
 
-use std::sync::Arc;
-
-use crate::support::{assert_kept, embedded, report_of, run_to_end};
+use crate::narration::caption_problems;
+use crate::support::{assert_kept, report_of};
 use kdrill::insight::judge::Outcome;
 use kdrill::scenario::{self, Overrides, Source, library};
+use kdrill::session::{Memory, Session};
+use kdrill::sim::time::SimSpan;
+use kdrill::tui::model::{Detail, Origin};
+use kdrill::tui::pace::Speed;
+use kdrill::tui::pane::Pane;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::{Run, text};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
 
 const SECOND_SEED: u64 = 12_345;
 
 /// Ends the name of an expectation that need only hold with the scenario's own seed.
 const SEED_SPECIFIC: &str = "(seed-specific)";
 
+/// A library scenario at its start.
+pub fn open(name: &str, overrides: &Overrides) -> Session {
+    match scenario::open(Source::Embedded(name.to_owned()), overrides) {
+        Ok(loaded) => Session::open(loaded, Memory::ForwardsOnly),
+        Err(problems) => panic!("{name}: {}", problems.render(scenario::Paint::Plain)),
+    }
+}
+
+/// The lines with NaN in the current layout and in each expanded pane.
+fn lines_with_nan(run: &mut Run) -> Vec<String> {
+    let area = Rect::new(0, 0, 120, 36);
+    let context = format!("{} at {}", run.session.scenario().name, run.session.now());
+    let current = (run.model.focus, run.model.detail);
+    let expanded = Pane::ALL.iter().map(|&pane| (pane, Detail::Expanded));
+    let mut found = Vec::new();
+    // The current layout comes last, which restores it.
+    for layout in expanded.chain([current]) {
+        (run.model.focus, run.model.detail) = layout;
+        run.measure(area);
+        let mut buffer = Buffer::empty(area);
+        let _cursor = run.draw(&mut buffer);
+        let frame = text::of_buffer(&buffer);
+        let lines = frame.lines().filter(|line| line.contains("NaN"));
+        found.extend(lines.map(|line| format!("{context}, {layout:?}: {line}")));
+    }
+    found
+}
+
+/// Runs a scenario in the dashboard, checking the frames at its start, key moment and end.
+fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
+    let session = open(name, &Overrides::default());
+    let mut run = Run::new(
+        session,
+        Settings::default(),
+        Speed::REAL,
+        Origin::CommandLine,
+    );
+    let end = run.session.end();
+    problems.extend(lines_with_nan(&mut run));
+    while run.session.now() < end {
+        run.go_to(run.session.now() + SimSpan::from_millis(100));
+        if run.session.captions().any(|(_, caption)| caption.is_key) {
+            problems.extend(lines_with_nan(&mut run));
+            run.go_to(end);
+        }
+    }
+    problems.extend(lines_with_nan(&mut run));
+    run.session
+}
+
 #[test]
 fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
+    let mut problems = Vec::new();
     for name in library::names() {
-        let session = run_to_end(embedded(&name));
+        let session = run_on_screen(&name, &mut problems);
+        problems.extend(caption_problems(&session));
         assert_kept(&session);
         let mut settings = insta::Settings::clone_current();
         settings.set_snapshot_path("../golden/scenarios");
@@ -24,6 +85,7 @@ fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
         settings.set_omit_expression(true);
         settings.bind(|| insta::assert_snapshot!(name, report_of(&session)));
     }
+    assert!(problems.is_empty(), "{problems:#?}");
 }
 
 #[test]
@@ -34,8 +96,9 @@ fn every_scenario_meets_its_expectations_with_a_second_seed() {
     };
     let mut failures = Vec::new();
     for name in library::names() {
-        let scenario = scenario::load(Source::Embedded(name.clone()), &overrides);
-        let session = run_to_end(Arc::new(scenario.expect("library scenarios load")));
+        let mut session = open(&name, &overrides);
+        let _ended = session.advance_to(session.end(), u64::MAX);
+        failures.extend(caption_problems(&session));
         for result in session.insight().judgements() {
             if result.outcome != Outcome::Held && !result.name.ends_with(SEED_SPECIFIC) {
                 failures.push(format!("{name}: {}: {}", result.name, result.observed));
