@@ -51,7 +51,8 @@ impl Case<'_> {
     pub(super) fn is_disk_healed(self, broker: BrokerIndex, fault: &Link) -> bool {
         let heals = [BrokerFault::DiskHeal, BrokerFault::DiskRate(None)]
             .map(|it| Command::Broker(broker, it));
-        matches!(self.deed(|command| heals.contains(command)), Cause::Root(link) if link.at > fault.at)
+        let heal = self.deed(|command| heals.contains(command));
+        matches!(heal, Cause::Root(link) if link.at > fault.at)
     }
 
     /// What a broker's requests became slow by.
