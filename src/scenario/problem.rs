@@ -16,6 +16,8 @@ pub use crate::os::Paint;
 
 /// Problems of one scenario that are kept at most; the others are only counted.
 pub const PROBLEMS_MAX: usize = 100;
+/// Validation may stop after this many further problems, because each suggestion costs time.
+const OMITTED_MAX: usize = 2_000;
 
 /// One thing that is wrong, or (in [`super::Scenario::notes`]) worth knowing.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,9 +139,10 @@ impl Problems {
             text.push_str("\n\n");
         }
         if self.uncounted > 0 {
+let bound = if self.uncounted >= OMITTED_MAX { "at least " } else { "" };
             append(
                 &mut text,
-                format_args!("and {} more problems\n\n", self.uncounted),
+                format_args!("and {bound}{} more problems\n\n", self.uncounted),
             );
         }
         text.truncate(text.trim_end().len());
@@ -186,7 +189,10 @@ impl Findings {
         }
     }
 
-    pub(crate) fn is_clean(&self) -> bool {
+    /// Whether there are so many problems that looking for more is pointless.
+pub(crate) fn is_full(&self) -> bool { self.uncounted >= OMITTED_MAX }
+
+pub(crate) fn is_clean(&self) -> bool {
         self.problems.is_empty()
     }
 

@@ -37,6 +37,7 @@ const FORMS: [(&str, &[&str]); 4] = [
 pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
     for fields in root.tables("expect") {
+if world.findings.is_full() { break; }
         let Some(form) = form(world, &fields, &FORMS, &["name"]) else {
             continue;
         };
