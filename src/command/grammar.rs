@@ -33,8 +33,8 @@ pub(super) enum Verb {
     /// Inject a transaction coordinator fault
     #[command(subcommand)]
     Coordinator(CoordinatorVerb),
-    /// Inject or clear a network fault between two endpoints: a producer, a consumer group or member
-    /// (`GROUP/2`), a broker id, `controller` or `*`
+    /// Inject or clear a network fault between two endpoints: a producer, a consumer group or
+    /// member (`GROUP/2`), a broker id, `controller` or `*`
     #[command(subcommand)]
     Link(LinkVerb),
     /// Drop broker responses

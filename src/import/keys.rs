@@ -296,8 +296,8 @@ impl KeyReader {
         }))
     }
 
-    /// Returns the number of empty lines skipped since the last call, in a plain list. `kdrill keys`
-    /// counts them as empty keys if another key follows.
+    /// Returns the number of empty lines skipped since the last call, in a plain list. `kdrill
+    /// keys` counts them as empty keys if another key follows.
     pub(crate) fn take_empty_lines(&mut self) -> u64 {
         match (&mut self.empty_lines, self.format) {
             (Some(count), Format::Lines) => std::mem::take(count),

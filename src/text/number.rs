@@ -109,7 +109,8 @@ pub(crate) fn seconds(seconds: f64) -> String {
     }
 }
 
-/// A timestamp on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`, `2m`.
+/// A timestamp on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`,
+/// `2m`.
 pub fn moment(at: SimTime) -> String {
     let millis = at.as_millis();
     let (seconds, rest) = (millis / 1000, millis % 1000);

@@ -59,7 +59,7 @@ fn two_runs_part_at_the_command_that_only_one_of_them_has() {
     let parting = pair.parting().expect("they part").clone();
     assert_eq!(parting.at, SimTime::from_nanos(3_210_987_654));
     assert!(parting.a.is_empty(), "{parting:?}");
-    assert!(parting.b[0].contains("cut"), "{parting:?}");
+    assert!(parting.b[0].starts_with("link down"), "{parting:?}");
 }
 
 #[test]

@@ -172,8 +172,8 @@ fn a_warning_says_what_readers_of_committed_records_wait_for() {
         waits.map(|warning| warning.text.as_str()),
         Some(
             "group readers is blocked on events-0 at last stable offset 0 (high watermark 1) by \
-             transaction events, opened at 1s by app, which is paused; \
-             it times out at 61s (transaction.timeout.ms)"
+             transaction events, opened at 1.009s by app, which is paused; \
+             it times out at 61.009s (transaction.timeout.ms)"
         )
     );
 }

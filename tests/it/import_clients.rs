@@ -138,7 +138,7 @@ fn profiles_come_from_documents_and_neighbouring_files() {
         .has("transactional.id shop-0");
     sandbox
         .run("lint application.yml --profile prod,eu", 0)
-        .has("batches of 128.0 KiB")
+        .has("batches of 128 KiB")
         .has("retries=7");
     sandbox
         .run("lint application.yml --profile prod,test", 0)

@@ -102,7 +102,7 @@ fn limits_are_named() {
             2,
         )
         .has("the limit is 2000000");
-    sandbox.run(&format!(r#"run base.toml --set 'producer.p.load.1.key={{uniform=1000000,format="{:04000}{{n}}"}}'"#, 0), 2).has("at most 256 MiB");
+    sandbox.run(&format!(r#"run base.toml --set 'producer.p.load.1.key={{uniform=1000000,format="{:04000}{{n}}"}}'"#, 0), 2).has("limit of 256 MiB");
     sandbox
         .pipe("app.key=1\n".repeat(100_000), "lint -", 2)
         .has("at most 10000 keys");

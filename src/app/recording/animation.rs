@@ -15,7 +15,8 @@ use crate::app::screenshot::Background;
 use crate::app::screenshot::ansi::Look;
 use crate::app::screenshot::raster::{self, HEIGHT, WIDTH};
 
-/// The size budget for up to [`BUDGET_SECONDS`] and [`BUDGET_CELLS`]. It grows in proportion beyond.
+/// The size budget for up to [`BUDGET_SECONDS`] and [`BUDGET_CELLS`]. It grows in proportion
+/// beyond.
 const BUDGET_BYTES: u64 = 1_950_000;
 const BUDGET_SECONDS: u64 = 90;
 const BUDGET_CELLS: u64 = 120 * 36;

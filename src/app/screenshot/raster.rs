@@ -11,7 +11,8 @@ use super::palette::{Background, Look};
 pub(crate) const WIDTH: usize = 8;
 pub(crate) const HEIGHT: usize = 16;
 const BASELINE: usize = 12;
-/// The line height at which the font's lower-case letters are 7 pixels high, and so have sharp edges.
+/// The line height at which the font's lower-case letters are 7 pixels high, and so have sharp
+/// edges.
 const FONT_SCALE: f32 = 15.2;
 /// The coverage of a fully inked pixel. Few levels keep the palette and the file small.
 const SOLID: u8 = 4;

@@ -1,7 +1,7 @@
 //! `kafka-dump-log.sh` (`DumpLogSegments`). It reads disks, those of dead brokers too.
 //!
-//! Simplifications: timestamps are milliseconds since the run began, and that of a batch whose records
-//! are not stored is its append; `crc` is made of the header alone; generated values have a
+//! Simplifications: timestamps are milliseconds since the run began, and that of a batch whose
+//! records are not stored is its append; `crc` is made of the header alone; generated values have a
 //! size and no content. What is left out is said in a line that begins with `# kdrill:`.
 
 use crate::kafka::settings::{CompressionType, TimestampType};
