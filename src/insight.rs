@@ -239,6 +239,11 @@ impl Insight {
         self.sampler.track(metric, start, &self.config)
     }
 
+    /// Like [`Insight::watch`], but never keeps a series.
+    pub(crate) fn probe(&mut self, metrics: &[MetricId]) -> Vec<Watched> {
+        self.sampler.probe(metrics, &self.config)
+    }
+
     /// Samples the metrics of a condition from the start.
     pub(crate) fn watch(&mut self, metrics: &[MetricId]) -> Vec<Watched> {
         self.sampler.watch(metrics, &self.config)

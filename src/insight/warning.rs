@@ -281,3 +281,11 @@ impl Evidence {
         }
     }
 }
+
+/// The names of all warnings.
+pub(crate) fn warning_names() -> Vec<&'static str> {
+    WarningKind::ALL
+        .iter()
+        .map(|kind| kind.diagnosis().name())
+        .collect()
+}

@@ -48,11 +48,7 @@ impl Watch {
 
     /// Like [`Watch::new`], but adds no series to reports.
     pub(super) fn unreported(predicate: Predicate, insight: &mut Insight, config: &Config) -> Self {
-        Self::with(predicate, config, |metrics| match *metrics {
-            // The sampler keeps a series only for a list of one metric.
-            [only] => insight.watch(&[only, only]).split_off(1),
-            _ => insight.watch(metrics),
-        })
+        Self::with(predicate, config, |metrics| insight.probe(metrics))
     }
 
     fn with(

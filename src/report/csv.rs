@@ -34,7 +34,11 @@ pub(super) fn render(outcomes: &[Outcome]) -> String {
 
 fn cells(scenario: &str, row: &SeriesRow) -> [String; 8] {
     // Adding zero turns -0 into 0.
-let figure = |value: Option<f64>| value.map(|value| (value + 0.0).to_string()).unwrap_or_default();
+    let figure = |value: Option<f64>| {
+        value
+            .map(|value| (value + 0.0).to_string())
+            .unwrap_or_default()
+    };
     [
         csv_cell(scenario),
         row.path.clone(),

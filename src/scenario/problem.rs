@@ -139,7 +139,11 @@ impl Problems {
             text.push_str("\n\n");
         }
         if self.uncounted > 0 {
-let bound = if self.uncounted >= OMITTED_MAX { "at least " } else { "" };
+            let bound = if self.uncounted >= OMITTED_MAX {
+                "at least "
+            } else {
+                ""
+            };
             append(
                 &mut text,
                 format_args!("and {bound}{} more problems\n\n", self.uncounted),
@@ -190,9 +194,11 @@ impl Findings {
     }
 
     /// Whether there are so many problems that looking for more is pointless.
-pub(crate) fn is_full(&self) -> bool { self.uncounted >= OMITTED_MAX }
+    pub(crate) fn is_full(&self) -> bool {
+        self.uncounted >= OMITTED_MAX
+    }
 
-pub(crate) fn is_clean(&self) -> bool {
+    pub(crate) fn is_clean(&self) -> bool {
         self.problems.is_empty()
     }
 

@@ -40,10 +40,14 @@ static FIELDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
 
 /// Whether a word is a field name, an index, or a field name with one typo.
 fn is_field(word: &str) -> bool {
-let is_typo = |prefix: &str| {
-FIELDS.range::<str, _>((Bound::Included(prefix), Bound::Unbounded)).take_while(|field| field.starts_with(prefix)).filter(|field| field.len().abs_diff(word.len()) <= 1).any(|field| strsim::osa_distance(field, word) == 1)
-};
-FIELDS.contains(word) || word.parse::<u16>().is_ok() || word.get(..2).is_some_and(is_typo)
+    let is_typo = |prefix: &str| {
+        FIELDS
+            .range::<str, _>((Bound::Included(prefix), Bound::Unbounded))
+            .take_while(|field| field.starts_with(prefix))
+            .filter(|field| field.len().abs_diff(word.len()) <= 1)
+            .any(|field| strsim::osa_distance(field, word) == 1)
+    };
+    FIELDS.contains(word) || word.parse::<u16>().is_ok() || word.get(..2).is_some_and(is_typo)
 }
 
 /// The Kafka key in a path that lacks `config.`, such as `linger.ms` in `producer.linger.ms`.

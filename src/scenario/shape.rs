@@ -35,8 +35,10 @@ impl Shape<'_> {
     /// Checks one table and everything in it.
     pub(crate) fn table(&mut self, spec: &'static TableSpec, table: &Table, place: Place) {
         for entry in &table.entries {
-if self.findings.is_full() { return; }
-match spec.field(&entry.key) {
+            if self.findings.is_full() {
+                return;
+            }
+            match spec.field(&entry.key) {
                 None => self
                     .findings
                     .problem(unknown_key(spec, &entry.key, entry.key_place)),

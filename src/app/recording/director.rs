@@ -269,7 +269,7 @@ impl Director {
                 Some(Action::Say(words)) => self.run.model.caption = Some(words),
                 Some(Action::Pause) => self.run.model.pace.motion = Motion::Paused,
                 Some(Action::Play(speed)) => {
-                    self.run.model.pace = Pace::new(Motion::Running, speed)
+                    self.run.model.pace = Pace::new(Motion::Running, speed);
                 }
                 Some(Action::Read) if self.run.model.layer != Layer::None => {
                     track.actions.push_front(Action::Tell(Msg::Close));

@@ -114,10 +114,15 @@ pub fn sentence(fact: &Fact, config: &Config) -> String {
             call,
             exception,
         } => {
-            let (name, call) = (producer_name(producer), call + 1);
+            let name = producer_name(producer);
+            let step = config.producers[producer.index()]
+                .script
+                .get(*call as usize);
+            let verb = step.and_then(|step| step.text.split_whitespace().next());
+            let call = format!("{} (step {})", verb.unwrap_or("call"), call + 1);
             match exception {
-                None => format!("call {call} returned in {name}"),
-                Some(exception) => failure(exception, &name, &format!("failed in call {call}")),
+                None => format!("{call} returned in {name}"),
+                Some(exception) => failure(exception, &name, &format!("failed in {call}")),
             }
         }
         Fact::ApplicationExited {

@@ -162,6 +162,11 @@ impl Sampler {
         {
             return vec![Watched::Series(id)];
         }
+        self.probe(metrics, config)
+    }
+
+    /// Keeps only the latest value of each metric.
+    pub(crate) fn probe(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
         let probe = |&metric: &MetricId| {
             Watched::Probe(*self.probe_of.entry(metric).or_insert_with(|| {
                 self.probes.push(Probe::new(metric, config));

@@ -37,7 +37,9 @@ const FORMS: [(&str, &[&str]); 4] = [
 pub(super) fn expectations(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Spec> {
     let mut list = Vec::new();
     for fields in root.tables("expect") {
-if world.findings.is_full() { break; }
+        if world.findings.is_full() {
+            break;
+        }
         let Some(form) = form(world, &fields, &FORMS, &["name"]) else {
             continue;
         };
@@ -387,5 +389,5 @@ fn no_check(fields: &Fields<'_>) -> (String, Check) {
             _ => None,
         })
         .collect();
-    (format!("no {}", listed(&words, "and no")), Check::No(harms))
+    (format!("no {}", listed(&words, "or")), Check::No(harms))
 }

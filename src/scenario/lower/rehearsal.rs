@@ -3,7 +3,7 @@
 use crate::command::units::show_duration;
 use crate::command::{self, Names};
 use crate::insight::expect::spec::{Across, Options};
-use crate::insight::warning::DIAGNOSES;
+use crate::insight::warning::warning_names;
 use crate::rehearsal::plan::{
     AlertRule, Goal, Objective, Plan, Predicate, Requirement, Secrecy, StepRule, Sustained, Trigger,
 };
@@ -238,7 +238,7 @@ pub(super) fn predicate(
 
 fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, String)> {
     let name = fields.text("warning")?;
-    let names: Vec<&str> = DIAGNOSES.iter().map(|it| it.name()).collect();
+    let names = warning_names();
     if let Some(name) = names.iter().find(|known| **known == name) {
         return Some((
             Predicate::Warning(name),

@@ -25,7 +25,9 @@ pub(super) fn timeline(
     let names = &grown(root, &made(config, &newcomers));
     let mut timeline = Vec::new();
     for (fields, newcomer) in root.tables("timeline").into_iter().zip(newcomers) {
-if world.findings.is_full() { break; }
+        if world.findings.is_full() {
+            break;
+        }
         let at = world.moment(&fields, "at");
         let Some(line) = fields.text("do") else {
             continue;

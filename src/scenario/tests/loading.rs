@@ -247,7 +247,7 @@ fn expectations_name_themselves() {
             "producer.trips.record-send-rate at 30s between 1 and 2.5",
             "TimeoutException at trips first at 10s ± 1s",
             "the log of events-2",
-            "no duplicate and no reorder",
+            "no duplicate or reorder",
         ]
     );
     let Check::Metric(metric) = &scenario.expectations[0].check else {
