@@ -2,7 +2,8 @@
 //!
 //! Values are whole microseconds, kept to two significant digits whatever their size, so a
 //! histogram takes a few tens of kilobytes for any run length. Beyond [`PRODUCERS_MAX`] producers
-//! the rest share one set. One batch counts once, however many records it holds.
+//! the rest share one set, and keep only their own total.
+//! One batch counts once, however many records it holds.
 
 use std::sync::Arc;
 
@@ -84,6 +85,8 @@ pub struct Latency {
     /// Each producer's total latencies at the start of the previous and the current window.
     baselines: [Vec<Arc<Histogram<u64>>>; 2],
     window_start: SimTime,
+    /// [`Stage::Total`] of each producer beyond [`PRODUCERS_MAX`].
+    further_totals: Vec<Arc<Histogram<u64>>>,
 }
 
 impl Latency {
@@ -94,6 +97,7 @@ impl Latency {
             sets: vec![empty; producers.min(PRODUCERS_MAX + 1)],
             baselines: Default::default(),
             window_start: SimTime::ZERO,
+            further_totals: Vec::new(),
         }
     }
 
@@ -130,6 +134,13 @@ impl Latency {
 
     /// What each batch of a request has for itself.
     fn record_accumulator(&mut self, batch: &Acknowledged) {
+        if let Some(index) = batch.producer.index().checked_sub(PRODUCERS_MAX) {
+            if self.further_totals.len() <= index {
+                self.further_totals.resize(index + 1, Arc::new(empty()));
+            }
+            let micros = batch.at.since(batch.created).as_nanos() / 1_000;
+            let _recorded = Arc::make_mut(&mut self.further_totals[index]).record(micros);
+        }
         if let Some(set) = self.set_of(batch.producer) {
             record(set, Stage::Accumulator, (batch.created, batch.drained), 1);
             record(set, Stage::Total, (batch.created, batch.at), 1);
@@ -185,7 +196,10 @@ impl Latency {
 
     /// A quantile of a producer's send-to-ack latency since the start.
     pub(super) fn quantile_ms(&self, producer: ProducerIndex, quantile: f64) -> Option<f64> {
-        quantile_ms(self.total(producer)?, quantile)
+        match producer.index().checked_sub(PRODUCERS_MAX) {
+            Some(index) => quantile_ms(self.further_totals.get(index)?, quantile),
+            None => quantile_ms(self.total(producer)?, quantile),
+        }
     }
 
     /// The same over the previous and the current window.

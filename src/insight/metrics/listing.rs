@@ -76,7 +76,7 @@ any text.
 
 Send-to-ack latency has one value per acknowledged batch, from the time `send()` accepted its first
 record to its callback. It excludes time blocked in `send()`, is accurate to 1%, and is available
-for the first 100 producers.
+for all producers (`recent` ones for the first 100).
 ";
 
 /// The Markdown page that lists all metrics.
