@@ -237,7 +237,8 @@ fn name_of(item: &Node, at: usize, merge: Merge) -> String {
         Merge::By(key) => item.as_table().and_then(|table| table.get(key)),
         Merge::Replace => None,
     };
-    key.map_or_else(
+    // Links are identified by a pair of endpoints, so they are selected by position.
+    key.filter(|node| node.as_array().is_none()).map_or_else(
         || (at + 1).to_string(),
         |node| super::shape::written(&node.value),
     )

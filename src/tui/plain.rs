@@ -265,7 +265,7 @@ impl Teller<'_> {
             self.out,
             "{} {}{of}: {value}",
             scene.now(),
-            scene.content(pane).name()
+            scene.pane_name(pane)
         )
     }
 

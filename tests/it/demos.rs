@@ -126,6 +126,31 @@ fn captions_follow_the_run_across_a_rewind() {
 }
 
 #[test]
+fn the_dashboard_shows_captions_after_a_seek_and_a_restart() {
+    let folder = Folder::new();
+    for (script, caption) in [
+        ("wait 1s", "Timed"),
+        ("type \":goto 6s\"\npress Enter", "Killed"),
+        ("press Ctrl+R space", "Opening"),
+    ] {
+        folder.write("keys", script);
+        let (_, screen) = folder
+            .frames("demo.toml --from 19s --to 19s --keys keys")
+            .pop()
+            .unwrap();
+        assert!(screen.contains(caption), "{screen}");
+    }
+}
+
+#[test]
+fn a_preset_option_overrides_the_view() {
+    let folder = Folder::new();
+    let has_fill = |line| folder.stdout(line).contains("Accumulator fill");
+    assert!(!has_fill("shot demo.toml --at 1s"));
+    assert!(has_fill("shot demo.toml --at 1s --preset overview"));
+}
+
+#[test]
 fn plain_mode_prints_each_caption_once() {
     let folder = Folder::new();
     let output = folder.stdout("demo.toml --plain --config /dev/null");
@@ -287,5 +312,22 @@ fn the_picker_lists_a_path_and_then_the_rehearsals() {
     assert_eq!(
         picker::update(&mut list, Msg::Accept),
         Choice::Run("min-isr".into())
+    );
+}
+
+#[test]
+fn an_override_selects_a_link_by_position() {
+    let folder = Folder::new();
+    let config = |set| {
+        folder
+            .open("silent.toml", set)
+            .unwrap()
+            .scenario()
+            .config
+            .clone()
+    };
+    assert_eq!(
+        config(&["link=[{between=['app',1], rtt='2ms'}]", "link.1.rtt=9ms"]),
+        config(&["link=[{between=['app',1], rtt='9ms'}]"])
     );
 }

@@ -73,11 +73,16 @@ impl Animation {
         let Rect { width, height, .. } = self.screen.area;
         let cells = (u64::from(width - 2) * u64::from(height - 2)).max(BUDGET_CELLS);
         let budget = BUDGET_BYTES * seconds / BUDGET_SECONDS * cells / BUDGET_CELLS;
+        self.encode_within(if keeps_fps { u64::MAX } else { budget }, interrupted)
+    }
+
+    /// Encodes in at most `budget` bytes, or else at one frame per second.
+    fn encode_within(&self, budget: u64, interrupted: &AtomicBool) -> Option<Vec<u8>> {
         let mut stride = self.fps.div_ceil(FPS_MAX);
         loop {
             let file = self.encode(stride as usize, interrupted)?;
             let bytes = file.len() as u64;
-            if keeps_fps || bytes <= budget || self.fps <= stride {
+            if bytes <= budget || self.fps <= stride {
                 return Some(file);
             }
             stride = (stride * bytes).div_ceil(budget).min(self.fps);
@@ -223,6 +228,23 @@ mod tests {
         // A frame lasts 10 cs, and the last one 200 cs.
         assert_eq!(play(&texts, 1), (last.clone(), vec![20, 10, 10, 200]));
         assert_eq!(play(&texts, 3), (last, vec![30, 210]));
+    }
+
+    #[test]
+    fn the_frame_rate_drops_to_fit_the_budget_but_not_below_one() {
+        let mut animation = Animation::new((3, 1), 10, Background::Dark);
+        for number in 100..200 {
+            animation.push(&Buffer::with_lines([number.to_string()]), None);
+        }
+        let encode = |budget: usize| {
+            animation
+                .encode_within(budget as u64, &AtomicBool::new(false))
+                .unwrap()
+        };
+        let frames = |file: &[u8]| gif::Decoder::new(file).unwrap().into_iter().count();
+        let full = encode(usize::MAX);
+        assert_eq!((frames(&full), frames(&encode(1))), (100, 10));
+        assert!(encode(full.len() / 2).len() <= full.len() / 2);
     }
 
     #[test]

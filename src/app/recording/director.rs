@@ -83,6 +83,7 @@ pub(super) struct Director {
     journal: Journal,
     news: News,
     has_left: bool,
+    is_auto: bool,
 }
 
 impl Director {
@@ -135,6 +136,7 @@ impl Director {
             before_micros: 0,
             to: request.to.map_or(end, moment).min(end),
             has_left: false,
+            is_auto: false,
         }
     }
 
@@ -148,6 +150,7 @@ impl Director {
         }
         let scene = Scene::new(&self.run.model, &dry);
         self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
+        self.is_auto = true;
         // The script has its own pauses.
         self.run
             .model
@@ -204,6 +207,10 @@ impl Director {
             return;
         }
         self.tell(Msg::Frame(elapsed));
+        if self.is_auto {
+            // The measured speed would flicker in the header at each change of speed.
+            self.run.model.pace.forget();
+        }
         // Only a presenter's mark or a debrief stops a run by itself, and nobody is there to go on.
         if !self.run.is_moving() && self.run.model.life == Life::Going {
             self.aside.actions.push_back(Action::Wait(READING));

@@ -37,7 +37,9 @@ fn layered(defaults: Settings, own: Option<PathBuf>, args: &LooksArgs) -> Result
     settings.theme = args.theme.unwrap_or(settings.theme);
     settings.colors = args.colors.or(settings.colors);
     settings.marker = args.marker.unwrap_or(settings.marker);
-    settings.preset = args.preset.unwrap_or(settings.preset);
+    if let Some(preset) = args.preset {
+        settings.force_preset(preset);
+    }
     if args.ascii {
         settings.charset = Some(Charset::Ascii);
     }

@@ -111,3 +111,29 @@ fn words(scene: &Scene<'_>) -> String {
         |cue| cue.words(scene),
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum;
+
+    use crate::scenario::view::{PANES, PRESETS};
+    use crate::tui::pane::Pane;
+    use crate::tui::preset::Preset;
+
+    fn names<T: ValueEnum>() -> Vec<String> {
+        let values: Vec<_> = T::value_variants()
+            .iter()
+            .filter_map(T::to_possible_value)
+            .collect();
+        values
+            .iter()
+            .flat_map(|it| it.get_name_and_aliases().map(str::to_owned))
+            .collect()
+    }
+
+    #[test]
+    fn scenarios_can_name_every_pane_and_preset() {
+        assert_eq!(names::<Pane>(), PANES);
+        assert_eq!(names::<Preset>(), PRESETS);
+    }
+}

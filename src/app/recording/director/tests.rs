@@ -13,7 +13,10 @@ const SIZE: (u16, u16) = (100, 30);
 fn request(script: &str) -> Request {
     Request {
         scenario: "dead-leader".into(),
-        overrides: Overrides::default(),
+        overrides: Overrides {
+            set: vec!["narration=[]".to_owned()],
+            ..Overrides::default()
+        },
         size: SIZE,
         fps: 5,
         speed: Speed::Power(2),
@@ -100,6 +103,16 @@ fn what_happens_becomes_a_place_to_jump_to() {
 }
 
 #[test]
+fn a_caption_is_a_marker() {
+    let mut request = request("");
+    request.overrides.set = vec!["narration=[{say='Earlier'}, {say='Now', at='9s'}]".to_owned()];
+    let mut markers = takes(&mut director(&request))
+        .into_iter()
+        .flat_map(|take| take.markers);
+    assert_eq!(markers.next().unwrap(), "Now");
+}
+
+#[test]
 fn a_recording_that_is_made_twice_is_the_same() {
     let shoot = || {
         let takes = takes(&mut director(&request(
@@ -155,7 +168,7 @@ fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
         .flat_map(|take| take.markers)
         .collect();
     assert!(
-        markers[0].starts_with("alert OrdersWait fires"),
+        markers[0].starts_with("alert OrdersWait is firing"),
         "{markers:?}"
     );
     assert_eq!(markers[1..], [step]);
