@@ -79,11 +79,10 @@ impl Run {
             || !matches!(self.model.layer, Layer::None | Layer::Prompt)
             || self.model.view().selected.is_some();
         if is_new && !is_user_busy && !self.model.view().hides_captions {
-            let mut named = self
+            let name = self
                 .session
                 .captions()
-                .filter_map(|(_, it)| it.focus.clone());
-            let name = named
+                .filter_map(|(_, it)| it.focus.clone())
                 .next_back()
                 .or_else(|| self.session.view().focus.clone());
             self.focus_named(name.as_deref());
