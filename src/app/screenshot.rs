@@ -114,6 +114,7 @@ fn start(scenario: Loaded, request: &Request) -> Run {
 
 fn lay_out(run: &mut Run, request: &Request) -> Rect {
     if let Some(pane) = request.pane {
+        run.model.view_mut().charted.clear();
         run.model.focus = pane;
         run.model.detail = Detail::Expanded;
     }

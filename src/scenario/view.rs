@@ -25,6 +25,9 @@ pub(crate) const PANES: &[&str] = &[
     "ledger",
 ];
 
+/// Metrics in one chart at most.
+pub(crate) const CHARTED_MAX: usize = 12;
+
 /// The opening view of a scenario. All names have been validated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -37,4 +40,6 @@ pub struct View {
     pub producer: Option<String>,
     /// The topic to show first.
     pub topic: Option<String>,
+    /// Metric paths or patterns to chart.
+    pub chart: Vec<String>,
 }

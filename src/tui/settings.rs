@@ -103,9 +103,14 @@ impl Settings {
         self.is_preset_forced = true;
     }
 
+    /// Whether a preset other than the default applies.
+    pub(crate) fn has_chosen_preset(&self) -> bool {
+        self.preset != Preset::Overview || self.is_preset_forced
+    }
+
     /// Takes a scenario's preset, unless the user has chosen one.
     pub(crate) fn suggest_preset(&mut self, preset: Preset) {
-        if self.preset == Preset::Overview && !self.is_preset_forced {
+        if !self.has_chosen_preset() {
             self.preset = preset;
             self.view.scenario_preset = Some(preset);
         }

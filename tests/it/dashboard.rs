@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::sandbox::Sandbox;
 use crossterm::event::KeyCode::{Down, PageDown, Right, Tab, Up};
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
@@ -252,4 +253,30 @@ fn a_blocked_partition_is_traced_to_a_slowed_disk_with_little_backlog() {
         .type_in("w")
         .shows("Why: rides-1")
         .shows("disk");
+}
+
+#[test]
+fn a_scenario_opens_on_its_chart_unless_a_preset_is_chosen() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write(
+        "chart.toml",
+        "extends = 'base.toml'\nview.chart = ['producer.*.request-rate']",
+    );
+    sandbox.run("shot chart.toml", 0).has("request-rate");
+    sandbox
+        .run("shot chart.toml --preset overview", 0)
+        .has("Per-partition load");
+    sandbox.write(
+        "typo.toml",
+        "extends = 'base.toml'\nview.chart = ['producer.p.request-rat']",
+    );
+    sandbox.run("shot typo.toml", 2).has("did you mean");
+}
+
+#[test]
+fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
+    // acme hashes to partition 12, which the range assignor gives to the thirteenth member.
+    Sandbox::of("import")
+        .run("shot multi-tenant-one-hash --at key --size 120x36", 0)
+        .has("events 12  lag");
 }

@@ -375,11 +375,12 @@ fn a_cut_is_not_written_on_the_screen_of_a_blind_rehearsal() {
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("2 ready"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
+    assert!(!screen(&run).contains("links down"));
     run.session.give_up();
     let load: Load = Box::new(|_| Err(String::new()));
     run.apply(Msg::Frame(Duration::from_millis(50)), &load);
     run.apply(Msg::Close, &load);
-    assert!(screen(&run).contains("2 cut"), "{}", screen(&run));
+    assert!(screen(&run).contains("4 links down"), "{}", screen(&run));
 }
 
 #[test]

@@ -16,6 +16,11 @@ pub(super) static VIEW: TableSpec = TableSpec {
             "producer to pin in the buffer panes",
         ),
         optional("topic", Kind::Name, "topic to show first"),
+        optional(
+            "chart",
+            Kind::List(&Kind::Text),
+            "metrics to open as charts, as with `:chart`",
+        ),
     ],
 };
 

@@ -3,6 +3,7 @@
 //! Neither affects the run, so an entry that `extends` or `--set` has invalidated is dropped
 //! instead of failing the load.
 
+use crate::insight::metrics::pattern;
 use crate::rehearsal::narration::{Caption, Trigger};
 use crate::rehearsal::plan::Plan;
 use crate::scenario::Overrides;
@@ -10,7 +11,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Location;
 use crate::scenario::tree::Place;
-use crate::scenario::view::View;
+use crate::scenario::view::{CHARTED_MAX, View};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 use crate::text::strings::nearest;
@@ -115,7 +116,30 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
         focus: value("focus", None),
         producer: value("producer", Some(&producers)),
         topic: value("topic", Some(&topics)),
+        chart: filter
+            .apply(world, fields.place_of("chart"), |world| {
+                Some(chart(world, fields, config))
+            })
+            .unwrap_or_default(),
     }
+}
+
+fn chart(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<String> {
+    let (paths, place) = (fields.texts("chart"), fields.place_of("chart"));
+    let mut count = 0;
+    for path in paths.iter().take(CHARTED_MAX + 1) {
+        match pattern::expand(path, config) {
+            Ok(metrics) => count += metrics.len(),
+            Err(error) => {
+                let problem = Problem::new(error.message).at(place, "");
+                world.problem(problem.maybe(error.nearest.as_deref()));
+            }
+        }
+    }
+    if count > CHARTED_MAX {
+        world.problem(too_many("charted metrics", CHARTED_MAX, place));
+    }
+    paths.into_iter().map(str::to_owned).collect()
 }
 
 fn caption(

@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::partitions::severity::LAG_MIN;
+use super::partitions::severity::{LAG_MIN, is_lag_outlier};
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::names;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
@@ -48,6 +48,11 @@ impl<'a> Consumers<'a> {
         for (index, consumer) in (0..).zip(consumers) {
             if let Some(group) = rows.get_mut(consumer.group.index()) {
                 group.push(RowKey::Consumer(consumer.group, ConsumerIndex(index)));
+            }
+        }
+        if consumers.len() + groups.len() > usize::from(area.height) {
+            for (group, rows) in groups.iter().zip(&mut rows) {
+                lagging_first(group, &mut rows[1..]);
             }
         }
         let mut order: Vec<_> = (0..groups.len()).collect();
@@ -94,6 +99,18 @@ impl Panel for Consumers<'_> {
             text::put_line_cut(buffer, area, row, line, self.theme.glyphs.ellipsis);
         }
     }
+}
+
+/// Moves the members that own an outlying partition to the front.
+fn lagging_first(group: &GroupView, members: &mut [RowKey]) {
+    let mean = group.lag().unwrap_or(0) / group.partitions.len().max(1) as u64;
+    let lagging: Vec<_> = group
+        .partitions
+        .iter()
+        .filter(|it| is_lag_outlier(it.lag().unwrap_or(0), mean))
+        .filter_map(|it| Some(RowKey::Consumer(group.index, it.owner?)))
+        .collect();
+    members.sort_by_key(|member| !lagging.contains(member));
 }
 
 fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {

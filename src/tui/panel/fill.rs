@@ -79,7 +79,7 @@ pub enum Outlook {
         /// By bytes.
         by_bytes: SimSpan,
     },
-    /// No batch fits, since this moment.
+    /// No batch has fitted since this time, which is zero if the event log does not have it.
     FullSince(SimTime),
 }
 

@@ -362,7 +362,10 @@ impl Wait<'_> {
                 Span::styled(number::rate(asked), styles.text.plain),
                 Span::styled(" accepted", styles.text.dim),
             ]),
-            _ => Line::from(Span::styled("no blocked threads", styles.text.dim)),
+            _ => Line::from(Span::styled(
+                "no thread is waiting for memory",
+                styles.text.dim,
+            )),
         }
     }
 }

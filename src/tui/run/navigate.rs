@@ -1,6 +1,6 @@
 //! View changes that need the session: following, opening and explaining rows, switching views.
 
-use super::Run;
+use super::{Run, view_command};
 use crate::insight::events::row::Event;
 use crate::insight::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
 use crate::insight::names;
@@ -23,6 +23,7 @@ impl Run {
     /// Applies the scenario's `[view]`.
     pub(super) fn open_view(&mut self) {
         let (view, config) = (self.session.view().clone(), &self.session.scenario().config);
+        let opens_chart = !view.chart.is_empty() && !self.model.settings.has_chosen_preset();
         if let Some(preset) = view.preset.as_deref().and_then(meant) {
             self.model
                 .change(|settings| settings.suggest_preset(preset));
@@ -37,6 +38,11 @@ impl Run {
             .position(|it| Some(&it.name) == view.topic.as_ref());
         self.model.view_mut().topic = topic.map(|index| TopicIndex(index as u16));
         self.focus_named(view.focus.as_deref());
+        if opens_chart {
+            let paths: Vec<_> = view.chart.iter().map(String::as_str).collect();
+            // The paths were validated on load. At the series limit, the preset shows instead.
+            let _opened = view_command::chart(self, &paths);
+        }
     }
 
     /// Focuses the pane that a scenario names, unless the user's own preset leaves it out.

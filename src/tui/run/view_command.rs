@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use super::{Patience, Run};
 use crate::insight::metrics::{MetricId, inventory, pattern};
+use crate::scenario::view::CHARTED_MAX;
 use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::config::Config;
@@ -17,8 +18,6 @@ use crate::tui::pane::Pane;
 use crate::tui::seek::EVENTS_SLICE;
 use crate::tui::view::View;
 
-/// Metrics in one chart at most.
-const CHARTED_MAX: usize = 12;
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
 const REPLAY_TIME: Duration = Duration::from_secs(2);
 pub(super) const REPLAY_TIME_SEEKING: Duration = Duration::from_millis(200);
@@ -46,7 +45,7 @@ pub(super) fn run(run: &mut Run, line: &str) -> Option<Result<String, Trouble>> 
     Some(Ok(format!("showing {notice}")))
 }
 
-fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
+pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
     if paths == ["off"] {
         run.model.view_mut().charted.clear();
         run.model.detail = Detail::Dashboard;

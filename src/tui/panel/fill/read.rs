@@ -9,6 +9,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
+use crate::sim::time::SimTime;
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::pane::Pane;
 use crate::tui::panel::metrics::Metrics;
@@ -184,5 +185,5 @@ fn full_since(scene: &Scene<'_>, producer: ProducerIndex) -> Outlook {
     let exhausted = Fact::PoolExhausted { producer };
     let mut entries = scene.session.insight().log().entries().rev();
     let latest = entries.find(|entry| entry.first.fact == exhausted);
-    Outlook::FullSince(latest.map_or(scene.now(), |entry| entry.first.at))
+    Outlook::FullSince(latest.map_or(SimTime::ZERO, |entry| entry.first.at))
 }

@@ -4,6 +4,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::{Fill, Outlook};
+use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::text;
 use crate::tui::widget::legend::{keys, legend};
@@ -128,6 +129,9 @@ impl Fill<'_> {
             Outlook::FullIn { by_batches, .. } => {
                 let words = format!(", full in {}", number::seconds(by_batches.as_seconds()));
                 line.push_span(Span::styled(words, styles.tone.warn));
+            }
+            Outlook::FullSince(SimTime::ZERO) => {
+                line.push_span(Span::styled(", full", styles.tone.bad));
             }
             Outlook::FullSince(at) => {
                 let words = format!(", full since {:.1}s", at.as_seconds());

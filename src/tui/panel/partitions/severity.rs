@@ -5,8 +5,13 @@ use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::view::PartitionView;
 use crate::tui::scene::Scene;
 
-/// Consumer lag below this many records does not affect the order.
+/// Consumer lag below this many records affects the order only if it is an outlier.
 pub(crate) const LAG_MIN: u64 = 10_000;
+
+/// Whether a partition lags far more than the mean of its peers, and by more than a few records.
+pub(crate) const fn is_lag_outlier(lag: u64, mean: u64) -> bool {
+    lag >= 100 && lag / 3 > mean
+}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 enum Availability {
@@ -33,6 +38,8 @@ pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<It
     let total: u64 = views.iter().map(|view| view.records_in).sum();
     let skew_per_record = views.len() as f64 / (FLAG_FACTOR * total.max(1) as f64);
     let magnitude = |value: u64| value.checked_ilog2().map_or(0, |log| 1 + log / 2);
+    let total_lag: u64 = views.iter().filter_map(|view| lags.of(view)).sum();
+    let mean_lag = total_lag / views.len().max(1) as u64;
     views.iter().map(move |view| Severity {
         availability: match view.leader {
             None => Availability::Offline,
@@ -42,7 +49,9 @@ pub(super) fn of_topic(views: &[PartitionView], lags: &Lags) -> impl Iterator<It
         queue: magnitude((view.queued_batches / QUEUE_BATCHES_MIN).into()),
         is_under_replicated: view.isr.len() < view.replicas.len(),
         skew: (view.records_in as f64 * skew_per_record) as u32,
-        lag: magnitude(lags.of(view).unwrap_or(0) / LAG_MIN),
+        lag: lags.of(view).map_or(0, |lag| {
+            magnitude(lag / LAG_MIN) + u32::from(is_lag_outlier(lag, mean_lag))
+        }),
         has_records: view.records_in > 0,
     })
 }
