@@ -1,6 +1,5 @@
-//! Time that one frame of the whole dashboard takes, drawn into a buffer: at most 2 ms at 200×60 and
-//! 1 ms at 120×36, in the middle of the busiest scenario of the library. A frame of a fleet of 300
-//! producers and 2,400 partitions may take three times as long.
+//! The time to draw one dashboard frame into a buffer. The targets are 2 ms at 200×60 and 1 ms at
+//! 120×36 for `full-buffer`, and three times its frame for 300 producers and 2,400 partitions.
 
 use std::hint::black_box;
 use std::sync::Arc;

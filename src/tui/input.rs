@@ -30,8 +30,10 @@ pub enum Input {
     /// The process shall end, as this signal says.
     Ended(i32),
     /// The process shall stop until it is continued.
+    #[cfg_attr(windows, expect(dead_code, reason = "Windows has no job control"))]
     Suspended,
     /// The process was continued after somebody stopped it.
+    #[cfg_attr(windows, expect(dead_code, reason = "Windows has no job control"))]
     Continued,
     /// The terminal is gone.
     Lost,

@@ -35,7 +35,7 @@ const REQUESTS_MANY: u32 = 100;
 const NAME_CELLS: u16 = 12;
 /// A broker's id with its rack takes at most this many cells.
 const BROKER_CELLS: usize = 12;
-/// A link to one broker takes this many cells.
+/// A link to a broker with a one-digit id takes this many cells.
 const LINK_CELLS: u16 = 13;
 /// Its words alone take this many.
 const LINK_WORDS_CELLS: u16 = 10;
@@ -235,20 +235,23 @@ impl<'a> Cluster<'a> {
             styles.text.plain,
         )];
         let room = width.saturating_sub(name_cells);
+        let id_cells = self.brokers.iter().map(|it| it.id.len()).max();
+        let extra_digits = id_cells.unwrap_or(1).saturating_sub(1) as u16;
+        let link_cells = LINK_CELLS + extra_digits;
         // Where not all brokers fit, words do without their picture.
-        let is_tight = usize::from(room / LINK_CELLS) < cells.len();
+        let is_tight = usize::from(room / link_cells) < cells.len();
         let places = usize::from(
             room / if is_tight {
-                LINK_WORDS_CELLS
+                LINK_WORDS_CELLS + extra_digits
             } else {
-                LINK_CELLS
+                link_cells
             },
         )
         .max(1);
         for (broker, cell) in self.brokers.iter().zip(cells).take(places) {
             let link = self.link(*cell);
             let used: usize = link.iter().map(Span::width).sum::<usize>() + broker.id.len() + 1;
-            let pad = usize::from(LINK_CELLS).saturating_sub(used);
+            let pad = usize::from(link_cells).saturating_sub(used);
             let [line, words] = link;
             if !is_tight {
                 spans.extend([line, Span::raw(" ")]);
