@@ -278,5 +278,5 @@ fn the_lagging_consumer_is_shown_when_not_all_members_fit() {
     // acme hashes to partition 12, which the range assignor gives to the thirteenth member.
     Sandbox::of("import")
         .run("shot multi-tenant-one-hash --at key --size 120x36", 0)
-        .has("events 12  lag");
+        .has("13 events 12 lag");
 }
