@@ -1,6 +1,6 @@
 //! Why: from what is seen back to what the outside did, link by link.
 //!
-//! A chain begins with a symptom and ends with a deed, or with a load that is simply too high. Each
+//! A chain begins with a symptom and ends with a command, or with a load that is too high. Each
 //! link is one [`Effect`]; explaining it names the next. Everything is read from views, facts and
 //! configuration of this moment, so a chain explains what holds now.
 //!
@@ -134,7 +134,7 @@ impl<'a> Case<'a> {
         for effect in effects {
             let chain = self.chain(effect);
             let root = chain.last().cloned();
-            // What comes from the same deed is told once, by its longest way.
+            // Of the chains that end at the same command, keep the longest.
             let is_same = |other: &Chain| {
                 other.last() == root.as_ref() && other.iter().any(|link| chain.contains(link))
             };

@@ -10,7 +10,7 @@ use crate::sim::time::SimTime;
 
 impl Case<'_> {
     /// The latest command that did this, as the end of a chain.
-    pub(super) fn deed(self, is_it: impl Fn(&Command) -> bool) -> Cause {
+    pub(super) fn caused_by(self, is_it: impl Fn(&Command) -> bool) -> Cause {
         let markers = self.insight.log().markers().iter().rev();
         let found = markers.into_iter().find_map(|marker| match &marker.fact {
             Fact::CommandApplied(command) if is_it(command) => Some((marker.last_at, command)),
@@ -23,7 +23,7 @@ impl Case<'_> {
 
     /// What took a broker away.
     pub(super) fn deed_against(self, broker: BrokerIndex) -> Cause {
-        self.deed(|command| match command {
+        self.caused_by(|command| match command {
             Command::Broker(
                 other,
                 BrokerFault::Kill { .. }
@@ -38,7 +38,7 @@ impl Case<'_> {
 
     /// What slowed a broker's disk down.
     pub(super) fn deed_against_disk(self, broker: BrokerIndex) -> Cause {
-        self.deed(|command| {
+        self.caused_by(|command| {
             matches!(
                 command,
                 Command::Broker(other, BrokerFault::DiskRate(Some(_)) | BrokerFault::DiskFull)
@@ -51,20 +51,20 @@ impl Case<'_> {
     pub(super) fn is_disk_healed(self, broker: BrokerIndex, fault: &Link) -> bool {
         let heals = [BrokerFault::DiskHeal, BrokerFault::DiskRate(None)]
             .map(|it| Command::Broker(broker, it));
-        let heal = self.deed(|command| heals.contains(command));
+        let heal = self.caused_by(|command| heals.contains(command));
         matches!(heal, Cause::Root(link) if link.at > fault.at)
     }
 
     /// What a broker's requests became slow by.
     pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
-        self.deed(|command| {
+        self.caused_by(|command| {
             matches!(command, Command::Broker(other, BrokerFault::Slow(_)) if *other == broker)
         })
     }
 
     /// What broke, or narrowed, the way between two ends.
     pub(super) fn deed_between(self, one: Peer, two: Peer) -> Cause {
-        self.deed(|command| {
+        self.caused_by(|command| {
             let Command::Link(a, b, fault) = command else {
                 return false;
             };
@@ -75,12 +75,14 @@ impl Case<'_> {
 
     /// What befell a producer's process.
     pub(super) fn deed_to_process(self, producer: ProducerIndex) -> Cause {
-        self.deed(|command| matches!(command, Command::Producer(other, _) if *other == producer))
+        self.caused_by(
+            |command| matches!(command, Command::Producer(other, _) if *other == producer),
+        )
     }
 
     /// What changed how much a producer sends, or how.
     pub(super) fn deed_to_load(self, producer: ProducerIndex) -> Cause {
-        self.deed(|command| match command {
+        self.caused_by(|command| match command {
             Command::SetRate {
                 producer: other, ..
             }

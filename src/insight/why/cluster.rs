@@ -184,7 +184,7 @@ impl Case<'_> {
                     _ => Cause::Effect(Effect::LinkBroken(here, there)),
                 }
             }
-            deed => deed,
+            cause => cause,
         };
         (Link { at, text }, cause)
     }
@@ -203,7 +203,7 @@ impl Case<'_> {
         );
         let cause = match self.deed_against_disk(broker) {
             Cause::Unknown => self.heaviest_load(),
-            deed => deed,
+            cause => cause,
         };
         (Link::now(text), cause)
     }

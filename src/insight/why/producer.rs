@@ -288,7 +288,7 @@ impl Case<'_> {
             let (topic, unknown) =
                 topics.find(|(it, _)| self.simulation.partitions_of(*it) == 0)?;
             if self.simulation.deletions_of(topic) > 0 {
-                return Some(self.deed(
+                return Some(self.caused_by(
                     |it| matches!(it, Command::DeleteTopic(name, _) if *name == unknown.name),
                 ));
             }

@@ -223,7 +223,7 @@ impl Cluster {
         }
     }
 
-    /// Somebody becomes leader: sessions of brokers begin anew, and so do its tasks.
+    /// Elects an active controller, which restarts broker sessions and its periodic tasks.
     fn elect_controller(&mut self, ctx: &mut Context<'_>) {
         let voters = self.quorum.voters.iter().copied();
         let Some(elected) = voters
