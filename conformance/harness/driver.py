@@ -32,6 +32,14 @@ PROBES = [
     "partitions_added",
     "transactions",
     "failover",
+    "connections",
+    "throughput",
+    "threads",
+    "addresses",
+    "security",
+    "disks",
+    "static_members",
+    "old_brokers",
 ]
 KAFKA_VERSION = "4.3.1"
 
