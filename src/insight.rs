@@ -10,6 +10,7 @@
 
 pub(crate) mod events;
 pub(crate) mod expect;
+pub(crate) mod finding;
 pub mod interval;
 pub mod ledger;
 pub(crate) mod metrics;

@@ -313,7 +313,10 @@ impl Session {
             return self.run_command(command.clone(), &line);
         }
         let reply = command::tools::action_output(&action, &line, &self.simulation).transpose()?;
-        self.submit(action, &line)?;
+        self.submit(action.clone(), &line)?;
+        for command in action.released_parts() {
+            self.remember(&line, DeedKind::Acted(command));
+        }
         Ok(reply.unwrap_or(line))
     }
 
@@ -365,6 +368,11 @@ impl Session {
         });
         let _given = self.give_due();
         Ok(())
+    }
+
+    /// Whether the operator typed a command at this time.
+    pub(crate) fn has_typed_at(&self, at: SimTime) -> bool {
+        self.typed.iter().any(|typed| typed.at == at)
     }
 
     /// Samples `metric` from now on, if it is not yet. The run does not notice.

@@ -17,14 +17,17 @@ mod cluster;
 pub mod command;
 pub mod config;
 mod consumer;
+pub(crate) mod environment;
 pub mod extension;
 pub mod fact;
 pub mod ids;
 pub(crate) mod log;
+pub(crate) mod operation;
 mod producer;
 mod protocol;
 mod runtime;
 pub(crate) mod simulation;
+pub(crate) mod symptom;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod time;

@@ -3,10 +3,13 @@
 use std::ops::Range;
 
 use clap::{Arg, CommandFactory};
+use strum::VariantNames;
 
+use crate::kafka::api::Api;
 use crate::kafka::config::{ConfigKey, broker, topic};
 use crate::kafka::error::ErrorCode;
 
+use super::faults::RACK;
 use super::grammar::Line;
 use super::names::Names;
 use super::setting::{self, ClientVersion};
@@ -152,7 +155,18 @@ fn values(
             .map(|name| (name, "consumer".to_owned()))
     };
     match arg.get_id().as_str() {
-        "broker" => brokers().collect(),
+        "broker" | "to" => brokers().collect(),
+        "brokers" | "owner" => brokers().chain(racks(names)).collect(),
+        "address" => [plain("bootstrap".to_owned())]
+            .into_iter()
+            .chain(brokers())
+            .chain(racks(names))
+            .collect(),
+        "client" | "from" | "principal" => producers().chain(groups()).collect(),
+        "api" => Api::VARIANTS
+            .iter()
+            .map(|name| plain((*name).to_owned()))
+            .collect(),
         "producer" => producers().collect(),
         "group" => groups().collect(),
         "consumer" => groups().chain(members()).collect(),
@@ -165,6 +179,7 @@ fn values(
             producers()
                 .chain(groups())
                 .chain(brokers())
+                .chain(racks(names))
                 .chain(others)
                 .collect()
         }
@@ -190,6 +205,12 @@ fn values(
             .collect(),
         _ => Vec::new(),
     }
+}
+
+fn racks(names: &Names) -> impl Iterator<Item = (String, String)> {
+    names
+        .racks()
+        .map(|name| (format!("{RACK}{name}"), "rack".to_owned()))
 }
 
 /// The client of the producer with this name.

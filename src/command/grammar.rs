@@ -3,6 +3,8 @@
 //! Names stay strings here; `parse` looks them up. An argument's id says what it names, which is
 //! how completion knows what to offer.
 
+pub(super) mod access;
+
 use clap::{Parser, Subcommand};
 
 use crate::sim::time::SimSpan;
@@ -34,7 +36,7 @@ pub(super) enum Verb {
     #[command(subcommand)]
     Coordinator(CoordinatorVerb),
     /// Inject or clear a network fault between two endpoints: a producer, a consumer group or
-    /// member (`GROUP/2`), a broker id, `controller` or `*`
+    /// member (`GROUP/2`), a broker id, `rack:NAME`, `controller` or `*`
     #[command(subcommand)]
     Link(LinkVerb),
     /// Drop broker responses
@@ -43,6 +45,21 @@ pub(super) enum Verb {
     /// Inject or clear a disk fault
     #[command(subcommand)]
     Disk(DiskVerb),
+    /// Delay a request
+    #[command(subcommand)]
+    Request(access::RequestVerb),
+    /// Break or restore the bootstrap address or an advertised address
+    #[command(subcommand)]
+    Address(access::AddressVerb),
+    /// Break or restore name resolution
+    #[command(subcommand)]
+    Dns(access::DnsVerb),
+    /// Expire or renew SASL credentials
+    #[command(subcommand)]
+    Credentials(access::CredentialsVerb),
+    /// Expire or renew a TLS certificate
+    #[command(subcommand)]
+    Certificate(access::CertificateVerb),
     /// Fail the next batches for a partition with an error code
     Inject {
         /// Kafka error code, such as `NOT_ENOUGH_REPLICAS`
@@ -93,51 +110,57 @@ pub(super) enum Verb {
 pub(super) enum BrokerVerb {
     /// Kill the broker without a controlled shutdown
     Kill {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
         /// Number of unflushed records to lose from the end of each log
         #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
         lose_tail: u64,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Stop the broker with a controlled shutdown
     Stop {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Start a stopped broker
     Start {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Stop the broker with a controlled shutdown and start it again
+    Restart {
+        #[command(flatten)]
+        target: Target,
     },
     /// Freeze the broker; its connections stay open
     Pause {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Resume the paused process
     Resume {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
     },
     /// Add processing time to every request; 0s clears it
     Slow {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
         /// Extra time per request
         #[arg(value_name = "DURATION", value_parser = units::duration)]
         by: SimSpan,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Fence the broker until its next heartbeat
     Fence {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
     },
     /// Change a dynamic configuration, as `kafka-configs.sh` does
     Config {
@@ -147,6 +170,14 @@ pub(super) enum BrokerVerb {
         /// message.max.bytes=2000000
         #[arg(value_name = "KEY=VALUE")]
         broker_setting: String,
+    },
+    /// Change the maximum heap, in a scenario that sets `heap-size`
+    Heap {
+        #[command(flatten)]
+        target: Target,
+        /// New size
+        #[arg(value_name = "SIZE", value_parser = size)]
+        size: u64,
     },
 }
 
@@ -160,17 +191,29 @@ pub(super) enum CoordinatorVerb {
         /// Number of unflushed records to lose from the end of each log
         #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
         lose_tail: u64,
+        #[command(flatten)]
+        lasting: Lasting,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum LinkVerb {
     /// Drop all traffic (a network partition); connections stay open
-    Cut(Ends),
+    Cut {
+        #[command(flatten)]
+        ends: Ends,
+        #[command(flatten)]
+        lasting: Lasting,
+    },
     /// Clear all faults on the link
     Heal(Ends),
     /// Reset open connections and refuse new ones
-    Refuse(Ends),
+    Refuse {
+        #[command(flatten)]
+        ends: Ends,
+        #[command(flatten)]
+        lasting: Lasting,
+    },
     /// Reset client connections once, at both ends
     Reset(Ends),
     /// Add latency in each direction
@@ -180,6 +223,8 @@ pub(super) enum LinkVerb {
         /// Extra one-way latency
         #[arg(value_name = "DURATION", value_parser = units::duration)]
         by: SimSpan,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Limit bandwidth; `none` removes the limit
     Limit {
@@ -188,6 +233,8 @@ pub(super) enum LinkVerb {
         /// Bytes or bits per second
         #[arg(value_name = "RATE", value_parser = limit)]
         rate: Limit,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Add packet loss, which delays messages by TCP retransmission
     Loss {
@@ -196,7 +243,34 @@ pub(super) enum LinkVerb {
         /// Fraction of messages affected: 1% or 0.01
         #[arg(value_name = "SHARE", value_parser = units::share)]
         share: u32,
+        #[command(flatten)]
+        lasting: Lasting,
     },
+    /// Silently drop client connections that are idle for longer, as a load balancer or NAT does
+    IdleTimeout {
+        #[command(flatten)]
+        ends: Ends,
+        /// Idle time; `none` removes the middlebox
+        #[arg(value_name = "DURATION", value_parser = timeout)]
+        timeout: Timeout,
+        #[command(flatten)]
+        lasting: Lasting,
+    },
+}
+
+/// The brokers that a fault is for.
+#[derive(Debug, clap::Args)]
+pub(super) struct Target {
+    /// Broker id, `rack:NAME` or `*`
+    #[arg(value_name = "BROKER")]
+    pub(super) brokers: String,
+}
+
+#[derive(Clone, Copy, Debug, clap::Args)]
+pub(super) struct Lasting {
+    /// Revert the fault after this long
+    #[arg(long = "for", value_name = "DURATION", value_parser = units::duration)]
+    pub(super) duration: Option<SimSpan>,
 }
 
 /// The two ends of a link.
@@ -227,24 +301,33 @@ pub(super) enum ResponsesVerb {
 pub(super) enum DiskVerb {
     /// Limit disk write throughput; `none` removes the limit
     Slow {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
         /// Bytes per second
         #[arg(value_name = "RATE", value_parser = limit)]
         rate: Limit,
+        #[command(flatten)]
+        lasting: Lasting,
     },
-    /// Fill the log directory, so that appends fail with `KAFKA_STORAGE_ERROR`
+    /// Fill the log directory, which halts the broker
     Full {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
+        #[command(flatten)]
+        lasting: Lasting,
     },
-    /// Clear all faults on the disk
+    /// Clear all faults on the disk and free its space; a halted broker must still be started
     Heal {
-        /// Broker id
-        #[arg(value_name = "BROKER")]
-        broker: String,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Change the size of the disk
+    Resize {
+        #[command(flatten)]
+        target: Target,
+        /// New size
+        #[arg(value_name = "SIZE", value_parser = size)]
+        size: u64,
     },
 }
 
@@ -255,6 +338,8 @@ pub(super) enum ProducerVerb {
         /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Resume the paused process
     Resume {
@@ -267,6 +352,8 @@ pub(super) enum ProducerVerb {
         /// Producer name
         #[arg(value_name = "PRODUCER")]
         producer: String,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Crash the producer and restart it with a new client
     Restart {
@@ -289,6 +376,8 @@ pub(super) enum ConsumerVerb {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Resume the paused process
     Resume {
@@ -301,6 +390,8 @@ pub(super) enum ConsumerVerb {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Kill the consumer if it is running, and restart it as a new member
     Restart {
@@ -313,6 +404,8 @@ pub(super) enum ConsumerVerb {
         /// A group, or one of its members: GROUP/2
         #[arg(value_name = "CONSUMER")]
         consumer: String,
+        #[command(flatten)]
+        lasting: Lasting,
     },
     /// Set each group member's processing rate in records per second
     Rate {
@@ -372,5 +465,25 @@ fn limit(text: &str) -> Result<Limit, units::QuantityError> {
         Ok(Limit(None))
     } else {
         units::byte_rate(text).map(Some).map(Limit)
+    }
+}
+
+/// A duration, or none.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timeout(pub(super) Option<SimSpan>);
+
+fn timeout(text: &str) -> Result<Timeout, units::QuantityError> {
+    let span = if text == "none" {
+        SimSpan::ZERO
+    } else {
+        units::duration(text)?
+    };
+    Ok(Timeout(Some(span).filter(|&span| span > SimSpan::ZERO)))
+}
+
+fn size(text: &str) -> Result<u64, String> {
+    match units::size(text) {
+        Ok(0) => Err("expected a size greater than 0".to_owned()),
+        size => size.map_err(|error| error.to_string()),
     }
 }

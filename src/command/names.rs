@@ -1,5 +1,7 @@
 //! The names that commands use, looked up both ways.
 
+use std::collections::BTreeMap;
+
 use crate::sim::config::{ClientConfig, Config, ConsumerConfig, PARTITIONS_MAX, Peer};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
@@ -18,6 +20,8 @@ pub struct Names {
     keys: Vec<String>,
     /// Each once, sorted.
     transactional_ids: Vec<String>,
+    /// The brokers and producers in each rack.
+    racks: BTreeMap<String, Vec<Peer>>,
 }
 
 /// One consumer group: its members stand together.
@@ -87,7 +91,30 @@ impl Names {
             groups: group_names(config),
             keys: traced_keys(config),
             transactional_ids: transactional_ids(config),
+            racks: racks(config),
         }
+    }
+
+    pub(crate) fn racks(&self) -> impl Iterator<Item = &str> {
+        self.racks.keys().map(String::as_str)
+    }
+
+    pub(crate) fn rack(&self, name: &str) -> Option<&[Peer]> {
+        self.racks.get(name).map(Vec::as_slice)
+    }
+
+    /// Every link endpoint that is one machine.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = Peer> {
+        let brokers = (0..self.brokers.len() as u16).map(|it| Peer::Broker(BrokerIndex(it)));
+        let producers =
+            (0..self.producers.len() as u16).map(|it| Peer::Producer(ProducerIndex(it)));
+        let members = (0..).zip(&self.groups).flat_map(|(group, names)| {
+            (1..=names.members).map(move |it| Peer::Member(GroupIndex(group), it))
+        });
+        brokers
+            .chain([Peer::Controller])
+            .chain(producers)
+            .chain(members)
     }
 
     /// Each `transactional.id` of a producer once, sorted.
@@ -328,6 +355,22 @@ impl Names {
             Peer::Member(group, number) => format!("{}/{number}", self.group_name(group)),
         }
     }
+}
+
+fn racks(config: &Config) -> BTreeMap<String, Vec<Peer>> {
+    let brokers = (0..)
+        .zip(&config.brokers)
+        .map(|(at, it)| (&it.rack, Peer::Broker(BrokerIndex(at))));
+    let producers = (0..)
+        .zip(&config.producers)
+        .map(|(at, it)| (&it.rack, Peer::Producer(ProducerIndex(at))));
+    let mut racks = BTreeMap::<String, Vec<Peer>>::new();
+    for (rack, host) in brokers.chain(producers) {
+        if let Some(rack) = rack {
+            racks.entry(rack.clone()).or_default().push(host);
+        }
+    }
+    racks
 }
 
 fn traced_keys(config: &Config) -> Vec<String> {

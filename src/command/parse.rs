@@ -10,15 +10,13 @@ use clap::{CommandFactory, FromArgMatches};
 use crate::sim::extension::Action;
 
 use crate::kafka::error::ErrorCode;
-use crate::sim::command::{
-    BrokerFault, Command, ConsumerFault, CoordinatorKill, LinkFault, ProducerFault,
-};
+use crate::sim::command::{Command, ConsumerFault, CoordinatorKill, ProducerFault};
 use crate::sim::config::{PRODUCERS_MAX, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 
+use super::faults::PERMANENT;
 use super::grammar::{
-    BrokerVerb, ConsumerVerb, CoordinatorVerb, DiskVerb, Line, LinkVerb, ProducerVerb,
-    ResponsesVerb, SetVerb, TopicVerb, Verb,
+    ConsumerVerb, CoordinatorVerb, Line, ProducerVerb, ResponsesVerb, SetVerb, TopicVerb, Verb,
 };
 use super::names::Names;
 use super::problem::CommandProblem;
@@ -95,7 +93,7 @@ fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
 
 /// The words of the line, to point at.
 pub(super) struct Places<'a> {
-    words: &'a [Word],
+    pub(super) words: &'a [Word],
     pub(super) end: usize,
 }
 
@@ -227,19 +225,27 @@ pub(super) struct Resolver<'a> {
 impl Resolver<'_> {
     fn verb(&self, verb: Verb) -> Result<Parsed, CommandProblem> {
         let command = match verb {
-            Verb::Broker(verb) => self.broker_verb(verb)?,
+            Verb::Broker(verb) => return self.broker_verb(verb),
+            Verb::Request(verb) => return self.request_verb(verb),
+            Verb::Address(verb) => return self.address_verb(verb),
+            Verb::Dns(verb) => return self.dns_verb(verb),
+            Verb::Credentials(verb) => return self.credentials_verb(verb),
+            Verb::Certificate(verb) => return self.certificate_verb(verb),
             Verb::Coordinator(CoordinatorVerb::Kill {
                 transactional_id,
                 lose_tail,
-            }) => self.coordinator_kill(transactional_id, lose_tail)?,
-            Verb::Link(verb) => self.link_verb(verb)?,
+                lasting,
+            }) => {
+                return self.lasting(self.coordinator_kill(transactional_id, lose_tail)?, lasting);
+            }
+            Verb::Link(verb) => return self.link_verb(verb),
             Verb::Responses(ResponsesVerb::Swallow { broker, count }) => {
                 Command::SwallowResponses {
                     broker: self.broker(&broker)?,
                     count,
                 }
             }
-            Verb::Disk(verb) => self.disk_verb(verb)?,
+            Verb::Disk(verb) => return self.disk_verb(verb),
             Verb::Inject {
                 error,
                 partition,
@@ -249,8 +255,8 @@ impl Resolver<'_> {
                 partition: self.partition(&partition)?,
                 count,
             },
-            Verb::Producer(verb) => self.producer_verb(verb)?,
-            Verb::Consumer(verb) => self.consumer_verb(verb)?,
+            Verb::Producer(verb) => return self.producer_verb(verb),
+            Verb::Consumer(verb) => return self.consumer_verb(verb),
             Verb::Set(SetVerb::Producer { producer, setting }) => {
                 let index = self.producer(&producer)?;
                 let range = self.place.of(&setting);
@@ -276,28 +282,6 @@ impl Resolver<'_> {
         Ok(command.into())
     }
 
-    fn broker_verb(&self, verb: BrokerVerb) -> Result<Command, CommandProblem> {
-        let (broker, fault) = match verb {
-            BrokerVerb::Kill { broker, lose_tail } => (
-                broker,
-                BrokerFault::Kill {
-                    lose_tail_records: lose_tail,
-                },
-            ),
-            BrokerVerb::Stop { broker } => (broker, BrokerFault::Stop),
-            BrokerVerb::Start { broker } => (broker, BrokerFault::Start),
-            BrokerVerb::Pause { broker } => (broker, BrokerFault::Pause),
-            BrokerVerb::Resume { broker } => (broker, BrokerFault::Resume),
-            BrokerVerb::Slow { broker, by } => (broker, BrokerFault::Slow(by)),
-            BrokerVerb::Fence { broker } => (broker, BrokerFault::Fence),
-            BrokerVerb::Config {
-                broker,
-                broker_setting,
-            } => return self.broker_config(&broker, &broker_setting),
-        };
-        Ok(Command::Broker(self.broker(&broker)?, fault))
-    }
-
     fn coordinator_kill(
         &self,
         transactional_id: String,
@@ -314,51 +298,15 @@ impl Resolver<'_> {
         }))
     }
 
-    fn link_verb(&self, verb: LinkVerb) -> Result<Command, CommandProblem> {
-        let (ends, fault) = match verb {
-            LinkVerb::Cut(ends) => (ends, LinkFault::Cut),
-            LinkVerb::Heal(ends) => (ends, LinkFault::Heal),
-            LinkVerb::Refuse(ends) => (ends, LinkFault::Refuse),
-            LinkVerb::Reset(ends) => (ends, LinkFault::Reset),
-            LinkVerb::Delay { ends, by } => (ends, LinkFault::Delay(by)),
-            LinkVerb::Limit { ends, rate } => {
-                self.above_zero(rate.0)?;
-                (ends, LinkFault::Limit(rate.0))
-            }
-            LinkVerb::Loss { ends, share } => (ends, LinkFault::Loss(share)),
+    fn producer_verb(&self, verb: ProducerVerb) -> Result<Parsed, CommandProblem> {
+        let (producer, fault, lasting) = match verb {
+            ProducerVerb::Pause { producer, lasting } => (producer, ProducerFault::Pause, lasting),
+            ProducerVerb::Resume { producer } => (producer, ProducerFault::Resume, PERMANENT),
+            ProducerVerb::Crash { producer, lasting } => (producer, ProducerFault::Crash, lasting),
+            ProducerVerb::Restart { producer } => (producer, ProducerFault::Restart, PERMANENT),
+            ProducerVerb::Clone { producer } => return Ok(self.producer_clone(&producer)?.into()),
         };
-        let (a, b) = (self.peer(&ends.a)?, self.peer(&ends.b)?);
-        let is_client =
-            |peer| matches!(peer, Peer::Producer(_) | Peer::Group(_) | Peer::Member(..));
-        if (is_client(a) && is_client(b)) || (a == b && a != Peer::Any) {
-            let message = format!("there is no link between {} and {}", ends.a, ends.b);
-            return Err(CommandProblem::new(message, self.place.of(&ends.b))
-                .hint("one endpoint must be a broker or the controller"));
-        }
-        Ok(Command::Link(a, b, fault))
-    }
-
-    fn disk_verb(&self, verb: DiskVerb) -> Result<Command, CommandProblem> {
-        let (broker, fault) = match verb {
-            DiskVerb::Slow { broker, rate } => {
-                self.above_zero(rate.0)?;
-                (broker, BrokerFault::DiskRate(rate.0))
-            }
-            DiskVerb::Full { broker } => (broker, BrokerFault::DiskFull),
-            DiskVerb::Heal { broker } => (broker, BrokerFault::DiskHeal),
-        };
-        Ok(Command::Broker(self.broker(&broker)?, fault))
-    }
-
-    fn producer_verb(&self, verb: ProducerVerb) -> Result<Command, CommandProblem> {
-        let (producer, fault) = match verb {
-            ProducerVerb::Pause { producer } => (producer, ProducerFault::Pause),
-            ProducerVerb::Resume { producer } => (producer, ProducerFault::Resume),
-            ProducerVerb::Crash { producer } => (producer, ProducerFault::Crash),
-            ProducerVerb::Restart { producer } => (producer, ProducerFault::Restart),
-            ProducerVerb::Clone { producer } => return self.producer_clone(&producer),
-        };
-        Ok(Command::Producer(self.producer(&producer)?, fault))
+        self.lasting(Command::Producer(self.producer(&producer)?, fault), lasting)
     }
 
     fn producer_clone(&self, name: &str) -> Result<Command, CommandProblem> {
@@ -372,13 +320,13 @@ impl Resolver<'_> {
         Ok(Command::CloneProducer { original, clone })
     }
 
-    fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Command, CommandProblem> {
-        let (name, fault) = match verb {
-            ConsumerVerb::Pause { consumer } => (consumer, ConsumerFault::Pause),
-            ConsumerVerb::Resume { consumer } => (consumer, ConsumerFault::Resume),
-            ConsumerVerb::Crash { consumer } => (consumer, ConsumerFault::Crash),
-            ConsumerVerb::Restart { consumer } => (consumer, ConsumerFault::Restart),
-            ConsumerVerb::Close { consumer } => (consumer, ConsumerFault::Close),
+    fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Parsed, CommandProblem> {
+        let (name, fault, lasting) = match verb {
+            ConsumerVerb::Pause { consumer, lasting } => (consumer, ConsumerFault::Pause, lasting),
+            ConsumerVerb::Resume { consumer } => (consumer, ConsumerFault::Resume, PERMANENT),
+            ConsumerVerb::Crash { consumer, lasting } => (consumer, ConsumerFault::Crash, lasting),
+            ConsumerVerb::Restart { consumer } => (consumer, ConsumerFault::Restart, PERMANENT),
+            ConsumerVerb::Close { consumer, lasting } => (consumer, ConsumerFault::Close, lasting),
             ConsumerVerb::Rate { group, rate } => {
                 if rate == 0 {
                     let range = self
@@ -394,14 +342,15 @@ impl Resolver<'_> {
                 return Ok(Command::SetConsumerRate {
                     group: self.group(&group)?,
                     micro_records_per_second: rate,
-                });
+                }
+                .into());
             }
         };
         if let Some(member) = self.names.member(&name) {
-            return Ok(Command::Consumer(member.consumer, fault));
+            return self.lasting(Command::Consumer(member.consumer, fault), lasting);
         }
         match name.rsplit_once('/') {
-            None => Ok(Command::Group(self.group(&name)?, fault)),
+            None => self.lasting(Command::Group(self.group(&name)?, fault), lasting),
             Some((group, _)) => {
                 self.group(group)?;
                 let known: Vec<String> = self.names.members().collect();
@@ -446,7 +395,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn peer(&self, name: &str) -> Result<Peer, CommandProblem> {
+    pub(super) fn peer(&self, name: &str) -> Result<Peer, CommandProblem> {
         self.names.peer(name).ok_or_else(|| {
             let producers = self.names.producers().map(str::to_owned);
             let brokers = self.names.brokers().map(|id| id.to_string());
@@ -486,7 +435,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn above_zero(&self, rate: Option<u64>) -> Result<(), CommandProblem> {
+    pub(super) fn above_zero(&self, rate: Option<u64>) -> Result<(), CommandProblem> {
         if rate != Some(0) {
             return Ok(());
         }

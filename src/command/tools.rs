@@ -3,6 +3,7 @@
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
 //! [`query::Query`]. A tool that changes state resolves to a new variant of [`Action`].
 
+mod acls;
 mod common;
 pub mod output;
 pub(super) mod query;
@@ -61,6 +62,9 @@ pub(super) enum Tool {
     /// Show the cluster's feature levels
     #[command(name = "kafka-features.sh", alias = "kafka-features")]
     Features(features::KafkaFeatures),
+    /// List, add or remove ACLs
+    #[command(name = "kafka-acls.sh", alias = "kafka-acls")]
+    Acls(acls::KafkaAcls),
 }
 
 impl Tool {
@@ -77,6 +81,7 @@ impl Tool {
             Self::DumpLog(flags) => resolver.kafka_dump_log(flags)?.into(),
             Self::MetadataQuorum(flags) => resolver.kafka_metadata_quorum(flags)?.into(),
             Self::Features(_) => features::Describe.into(),
+            Self::Acls(flags) => resolver.kafka_acls(flags)?,
         })
     }
 }
@@ -85,6 +90,7 @@ impl Tool {
 pub(crate) fn render_action(action: &Action, names: &Names) -> String {
     match action {
         Action::Command(command) => render(command, names),
+        Action::Operation(operation) => operation.line.clone(),
     }
 }
 
@@ -96,5 +102,6 @@ pub(crate) fn action_output(
 ) -> Option<Result<String, CommandProblem>> {
     match action {
         Action::Command(command) => output::outcome(command, line, simulation),
+        Action::Operation(operation) => output::operation_outcome(operation, line, simulation),
     }
 }

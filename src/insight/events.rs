@@ -7,6 +7,7 @@ pub mod message;
 #[cfg(test)]
 mod reference;
 pub(crate) mod row;
+pub(crate) mod symptom;
 
 #[cfg(test)]
 pub(crate) use reference::reference;

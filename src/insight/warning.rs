@@ -207,7 +207,7 @@ impl Warnings {
     /// Lets every diagnosis look.
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
-        for diagnosis in WarningKind::ALL.iter().map(|kind| kind.diagnosis()) {
+        for diagnosis in kind::diagnoses() {
             for subject in subjects(diagnosis.scope(), checkup.config()) {
                 let verdict = diagnosis.check(subject, checkup);
                 self.take(diagnosis, subject, verdict, checkup.now());
@@ -284,8 +284,5 @@ impl Evidence {
 
 /// The names of all warnings.
 pub(crate) fn warning_names() -> Vec<&'static str> {
-    WarningKind::ALL
-        .iter()
-        .map(|kind| kind.diagnosis().name())
-        .collect()
+    kind::diagnoses().map(Diagnosis::name).collect()
 }

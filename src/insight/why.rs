@@ -9,10 +9,12 @@
 mod actions;
 mod cluster;
 mod consumers;
+mod findings;
 mod producer;
 pub(crate) mod row;
 
 use super::Insight;
+use super::finding::Finding;
 use super::warning::Subject;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
@@ -100,6 +102,8 @@ enum Effect {
     OpenTransaction(PartitionIndex),
     /// An application process is stopped, or gone.
     ProcessStopped(ProducerIndex),
+    /// A problem with a socket, host, address, login, thread, disk or heap.
+    Finding(Finding, Subject),
 }
 
 /// What an effect comes from.
@@ -186,7 +190,11 @@ impl<'a> Case<'a> {
                 });
                 effects
             }
-            (Subject::Group(group), _) => vec![Effect::GroupBehind(group)],
+            (Subject::Group(group), _) => {
+                let mut effects = self.findings(subject);
+                effects.push(Effect::GroupBehind(group));
+                effects
+            }
             (Subject::Run, _) => self.of_partitions(),
         }
     }
@@ -264,6 +272,7 @@ impl<'a> Case<'a> {
             Effect::GroupBehind(group) => self.group_behind(group),
             Effect::OpenTransaction(partition) => self.open_transaction(partition),
             Effect::ProcessStopped(producer) => self.process_stopped(producer),
+            Effect::Finding(finding, subject) => self.finding(finding, subject),
         }
     }
 }

@@ -8,6 +8,8 @@
 //! - No input makes a function panic: sums saturate, and impossible values have a stated answer.
 //! - Names, texts, defaults and numbers are Kafka's own; whatever is an estimate says so.
 
+pub(crate) mod acl;
+pub(crate) mod api;
 pub mod backoff;
 mod behavior;
 pub mod compression;
@@ -33,5 +35,6 @@ pub mod size;
 pub mod transaction;
 pub mod transaction_message;
 pub mod transactions_command;
+pub(crate) mod transport;
 pub mod version;
 pub mod wire;

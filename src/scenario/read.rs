@@ -105,6 +105,10 @@ impl<'a> Fields<'a> {
         units::duration(&self.scalar(name)?).ok()
     }
 
+    pub(crate) fn size(&self, name: &str) -> Option<u64> {
+        units::size(&self.scalar(name)?).ok()
+    }
+
     pub(crate) fn byte_rate(&self, name: &str) -> Option<u64> {
         units::byte_rate(&self.scalar(name)?).ok()
     }

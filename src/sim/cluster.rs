@@ -25,6 +25,7 @@ use crate::sim::log::partition::Partition;
 use crate::sim::protocol::consumer::ConsumerRequest;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
+use crate::sim::time::SimTime;
 use broker::dynamic::Dynamic;
 use broker::quotas::Quotas;
 use broker::recompression::Recompression;
@@ -52,6 +53,8 @@ pub struct Cluster {
     /// By topic: what was set on it.
     topic_configs: Arc<Vec<Level>>,
     dynamic: Dynamic,
+    /// When brokers next look for idle connections.
+    idle_check_at: SimTime,
 }
 
 impl Cluster {
@@ -80,11 +83,14 @@ impl Cluster {
         &self.controller
     }
 
-    /// Whether a broker is in controlled shutdown.
-    pub fn is_shutting_down(&self) -> bool {
-        self.brokers
-            .iter()
-            .any(|broker| broker.process == broker::Process::ShuttingDown)
+    /// The earliest time at which a broker may close a connection without a command or a request
+    /// from its client. Producers cannot run ahead of that.
+    pub fn may_close_connections_at(&self) -> SimTime {
+        if self.brokers.iter().any(Broker::may_exit) {
+            SimTime::ZERO
+        } else {
+            self.idle_check_at
+        }
     }
 
     /// A message reached a broker.
@@ -97,12 +103,12 @@ impl Cluster {
         }
         match message {
             Message::Connect(channel) => self.on_connect(ctx, broker, channel),
-            Message::Closed(channel) => self.on_closed(ctx, broker, channel),
+            Message::Closed(channel) => self.brokers[broker.index()].producers.on_closed(channel),
             Message::Request(request) => self.on_request(ctx, broker, request),
             Message::Fetch(fetcher) => self.on_fetch(ctx, fetcher),
             Message::Fetched(fetcher) => self.on_fetched(ctx, fetcher),
             Message::Call(id) => self.on_call(ctx, id),
-            Message::ConsumerClosed(wire) => self.on_consumer_closed(ctx, wire),
+            Message::ConsumerClosed(wire) => self.brokers[broker.index()].consumers.on_closed(wire),
             Message::PeerRequest(id) => self.on_peer_request(ctx, id),
             Message::PeerResponse(id) => self.on_peer_response(ctx, id),
             Message::Accepted(_)
@@ -144,6 +150,12 @@ impl Cluster {
             } => {
                 self.on_heartbeat(ctx, broker, incarnation);
             }
+            Event::IdleCheck => self.on_idle_check(ctx),
+            Event::HeapCheck => self.on_heap_check(ctx),
+            Event::LogDirectoryFailed {
+                broker,
+                incarnation,
+            } => self.on_log_directory_failed(ctx, broker, incarnation),
             Event::SessionCheck => self.on_session_check(ctx),
             Event::LeaderRebalance => self.on_leader_rebalance(ctx),
             Event::LogCleaner => self.on_log_cleaner(ctx),
@@ -223,6 +235,9 @@ impl Cluster {
             }
             Event::Run { .. }
             | Event::Deliver(_)
+            | Event::Received(_)
+            | Event::StallOver(_)
+            | Event::Revert(_)
             | Event::ConsumerTurn { .. }
             | Event::Command(_)
             | Event::ReplayFetch { .. } => unreachable!("dispatched by the simulation"),

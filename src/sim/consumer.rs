@@ -25,6 +25,7 @@ mod view;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::sim::environment::ClientIndex;
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
 
 use crate::kafka::settings::ConsumerSettings;
@@ -197,6 +198,9 @@ impl Consumer {
         self.buffered.clear();
         let fact = Fact::ConsumerStarted { consumer: self.me };
         ctx.fact(self.rank, fact);
+        if let Err(exception) = ctx.construct_java_client(ClientIndex::Consumer(self.me)) {
+            self.fail(ctx, exception);
+        }
     }
 
     /// The process is gone, without a word to anybody.
@@ -268,9 +272,11 @@ impl Consumer {
     ) {
         let took = ctx.now.since(sent.at);
         match (sent.about, call.answer) {
-            (About::Connect, ConsumerResponse::Accepted) => self.on_accepted(ctx, sent),
+            (_, ConsumerResponse::Denied(exception)) => self.fail(ctx, exception),
+            (About::Connect, ConsumerResponse::Accepted) | (About::ApiVersions, _) => {
+                self.shake_hands(ctx, sent.broker, sent.lane)
+            }
             (About::Connect, _) => self.disconnect(ctx, sent.broker, sent.lane),
-            (About::ApiVersions, _) => self.on_ready(sent),
             (About::Metadata, ConsumerResponse::Metadata(image)) => self.on_metadata(ctx, &image),
             (About::Metadata, _) => self.on_metadata_failed(ctx),
             (About::Fetch, _) => {

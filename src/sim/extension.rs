@@ -6,10 +6,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::sim::command::Command;
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
+use crate::sim::environment::Environment;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
+
+pub use crate::sim::operation::Operation;
+pub use crate::sim::symptom::Symptom;
 
 /// Everything that a simulation is built from.
 #[derive(Clone, Debug, PartialEq)]
@@ -20,6 +25,7 @@ pub struct Setup {
     pub(crate) timeline: Vec<(SimTime, Action)>,
     /// Each partition's leader at time zero, for topics that override the preferred leaders.
     pub(crate) initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
+    pub(crate) environment: Environment,
 }
 
 impl From<Arc<Config>> for Setup {
@@ -28,6 +34,7 @@ impl From<Arc<Config>> for Setup {
         Self {
             timeline: commands.map(|(at, command)| (at, command.into())).collect(),
             initial_leaders: BTreeMap::new(),
+            environment: Environment::default(),
             config,
         }
     }
@@ -39,6 +46,8 @@ impl From<Arc<Config>> for Setup {
 pub enum Action {
     /// One of the released commands.
     Command(Command),
+    /// Any other command.
+    Operation(Operation),
 }
 
 impl From<Command> for Action {
@@ -48,10 +57,24 @@ impl From<Command> for Action {
 }
 
 impl Action {
+    /// The released commands that it applies at once.
+    pub(crate) fn released_parts(&self) -> Vec<Command> {
+        let part = |step: &Step| match *step {
+            Step::Command(ref command) => Some(command.clone()),
+            Step::Restart(broker) => Some(Command::Broker(broker, BrokerFault::Stop)),
+            _ => None,
+        };
+        match self {
+            Self::Command(command) => vec![command.clone()],
+            Self::Operation(operation) => operation.steps.iter().filter_map(part).collect(),
+        }
+    }
+
     /// The action as the released API shows it, if it can.
     pub fn command(&self) -> Option<&Command> {
         match self {
             Self::Command(command) => Some(command),
+            Self::Operation(_) => None,
         }
     }
 }
@@ -70,4 +93,12 @@ pub(crate) fn commands_of(timeline: &[(SimTime, Action)]) -> Vec<(SimTime, Comma
 pub enum Occurrence {
     /// A command set this configuration key, which the simulation does not model.
     ConfigNotSimulated(String),
+    /// The [`Operation`] with this command line took effect.
+    OperationApplied(String),
+    /// The time that its `--for` gave is over.
+    OperationReverted(String),
+    /// It had no effect, for the reason in the second field.
+    OperationRefused(String, String),
+    /// A connection, login, disk or heap failed.
+    Symptom(Symptom),
 }

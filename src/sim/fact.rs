@@ -6,7 +6,7 @@
 //! each entity but not across entities, so folds over them must not depend on that order. Both
 //! enter the digest, entity by entity, which needs no order between entities either.
 
-pub(super) mod exception;
+pub(crate) mod exception;
 mod flow;
 
 use std::borrow::Cow;

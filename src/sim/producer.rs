@@ -9,38 +9,38 @@
 
 mod api;
 mod application;
+mod clients;
 mod clone;
 mod compressor;
 mod connections;
 mod dialect;
+mod inbox;
 mod java;
 mod monitor;
 mod rdkafka;
+mod thread_time;
 mod view;
 mod wire;
 
-use std::collections::VecDeque;
-use std::sync::Arc;
+use std::collections::{BTreeMap, VecDeque};
 
 use crate::sim::command::ProducerFault;
 use crate::sim::config::{ClientConfig, Config};
-use crate::sim::fact::{Disconnect, Fact};
+use crate::sim::environment::LoadWork;
+use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Counts;
 use crate::sim::producer::application::{AppCounts, Application, Wish};
 use crate::sim::producer::dialect::{Dialect, Library, with_client};
-use crate::sim::producer::java::client::Client;
-use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::producer::monitor::Looks;
-use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::Network;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
+use crate::sim::workload::LoadKeys;
 use crate::sim::workload::replay::{INBOX_RECORDS_MAX, ReplayPosition, Replayed};
-use crate::sim::workload::{KeyHash, LoadKeys};
 
 /// Actions of one producer at one moment: more means that its application is caught in a loop that
 /// takes no time.
@@ -65,7 +65,11 @@ pub struct Producer {
     /// The one `Event::Run` that counts, and when it is due.
     turn: u32,
     run_at: SimTime,
+    /// Messages in its sockets, while it is paused or its client is busy.
     stalled: VecDeque<Message>,
+    /// By load, where it is not the default.
+    work: BTreeMap<usize, LoadWork>,
+    clients_created: u64,
     /// By load: how far it has read the topic that it copies.
     replays: Vec<ReplayPosition>,
     next_client: NextClient,
@@ -117,6 +121,8 @@ impl Producer {
             turn: 0,
             run_at: SimTime::NEVER,
             stalled: VecDeque::new(),
+            work: BTreeMap::new(),
+            clients_created: 0,
             replays: vec![ReplayPosition::default(); producer.loads.len()],
             next_client: NextClient::None,
             earlier: Earlier::default(),
@@ -131,7 +137,10 @@ impl Producer {
             (ProcessState::NotStarted, ..) => self.start,
             (ProcessState::Running, Some(client), Some(application)) => {
                 let client = with_client!(client, client => client.wakes_at());
-                client.min(application.next_at()).min(self.looks.next_at())
+                client
+                    .min(application.next_at())
+                    .min(self.looks.next_at())
+                    .min(self.reads_at())
             }
             (ProcessState::Running, None, Some(application)) => application.next_at(),
             _ => SimTime::NEVER,
@@ -254,6 +263,10 @@ impl Producer {
             self.start_process(ctx);
             return;
         }
+        if self.read_stalled(ctx) {
+            return;
+        }
+        let horizon = horizon.min(self.reads_at());
         let Some(application) = &mut self.application else {
             return;
         };
@@ -297,58 +310,8 @@ impl Producer {
         self.replays.fill(ReplayPosition::default());
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
-        self.application = Some(application);
+        self.application = Some(application.with_work(&self.work));
         self.start_client(ctx);
-    }
-
-    fn start_client(&mut self, ctx: &mut Context<'_>) {
-        let earlier = self.client.take();
-        if let Some(earlier) = &earlier {
-            let counts = with_client!(earlier, client => client.counts());
-            self.earlier.client.add(counts);
-        }
-        let (client, client_id) = match &self.settings {
-            ClientConfig::Java(settings) => {
-                let settings = Arc::clone(settings);
-                let mut client = Client::new(ctx.config, self.me, settings, self.incarnation);
-                if let Some(earlier) = earlier.as_ref().and_then(Library::java) {
-                    client.follow(earlier);
-                }
-                client.sleep = Sleep::none(ctx.now);
-                let client_id = client.client_id.clone();
-                (Library::Java(Box::new(client)), client_id)
-            }
-            ClientConfig::Rdkafka(settings) => {
-                let incarnation = (self.incarnation, ctx.now);
-                let mut client = Rdkafka::new(ctx.config, self.me, settings, incarnation);
-                if let Some(earlier) = earlier.as_ref().and_then(Library::rdkafka) {
-                    client.follow(earlier);
-                }
-                let client_id = client.client_id.clone();
-                (Library::Rdkafka(Box::new(client)), client_id)
-            }
-        };
-        self.incarnation += 1;
-        ctx.fact(
-            self.rank,
-            Fact::ClientStarted {
-                producer: self.me,
-                client_id,
-            },
-        );
-        self.client = Some(client);
-        self.next_client = NextClient::None;
-    }
-
-    /// What the client holds is gone; another one takes its place.
-    fn replace_client(&mut self, ctx: &mut Context<'_>) {
-        self.abandon(ctx);
-        self.start_client(ctx);
-        let hash = KeyHash::of(&self.settings);
-        if let (Some(application), Some(client)) = (&mut self.application, &self.client) {
-            application.forget_calls(ctx);
-            with_client!(client, client => application.hash_keys_by(hash, &**client));
-        }
     }
 
     /// A message reaches this producer, which then lives on alone up to `limit` (not included).
@@ -357,30 +320,6 @@ impl Producer {
         self.receive(ctx, message);
         self.acts_at = self.next_at().max(ctx.now);
         self.run(ctx, limit);
-    }
-
-    fn receive(&mut self, ctx: &mut Context<'_>, message: Message) {
-        if self.state == ProcessState::Paused {
-            self.stalled.push_back(message);
-            return;
-        }
-        let channel = match message {
-            Message::Response(id) => ctx.requests.get(id).channel,
-            Message::Accepted(channel) | Message::Refused(channel) | Message::Reset(channel) => {
-                channel
-            }
-            _ => return,
-        };
-        let is_current =
-            |client: &Library| with_client!(client, client => client.is_current(channel));
-        let Some(client) = self.client.as_mut().filter(|client| is_current(client)) else {
-            if let Message::Response(id) = message {
-                ctx.requests.release(id);
-            }
-            return;
-        };
-        with_client!(client, client => receive(&mut **client, ctx, channel.slot, message));
-        self.after(ctx);
     }
 
     /// Something happens to the process.
@@ -534,18 +473,6 @@ fn step<C: Dialect>(
     } else {
         client.run_threads(ctx);
     }
-}
-
-/// A message on a present connection.
-fn receive<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: Message) {
-    match message {
-        Message::Response(id) => return client.on_response(ctx, id),
-        Message::Accepted(_) => client.on_accepted(ctx, slot),
-        Message::Refused(_) => client.disconnect(ctx, slot, Disconnect::Refused),
-        Message::Reset(_) => client.disconnect(ctx, slot, Disconnect::Reset),
-        _ => {}
-    }
-    client.run_threads(ctx);
 }
 
 impl Counts {

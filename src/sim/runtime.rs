@@ -1,5 +1,6 @@
 //! The event queue, random numbers, network and output that all actors share.
 
+pub(super) mod access;
 pub(super) mod context;
 pub(super) mod event;
 pub(super) mod network;

@@ -7,9 +7,13 @@
 mod added;
 pub mod admin;
 mod commands;
+mod delivery;
 mod dispatch;
 pub mod files;
 mod group_views;
+pub(crate) mod health;
+mod links;
+mod operations;
 mod replay;
 mod views;
 mod weight;
@@ -21,12 +25,15 @@ use crate::sim::cluster::Cluster;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::consumer::Consumer;
+use crate::sim::environment::ClientIndex;
 use crate::sim::extension::{Action, Occurrence, Setup};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
+use crate::sim::operation::RequestDelay;
 use crate::sim::producer::Producer;
 use crate::sim::protocol::consumer::Calls;
 use crate::sim::protocol::request::Requests;
+use crate::sim::runtime::access::Access;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
@@ -50,6 +57,9 @@ pub struct Simulation {
     pub(super) consumers: Vec<Consumer>,
     pub(super) cluster: Cluster,
     pub(super) network: Network,
+    pub(super) access: Access,
+    /// `request delay` commands that have not met their request yet.
+    pub(super) request_delays: Vec<RequestDelay>,
     pub(super) requests: Requests,
     pub(super) calls: Calls,
     pub(super) queue: EventQueue<Event>,
@@ -108,12 +118,16 @@ impl Simulation {
         let config = Arc::clone(&setup.config);
         let ranks = Rank::count(&config);
         let mut queue = EventQueue::new(ranks);
-        let network = Network::new(&config);
+        let network = Network::new(&config, &setup.environment);
         let cluster = Cluster::new(setup, &mut queue);
         let (keys, key_tallies, key_tables) = keys_of_loads(&config);
         let producers = (0_u16..)
             .zip(keys)
-            .map(|(place, keys)| Producer::new(&config, &network, ProducerIndex(place), keys))
+            .map(|(place, keys)| {
+                let me = ProducerIndex(place);
+                let host = setup.environment.client(ClientIndex::Producer(me));
+                Producer::new(&config, &network, me, keys).with_work(host.loads)
+            })
             .collect();
         let consumers = (0..config.consumers.len() as u16)
             .map(|place| Consumer::new(&config, ConsumerIndex(place)))
@@ -129,6 +143,8 @@ impl Simulation {
             consumers,
             cluster,
             network,
+            access: Access::new(&config, &setup.environment),
+            request_delays: Vec::new(),
             requests: Requests::default(),
             calls: Calls::default(),
             queue,
@@ -205,11 +221,17 @@ impl Simulation {
         if let Some(command) = action.command() {
             self.admit(command);
         }
+        self.push_action(at, action, Event::Command);
+    }
+
+    /// At equal times a revert comes before every command, so that a typed command has the same
+    /// place in a saved run. Otherwise actions keep the order in which they were scheduled.
+    fn push_action(&mut self, at: SimTime, action: Action, event: fn(u32) -> Event) {
         let number = self.actions.len() as u32;
         self.actions.push(Arc::new(action));
-        let event = Event::Command(number);
-        self.queue
-            .push_numbered(at, Rank::COMMAND, u64::from(number), event);
+        let event = event(number);
+        let order = u64::from(matches!(event, Event::Command(_))) << u32::BITS | u64::from(number);
+        self.queue.push_numbered(at, Rank::COMMAND, order, event);
         let place = self.barriers.partition_point(|&barrier| barrier <= at);
         self.barriers.insert(place, at);
     }
@@ -311,6 +333,7 @@ impl Simulation {
             now,
             config: &self.config,
             network: &mut self.network,
+            access: &mut self.access,
             requests: &mut self.requests,
             calls: &mut self.calls,
             queue: &mut self.queue,

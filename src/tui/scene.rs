@@ -13,6 +13,7 @@ use crate::kafka::settings::JavaProducerSettings;
 use crate::rehearsal::plan::Condition;
 use crate::session::Session;
 use crate::sim::config::Config;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -286,18 +287,13 @@ impl<'a> Scene<'a> {
         is_secret(self.model, self.session)
     }
 
-    /// Whether a blind rehearsal hides this event. An occurrence shows if the operator caused it.
+    /// Whether a blind rehearsal hides this event. An occurrence shows if it would be logged, or
+    /// if the operator caused it.
     pub(crate) fn hides_row(&self, row: &Row<'_>) -> bool {
         match row.event {
             Event::Fact(fact) => self.hides(row.at, fact),
-            Event::Occurrence(_) => {
-                self.is_secret()
-                    && !self
-                        .session
-                        .journal()
-                        .iter()
-                        .any(|typed| typed.at == row.at)
-            }
+            Event::Occurrence(Occurrence::Symptom(symptom)) if symptom.kind.is_logged() => false,
+            Event::Occurrence(_) => self.is_secret() && !self.session.has_typed_at(row.at),
         }
     }
 

@@ -4,12 +4,13 @@ use crate::command::problem::CommandProblem;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::{Operation, Step};
 
 use super::configs::output as configs;
 use super::consumer_groups::output as groups;
 use super::reassign_partitions::{self, proposal};
 use super::topics::{create, output as topics};
-use super::{get_offsets, leader_election, query, transactions};
+use super::{acls, get_offsets, leader_election, query, transactions};
 
 pub use super::topics::output::refusal;
 
@@ -24,6 +25,25 @@ pub fn outcome(
         Err(exception) => Err(exception),
     };
     Some(result.map_err(|text| failure(&text, line)))
+}
+
+/// The same for an operation.
+pub(super) fn operation_outcome(
+    operation: &Operation,
+    line: &str,
+    simulation: &Simulation,
+) -> Option<Result<String, CommandProblem>> {
+    let result = match operation.steps.first()? {
+        Step::AddAcls(added) => acls::added(added, simulation),
+        Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| String::new()),
+        Step::Credential(credential, _) => Err(simulation.check_credential(credential).err()?),
+        _ => return None,
+    };
+    Some(
+        check_reachable(line, simulation)
+            .and(result)
+            .map_err(|text| failure(&text, line)),
+    )
 }
 
 /// The output of a read-only invocation, or its error message.

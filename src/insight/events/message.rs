@@ -420,7 +420,7 @@ pub fn count(number: u64, thing: &str) -> String {
 
 /// The error class, librdkafka's classification if any, the context, then the client's message.
 fn failure(exception: &Exception, client: &str, what: &str) -> String {
-    let (class, text) = (exception.class.name(), &exception.text);
+    let (class, text) = (exception.name(), &exception.text);
     match exception.remedy.words() {
         "" => format!("{class}: {client} {what}: {text}"),
         remedy => format!("{class} ({remedy}): {client} {what}: {text}"),

@@ -4,6 +4,7 @@ use strum::VariantArray;
 
 use super::kind::FactKind;
 use super::row::OccurrenceKind;
+use crate::sim::symptom::SymptomKind;
 
 const INTRODUCTION: &str = "\
 # Events
@@ -27,6 +28,11 @@ pub(crate) fn reference() -> String {
     let occurrences = OccurrenceKind::VARIANTS.iter();
     let mut rows: Vec<_> = facts
         .chain(occurrences.map(|&it| (it.into(), occurrence(it))))
+        .chain(
+            SymptomKind::VARIANTS
+                .iter()
+                .map(|&it| (it.into(), symptom(it))),
+        )
         .map(|(name, cells)| format!("| `{name}` | {} |\n", cells.join(" | ")))
         .collect();
     rows.sort();
@@ -41,7 +47,18 @@ fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
             "none",
             "A configuration key was accepted but is not simulated.",
         ],
+        OccurrenceKind::FaultEnded => ["note", "none", "The `--for` of a fault is over."],
     }
+}
+
+fn symptom(kind: SymptomKind) -> [&'static str; 3] {
+    use SymptomKind::{LogDirectoryFailed, LogRecovery, OutOfMemory};
+    let entities = match kind {
+        LogDirectoryFailed | LogRecovery | OutOfMemory => "broker",
+        _ => "broker, and producer or consumer",
+    };
+    let (severity, meaning) = kind.definition();
+    [severity.word(), entities, meaning]
 }
 
 /// Severity, entities and meaning.

@@ -1,11 +1,14 @@
 //! One view of facts and occurrences, for everything that lists events.
 
 use crate::sim::config::Config;
+use crate::sim::environment::ClientIndex;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
+use crate::text::strings::escaped;
 
-use super::kind::{self, Severity};
+use super::kind::{self, FactKind, Severity};
 use super::message::sentence;
 
 #[derive(Clone, Copy, Debug)]
@@ -18,6 +21,7 @@ pub(crate) enum Event<'a> {
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum OccurrenceKind {
     ConfigNotSimulated,
+    FaultEnded,
 }
 
 /// An event and its immediate repetitions.
@@ -35,13 +39,35 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => {
                 OccurrenceKind::ConfigNotSimulated.into()
             }
+            Self::Occurrence(Occurrence::OperationApplied(_)) => FactKind::CommandApplied.name(),
+            Self::Occurrence(Occurrence::OperationRefused(..)) => FactKind::CommandRefused.name(),
+            Self::Occurrence(Occurrence::OperationReverted(_)) => OccurrenceKind::FaultEnded.into(),
+            Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.into(),
         }
     }
 
     pub(crate) fn severity(self) -> Severity {
         match self {
             Self::Fact(fact) => kind::severity(fact),
-            Self::Occurrence(Occurrence::ConfigNotSimulated(_)) => Severity::Notice,
+            Self::Occurrence(
+                Occurrence::ConfigNotSimulated(_)
+                | Occurrence::OperationApplied(_)
+                | Occurrence::OperationReverted(_),
+            ) => Severity::Notice,
+            Self::Occurrence(Occurrence::OperationRefused(..)) => Severity::Warning,
+            Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
+        }
+    }
+
+    /// The producer that it is about.
+    pub(crate) fn producer(self) -> Option<ProducerIndex> {
+        match self {
+            Self::Fact(fact) => super::log::producer_of(fact),
+            Self::Occurrence(Occurrence::Symptom(symptom)) => match symptom.client? {
+                ClientIndex::Producer(producer) => Some(producer),
+                ClientIndex::Consumer(_) => None,
+            },
+            Self::Occurrence(_) => None,
         }
     }
 
@@ -51,6 +77,14 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::ConfigNotSimulated(key)) => {
                 format!("{} is accepted, but not simulated", key.escape_debug())
             }
+            Self::Occurrence(Occurrence::OperationApplied(line)) => escaped(line),
+            Self::Occurrence(Occurrence::OperationReverted(line)) => {
+                format!("ended: {}", escaped(line))
+            }
+            Self::Occurrence(Occurrence::OperationRefused(line, reason)) => {
+                escaped(&format!("{line} was refused: {reason}"))
+            }
+            Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.text(config),
         }
     }
 }

@@ -8,6 +8,7 @@ use super::expectation::Expectation;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
 use crate::insight::metrics::series::Bucket;
+use crate::sim::symptom::SymptomKind;
 
 /// One `[[expect]]` with all of its keys.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,6 +25,8 @@ pub(crate) struct Options {
     pub(crate) producers: Option<String>,
     /// A pattern for part of an event's message.
     pub(crate) message: Option<String>,
+    /// The name of an exception's subclass that `ExceptionClass` lacks.
+    pub(crate) subclass: Option<&'static str>,
 }
 
 /// How the metrics that a wildcard matches are compared with a bound.
@@ -98,5 +101,7 @@ impl Across {
 /// The kinds that `event` accepts besides exceptions.
 pub(crate) fn event_kinds() -> impl Iterator<Item = &'static str> {
     let facts = FactKind::ALL.iter().map(|kind| kind.name());
-    facts.chain(OccurrenceKind::VARIANTS.iter().map(|&kind| kind.into()))
+    facts
+        .chain(OccurrenceKind::VARIANTS.iter().map(|&kind| kind.into()))
+        .chain(SymptomKind::VARIANTS.iter().map(|&kind| kind.into()))
 }

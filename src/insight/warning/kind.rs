@@ -1,8 +1,10 @@
 //! The registry of warnings: each one's check, trigger and fix.
 
+use crate::insight::finding::Finding;
+
 use super::{
-    Diagnosis, cluster, compression, consumer, keys, producer, quota, rdkafka, replication, skew,
-    transactions, waiting,
+    Checkup, Diagnosis, Scope, Subject, Verdict, cluster, compression, consumer, keys, producer,
+    quota, rdkafka, replication, skew, transactions, waiting,
 };
 
 /// Every warning, in display order. Add new ones last: [`super::DIAGNOSES`] is a fixed prefix.
@@ -200,11 +202,39 @@ impl WarningKind {
     }
 }
 
+/// Every diagnosis, in display order.
+pub(super) fn diagnoses() -> impl Iterator<Item = &'static dyn Diagnosis> {
+    let findings = <Finding as strum::VariantArray>::VARIANTS.iter();
+    let kinds = WarningKind::ALL.iter().map(|kind| kind.diagnosis());
+    kinds.chain(findings.map(|finding| finding as &dyn Diagnosis))
+}
+
+impl Diagnosis for Finding {
+    fn name(&self) -> &'static str {
+        self.into()
+    }
+
+    fn summary(&self) -> &'static str {
+        self.about().summary
+    }
+
+    fn scope(&self) -> Scope {
+        self.about().scope
+    }
+
+    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+        let observed = self.observe(subject, checkup.simulation);
+        observed.map_or(Verdict::Quiet, |it| Verdict::Raised(it.text))
+    }
+}
+
 /// The Markdown page that lists every warning.
 #[cfg(test)]
 pub(crate) fn reference() -> String {
-    let rows = WarningKind::ALL.iter().map(|kind| {
-        let (diagnosis, trigger, fix) = kind.definition();
+    let findings = <Finding as strum::VariantArray>::VARIANTS.iter();
+    let findings = findings.map(|it| (it as &dyn Diagnosis, it.about().trigger, it.about().fix));
+    let kinds = WarningKind::ALL.iter().map(|kind| kind.definition());
+    let rows = kinds.chain(findings).map(|(diagnosis, trigger, fix)| {
         format!("| `{}` | {trigger} | {fix} |\n", diagnosis.name())
     });
     format!(

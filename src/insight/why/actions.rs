@@ -47,6 +47,11 @@ impl Case<'_> {
         })
     }
 
+    /// The `disk full` command that filled a broker's disk.
+    pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
+        self.caused_by(|command| *command == Command::Broker(broker, BrokerFault::DiskFull))
+    }
+
     /// Whether a broker's disk was healed after this fault.
     pub(super) fn is_disk_healed(self, broker: BrokerIndex, fault: &Link) -> bool {
         let heals = [BrokerFault::DiskHeal, BrokerFault::DiskRate(None)]
@@ -68,7 +73,7 @@ impl Case<'_> {
             let Command::Link(a, b, fault) = command else {
                 return false;
             };
-            let joins = |a: Peer, b: Peer| means(a, one) && means(b, two);
+            let joins = |a: Peer, b: Peer| a.includes(one) && b.includes(two);
             !matches!(fault, LinkFault::Heal) && (joins(*a, *b) || joins(*b, *a))
         })
     }
@@ -98,14 +103,5 @@ impl Case<'_> {
         let entries = self.insight.log().entries().rev();
         let mut said = entries.filter(|entry| is_it(&entry.first.fact));
         said.next().map(|entry| entry.first.at)
-    }
-}
-
-/// Whether a peer of a command means this end.
-fn means(named: Peer, end: Peer) -> bool {
-    match (named, end) {
-        (Peer::Any, _) => true,
-        (Peer::Group(group), Peer::Member(of, _)) => group == of,
-        _ => named == end,
     }
 }

@@ -7,6 +7,7 @@ use crate::insight::events::message::{link_state, state_words};
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
+use crate::insight::warning::Subject;
 use crate::sim::config::Peer;
 use crate::sim::fact::{BrokerState, Fact, LinkState};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
@@ -29,7 +30,7 @@ impl Case<'_> {
         } else if view.disk_backlog >= DISK_BEHIND {
             vec![Effect::DiskBehind(broker)]
         } else {
-            Vec::new()
+            self.findings(Subject::Broker(broker))
         }
     }
 
@@ -131,7 +132,8 @@ impl Case<'_> {
         } else if self.simulation.broker(follower).disk_backlog >= DISK_BEHIND {
             Cause::Effect(Effect::DiskBehind(follower))
         } else {
-            Cause::Unknown
+            self.first_finding(Subject::Broker(follower))
+                .unwrap_or(Cause::Unknown)
         }
     }
 
@@ -176,7 +178,12 @@ impl Case<'_> {
             names::broker(self.config(), broker),
             state_words(state)
         );
-        let cause = match self.deed_against(broker) {
+        let command = self.deed_against(broker);
+        let commanded_at = match &command {
+            Cause::Root(link) => link.at,
+            _ => None,
+        };
+        let cause = match self.broker_failure(broker, commanded_at).unwrap_or(command) {
             Cause::Unknown => {
                 let (here, there) = (Peer::Broker(broker), Peer::Controller);
                 match self.simulation.link_state(here, there) {

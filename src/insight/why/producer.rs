@@ -5,6 +5,7 @@ use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
+use crate::insight::warning::Subject;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
@@ -32,6 +33,12 @@ const REQUEST_SLOW: SimSpan = SimSpan::from_millis(5);
 
 impl Case<'_> {
     pub(super) fn of_producer(self, producer: ProducerIndex) -> Vec<Effect> {
+        let mut effects = self.delays(producer);
+        effects.extend(self.findings(Subject::Producer(producer)));
+        effects
+    }
+
+    fn delays(self, producer: ProducerIndex) -> Vec<Effect> {
         let view = self.simulation.producer(producer);
         if view.state != ProcessState::Running {
             return vec![Effect::ProcessStopped(producer)];
@@ -125,6 +132,9 @@ impl Case<'_> {
     /// Where what is not acknowledged waits: the partition without a leader, or the broker, that
     /// holds most of it.
     fn suspect(self, producer: ProducerIndex, view: &ProducerView) -> Cause {
+        if let Some(cause) = self.first_finding(Subject::Producer(producer)) {
+            return cause;
+        }
         if view
             .queue
             .is_some_and(|queue| queue.reported > queue.messages / 2)
@@ -217,6 +227,9 @@ impl Case<'_> {
         {
             return Cause::Root(link);
         }
+        if let Some(cause) = self.first_finding(Subject::Broker(broker)) {
+            return cause;
+        }
         if link == LinkState::Degraded {
             return Cause::Effect(Effect::LinkBroken(here, there));
         }
@@ -296,7 +309,11 @@ impl Case<'_> {
             Some(Cause::Root(Link::now(text)))
         };
         let at = forgot.or_else(|| longest_wait(&view).map(|(_, since)| since));
-        let cause = cause.or_else(no_topic).unwrap_or(Cause::Unknown);
+        let finding = self.first_finding(Subject::Producer(producer));
+        let cause = finding
+            .or(cause)
+            .or_else(no_topic)
+            .unwrap_or(Cause::Unknown);
         (Link { at, text }, cause)
     }
 
@@ -331,7 +348,13 @@ impl Case<'_> {
             ProcessState::Exited => "has exited",
         };
         let link = Link::now(format!("producer {name} {state}"));
-        (link, self.deed_to_process(producer))
+        let cause = match self.deed_to_process(producer) {
+            Cause::Unknown => self
+                .first_finding(Subject::Producer(producer))
+                .unwrap_or(Cause::Unknown),
+            cause => cause,
+        };
+        (link, cause)
     }
 
     pub(super) fn nanos_now(self) -> u64 {

@@ -28,8 +28,6 @@ const BROKER_PREFIXES: &[&str] = &[
     "rsm.config.",
     "metrics.jmx.",
     "kafka.csv.metrics.",
-    "super.users",
-    "allow.everyone.if.no.acl.found",
     "replica.alter.log.dirs.io.max.bytes.per.second",
     "confluent.",
     "cruise.control.",

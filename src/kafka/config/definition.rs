@@ -211,6 +211,12 @@ impl ConfigKey {
         self
     }
 
+    /// The same key, with an effect on runs.
+    pub(super) const fn modelled(mut self) -> Self {
+        self.modelling = Modelling::Modelled;
+        self
+    }
+
     /// The same key, accepted but without effect.
     pub(super) const fn ignored(mut self) -> Self {
         self.modelling = Modelling::Ignored;

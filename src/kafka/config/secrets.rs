@@ -72,6 +72,7 @@ fn visibility(key: &ConfigKey) -> Visibility {
     let ending = key.name.rsplit('.').next().unwrap_or_default();
     match key.kind {
         ValueKind::Password => Visibility::Hidden,
+        _ if is_text && key.name.starts_with("sasl.mechanism") => Visibility::Checked,
         _ if is_text && key.modelling == Modelling::Modelled => Visibility::Always,
         _ if !is_text || PUBLIC_ENDINGS.contains(&ending) => Visibility::Checked,
         _ => Visibility::Hidden,

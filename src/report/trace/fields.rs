@@ -4,6 +4,7 @@ use super::line::Line;
 use crate::insight::events::log::producer_of;
 use crate::insight::events::row::Event;
 use crate::sim::config::Config;
+use crate::sim::environment::ClientIndex;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 
@@ -13,6 +14,21 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
     match event {
         Event::Fact(fact) => of_fact(line.maybe(producer_of(fact), Line::producer), fact),
         Event::Occurrence(Occurrence::ConfigNotSimulated(key)) => line.with("config", key.as_str()),
+        Event::Occurrence(
+            Occurrence::OperationApplied(command) | Occurrence::OperationReverted(command),
+        ) => line.with("command", command.as_str()),
+        Event::Occurrence(Occurrence::OperationRefused(command, reason)) => line
+            .with("command", command.as_str())
+            .with("reason", reason.as_str()),
+        Event::Occurrence(Occurrence::Symptom(symptom)) => {
+            let line = line
+                .broker("broker", Some(symptom.broker))
+                .with("message", symptom.detail.as_str());
+            line.maybe(symptom.client, |line, client| match client {
+                ClientIndex::Producer(producer) => line.producer(producer),
+                ClientIndex::Consumer(consumer) => line.consumer(consumer),
+            })
+        }
     }
 }
 

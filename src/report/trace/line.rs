@@ -79,7 +79,7 @@ impl<'a> Line<'a> {
     }
 
     pub(super) fn exception(self, exception: &Exception) -> Self {
-        self.with("error", exception.class.name())
+        self.with("error", exception.name())
             .with("message", exception.text.as_str())
     }
 

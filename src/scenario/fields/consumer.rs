@@ -1,5 +1,6 @@
 //! The members of one consumer group.
 
+use super::host::{HOST_BANDWIDTH, PRINCIPAL};
 use super::{
     CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, RECORD_RATE,
     TableSpec, default, optional, required,
@@ -48,6 +49,8 @@ pub(crate) static CONSUMER: TableSpec = TableSpec {
             "time at which the application creates the consumer",
         ),
         optional("rack", Kind::Name, "the consumer's `client.rack`"),
+        HOST_BANDWIDTH,
+        PRINCIPAL,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_PROFILE,

@@ -128,6 +128,16 @@ pub(crate) static LOAD: TableSpec = TableSpec {
              failed, resend it, or spill it to a local queue",
         ),
         optional(
+            "callback-time",
+            DURATION,
+            "time that each record's delivery callback takes, on the Java sender thread or in librdkafka's poll(); none by default",
+        ),
+        optional(
+            "records-per-client",
+            Kind::Whole(1, u32::MAX as i128),
+            "close the client after this many records and create a new one for the next; 1 is a client per request",
+        ),
+        optional(
             "throttle",
             Kind::Table(&THROTTLE),
             "Java only: reduces the rate while a producer metric is high",

@@ -5,6 +5,7 @@
 
 mod consumer;
 mod expect;
+mod host;
 mod keys;
 mod load;
 mod narration;

@@ -1,5 +1,6 @@
 //! One producer and its scripted thread.
 
+use super::host::{HOST_BANDWIDTH, PRINCIPAL};
 use super::{
     CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, LOAD, Merge,
     TableSpec, default, optional, required,
@@ -42,6 +43,8 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
             Kind::Name,
             "rack of the producer's host; also sets `client.rack` on Java clients from 4.4",
         ),
+        HOST_BANDWIDTH,
+        PRINCIPAL,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_PROFILE,

@@ -1,5 +1,8 @@
 //! The run, the cluster, its links and topics, the timeline.
 
+use super::host::{
+    ACL, DISK_SIZE, DISK_USED, HEAP_SIZE, HEAP_USED, HOST_BANDWIDTH, IDLE_TIMEOUT, RECOVERY_RATE,
+};
 use super::narration::{NARRATION, VIEW};
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
@@ -61,6 +64,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "producer quotas",
         ),
         optional(
+            "acl",
+            Kind::Tables(&ACL, Merge::Replace),
+            "access control lists",
+        ),
+        optional(
             "timeline",
             Kind::Tables(&TIMELINE, Merge::Replace),
             "scheduled faults and operator commands",
@@ -104,7 +112,7 @@ const EXTENDS: Field = optional(
     Kind::Path,
     "path or built-in name of a base scenario. Tables merge by key; producers, topics and \
      consumers by name, brokers by id, and links by endpoints. Arrays of load, script, quota, \
-     timeline, expect, alert, step, victory and narration replace those of the base",
+     acl, timeline, expect, alert, step, victory and narration replace those of the base",
 );
 
 pub(crate) static SCENARIO: TableSpec = TableSpec {
@@ -178,8 +186,14 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
             "request-time",
             DURATION,
             "100us",
-            "processing time per Produce request; other requests take no time",
+            "time that a Produce request occupies a request handler; other requests take no time",
         ),
+        DISK_SIZE,
+        DISK_USED,
+        RECOVERY_RATE,
+        HEAP_SIZE,
+        HEAP_USED,
+        HOST_BANDWIDTH,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_SECTION,
@@ -229,6 +243,12 @@ static BROKER: TableSpec = TableSpec {
             DURATION,
             "processing time per Produce request",
         ),
+        DISK_SIZE,
+        DISK_USED,
+        RECOVERY_RATE,
+        HEAP_SIZE,
+        HEAP_USED,
+        HOST_BANDWIDTH,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_SECTION,
@@ -260,6 +280,7 @@ static LINK_DEFAULT: TableSpec = TableSpec {
             "0",
             "fraction of messages delayed by TCP retransmission",
         ),
+        IDLE_TIMEOUT,
     ],
 };
 
@@ -284,6 +305,7 @@ static LINK: TableSpec = TableSpec {
             SHARE,
             "fraction of messages delayed by TCP retransmission",
         ),
+        IDLE_TIMEOUT,
     ],
 };
 
@@ -348,7 +370,7 @@ static QUOTA: TableSpec = TableSpec {
         optional(
             "user",
             Kind::Text,
-            "a user principal, or `<default>`; all simulated clients are ANONYMOUS",
+            "a user principal, or `<default>`; see the producer's `principal`",
         ),
         required(
             "producer-byte-rate",

@@ -18,7 +18,7 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::{escaped, listed, nearest};
 
 use super::settings::Settings;
-use super::{World, config_file};
+use super::{World, config_file, environment};
 
 /// `[cluster] brokers` and the `[[broker]]` tables.
 pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
@@ -94,6 +94,7 @@ fn broker(
 ) -> BrokerConfig {
     // The broker's own value where it has one, else the cluster's.
     let of = |name: &str| own.filter(|own| own.has(name)).copied().unwrap_or(cluster);
+    environment::broker(world, of);
     let rate = of("append-rate");
     let append_rate = rate.byte_rate("append-rate");
     if append_rate == Some(0) {
@@ -186,13 +187,17 @@ pub(super) fn default_link(world: &mut World<'_>, root: Fields<'_>) -> LinkConfi
         bandwidth: Some(125_000_000),
         loss_ppm: 0,
     };
-    match root
+    let fields = root
         .table("cluster")
-        .and_then(|cluster| cluster.table("link"))
-    {
-        Some(fields) => link(world, fields, default),
-        None => default,
-    }
+        .and_then(|cluster| cluster.table("link"));
+    let link = fields.map_or(default, |fields| link(world, fields, default));
+    let idle_timeout = fields.and_then(|fields| fields.duration("idle-timeout"));
+    world
+        .environment
+        .idle_timeouts
+        .extend(idle_timeout.map(|it| (Peer::Any, Peer::Any, it)));
+    world.round_trip = link.latency.times(2);
+    link
 }
 
 /// The `[[link]]` tables.
@@ -217,6 +222,10 @@ pub(super) fn links(
         for a in &ends[0] {
             for b in &ends[1] {
                 links.push(LinkOverride { a: *a, b: *b, link });
+                world
+                    .environment
+                    .idle_timeouts
+                    .extend(fields.duration("idle-timeout").map(|it| (*a, *b, it)));
             }
         }
     }

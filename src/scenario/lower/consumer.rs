@@ -1,12 +1,16 @@
 //! Consumer groups: the client's configuration, and the application around it.
 
+use super::environment;
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::ConsumerSettings;
+use crate::kafka::transport::ClientTransport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
+use crate::sim::environment::{ClientHost, ClientIndex};
+use crate::sim::ids::ConsumerIndex;
 use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
@@ -79,13 +83,21 @@ pub(super) fn consumers(
     plans.sort_by_key(|plan| plan.group);
     let mut consumers: Vec<ConsumerConfig> = Vec::new();
     for plan in &plans {
-        let first = members(world, plan);
+        let mut host = environment::client(world, &plan.fields);
+        let first = members(world, plan, &mut host);
         let before = consumers
             .iter()
             .filter(|consumer| consumer.group == first.group)
             .count() as u16;
         let room = CONSUMERS_MAX - consumers.len();
         let numbers = (before + 1..=before + plan.members).take(room);
+        for index in consumers.len()..consumers.len() + numbers.len() {
+            environment::add_client(
+                world,
+                ClientIndex::Consumer(ConsumerIndex(index as u16)),
+                &host,
+            );
+        }
         consumers.extend(numbers.map(|number| ConsumerConfig {
             number,
             name: format!("{}-{number}", groups[plan.group].name),
@@ -96,7 +108,7 @@ pub(super) fn consumers(
 }
 
 /// The members of one table: they differ in nothing but their number.
-fn members(world: &mut World<'_>, plan: &Plan<'_>) -> ConsumerConfig {
+fn members(world: &mut World<'_>, plan: &Plan<'_>, host: &mut ClientHost) -> ConsumerConfig {
     let fields = plan.fields;
     let rate = fields.record_rate("rate").filter(|_| fields.has("rate"));
     if rate == Some(0) {
@@ -111,7 +123,7 @@ fn members(world: &mut World<'_>, plan: &Plan<'_>) -> ConsumerConfig {
         group: GroupIndex(plan.group as u16),
         number: 1,
         name: String::new(),
-        settings: client(world, &fields),
+        settings: client(world, &fields, host),
         topics: topics(world, &fields),
         micro_records_per_second: rate,
         start: world.moment(&fields, "start").unwrap_or(SimTime::ZERO),
@@ -139,7 +151,7 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
 }
 
 /// The client's effective configuration, or what it says against it.
-fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ConsumerSettings {
+fn client(world: &mut World<'_>, fields: &Fields<'_>, host: &mut ClientHost) -> ConsumerSettings {
     let version = fields.version("version").unwrap_or(world.kafka);
     let mut settings = Settings::default();
     import(
@@ -180,6 +192,8 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ConsumerSettings {
         let label = "remove it; `group` sets group.id";
         world.problem(problem.at(id.place, label));
     }
+    let transport = |given: &[_]| ClientTransport::of(Component::Consumer, given);
+    host.transport = Some(transport(&settings.pairs())).filter(|it| *it != transport(&[]));
     settings
         .report(
             config::consumer::validate(version, &settings.pairs()),

@@ -6,11 +6,13 @@ use crate::insight::expect::expectation::{
 };
 use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
 use crate::insight::metrics::pattern;
+use crate::kafka::exception::ExceptionClass;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::{number, written};
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
+use crate::sim::fact::exception::AUTHENTICATION_SUBCLASSES;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, listed, nearest};
@@ -226,7 +228,16 @@ pub(super) fn event_check(
 ) -> Option<(String, EventCheck)> {
     let has = |key| fields.spec.field(key).is_some() && fields.has(key);
     let name = fields.text("event")?;
-    let event = event(world, name, fields)?;
+    let simple_name = name
+        .strip_prefix("org.apache.kafka.common.errors.")
+        .unwrap_or(name);
+    options.subclass = AUTHENTICATION_SUBCLASSES
+        .into_iter()
+        .find(|it| *it == simple_name);
+    let event = match options.subclass {
+        Some(_) => EventKind::Exception(ExceptionClass::Authentication.into()),
+        None => event(world, name, fields)?,
+    };
     let mut sentence = name.to_owned();
     let producer = match fields.text("producer") {
         Some(name) => {
@@ -284,7 +295,12 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
     if event_kinds().any(|kind| kind == name) {
         return Some(EventKind::Fact(name.to_owned()));
     }
-    let near = nearest(name, event_kinds().chain(ErrorClass::names()));
+    let near = nearest(
+        name,
+        event_kinds()
+            .chain(ErrorClass::names())
+            .chain(AUTHENTICATION_SUBCLASSES),
+    );
     let problem = Problem::new(format!("unknown event `{name}`"));
     let problem = problem.at(
         fields.place_of("event"),

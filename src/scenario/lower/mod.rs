@@ -8,6 +8,7 @@ mod compression;
 pub(super) mod config_file;
 mod consumer;
 mod dialect;
+mod environment;
 mod expect;
 mod keys;
 mod load;
@@ -34,6 +35,7 @@ use crate::rehearsal::plan::{Plan, Predicates};
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
 };
+use crate::sim::environment::Environment;
 use crate::sim::extension::{Setup, commands_of};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -74,6 +76,11 @@ struct World<'w> {
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
     initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
+    environment: Environment,
+    /// Of `[cluster] link`.
+    round_trip: SimSpan,
+    /// Whether the timeline adds any ACL.
+    adds_acls: bool,
     producers: Vec<String>,
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
@@ -136,7 +143,9 @@ pub(crate) fn lower(
         moved_leader: cluster::moved_leader(root),
         added: Added::default(),
     };
+    environment::acls(&mut world, root);
     let timeline = timeline::timeline(&mut world, root, &mut config);
+    environment::default_acls(&mut world, root, &config);
     config.timeline = commands_of(&timeline);
     if let Err(why) = config.check_buffer_limit([]) {
         world.problem(Problem::new(why));
@@ -150,6 +159,7 @@ pub(crate) fn lower(
             config: Arc::new(config),
             timeline,
             initial_leaders: world.initial_leaders,
+            environment: world.environment,
         },
         expectations,
         plan: plan.map(Arc::new),
@@ -174,6 +184,9 @@ impl<'w> World<'w> {
             brokers: Vec::new(),
             topics: Vec::new(),
             initial_leaders: BTreeMap::new(),
+            environment: Environment::default(),
+            round_trip: SimSpan::ZERO,
+            adds_acls: false,
             producers: Vec::new(),
             groups: Vec::new(),
             entries_left: LOAD_ENTRIES_MAX,

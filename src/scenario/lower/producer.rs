@@ -11,11 +11,13 @@ use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
+use crate::sim::environment::ClientIndex;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::dialect::{self, Dialect};
 use super::settings::{Setting, Settings};
-use super::{World, config_file, is_reserved, load, rdkafka, script, too_many};
+use super::{World, config_file, environment, is_reserved, load, rdkafka, script, too_many};
 
 /// The shortest time between two looks of a monitoring agent.
 const MONITOR_EVERY_MIN: SimSpan = SimSpan::from_millis(100);
@@ -23,6 +25,8 @@ const MONITOR_EVERY_MIN: SimSpan = SimSpan::from_millis(100);
 /// The producers to be of one table, by their final names: several when it has a `count`.
 pub(super) struct Plan<'a> {
     names: Vec<String>,
+    /// The index of the first.
+    first: usize,
     fields: Fields<'a>,
 }
 
@@ -59,7 +63,12 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
                 );
             }
         }
-        plans.push(Plan { names, fields });
+        let first = plans.last().map_or(0, |last| last.first + last.names.len());
+        plans.push(Plan {
+            names,
+            first,
+            fields,
+        });
     }
     if plans.is_empty() && root.has("producer") {
         let problem = Problem::new("the scenario has no producers");
@@ -124,6 +133,14 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
             .collect(),
         curves: Arc::new([]),
     };
+    let host = environment::producer(world, &fields, &first);
+    for index in plan.first..plan.first + plan.names.len() {
+        environment::add_client(
+            world,
+            ClientIndex::Producer(ProducerIndex(index as u16)),
+            &host,
+        );
+    }
     let named = |name: &String| ProducerConfig {
         name: name.clone(),
         ..first.clone()

@@ -11,7 +11,7 @@ use crate::sim::extension::Action;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 
-use super::World;
+use super::{World, environment};
 
 /// The `[[timeline]]` tables in the order of time; those of one moment keep their order.
 pub(super) fn timeline(
@@ -53,6 +53,13 @@ pub(super) fn timeline(
                 let problem = Problem::new("this read-only command cannot be used in the timeline");
                 let problem = problem.at(fields.place_of("do"), "");
                 world.problem(problem.hint("type it at the prompt"));
+            }
+            Ok(Action::Operation(operation)) => {
+                let mut steps = operation.steps.iter();
+                match steps.try_for_each(|step| environment::check_step(world, config, step)) {
+                    Ok(()) => timeline.extend(at.map(|at| (at, Action::Operation(operation)))),
+                    Err(why) => world.problem(Problem::new(why).at(fields.place_of("do"), "")),
+                }
             }
             Ok(command) => timeline.extend(at.map(|at| (at, command))),
             Err(problem) => {

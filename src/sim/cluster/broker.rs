@@ -1,43 +1,47 @@
-//! One broker's process: connections, request handling, disk.
-//!
-//! A connection has one request in hand at a time; later ones wait in its socket buffer
-//! (`KafkaChannel` muting). The disk is one queue that takes bytes in the order in which requests
-//! ask for it, for partitions that the broker leads and those that it follows alike.
-//!
-//! Simplification: request handlers are as many as needed (`num.io.threads` never runs out), so
-//! `request-time` is a delay of each Produce request and not a queue.
+//! One broker's process: connections, request handlers, disk and heap.
 
+mod authorize;
 pub(super) mod cleaner;
 mod consumers;
+mod disk;
 pub(super) mod dynamic;
 mod handler;
+pub(super) mod heap;
+pub(super) mod idle;
 mod isr;
 mod key_watch;
 mod leadership;
 mod lifecycle;
+mod pool;
 mod produce;
 pub(super) mod quotas;
 pub(super) mod recompression;
 pub(super) mod replication;
 pub(super) mod retention;
+mod sockets;
+
+pub use disk::Space;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::settings::BrokerSettings;
-use crate::sim::cluster::broker::consumers::ConsumerSocket;
+use crate::sim::cluster::broker::disk::Disk;
 use crate::sim::cluster::broker::isr::IsrRequests;
+use crate::sim::cluster::broker::pool::HandlerPool;
 use crate::sim::cluster::broker::quotas::ShareKey;
+use crate::sim::cluster::broker::sockets::Sockets;
 use crate::sim::cluster::controller::reassign::ReplicationQuota;
 use crate::sim::config::BrokerConfig;
+use crate::sim::environment::{BrokerHost, Capacity};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::PartitionIndex;
-use crate::sim::protocol::consumer::CallId;
+use crate::sim::protocol::consumer::{CallId, ConnectionId};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::event::{Channel, Message};
-use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
+use crate::sim::time::{SimSpan, SimTime};
 
 /// The incarnation of the processes that run at time zero.
 pub(super) const FIRST_INCARNATION: u32 = 1;
@@ -49,13 +53,18 @@ pub struct Broker {
     pub(super) process: Process,
     /// Grows with every start, so that what belongs to an earlier process is recognised.
     pub(super) incarnation: u32,
-    pub(super) connections: Vec<Connection>,
+    pub(super) producers: Sockets<Channel, RequestId>,
+    pub(super) consumers: Sockets<ConnectionId, CallId>,
+    pub(super) handlers: HandlerPool,
+    pub(super) heap: Capacity,
+    /// Whether its log directory has failed, so that the process is about to end.
+    pub(super) is_halting: bool,
+    /// Whether a new process starts as soon as this one has ended.
+    pub(super) restarts: bool,
     /// Messages, and requests in hand, that a paused process will see when it goes on.
     pub(super) stalled: VecDeque<Message>,
     pub(super) stalled_handled: VecDeque<RequestId>,
     pub(super) stalled_calls: Vec<CallId>,
-    /// Connections of consumers, two of each.
-    pub(super) consumer_sockets: Vec<ConsumerSocket>,
     /// The metadata that this broker has applied.
     pub(super) image: Arc<Image>,
     /// Partitions of which it holds a replica.
@@ -112,77 +121,26 @@ pub enum Process {
     Down,
 }
 
-/// What one broker's log directory takes.
-#[derive(Clone, Debug)]
-pub struct Disk {
-    /// Bytes per second; `None` never holds anything up.
-    pub rate: Option<u64>,
-    /// When all that was asked for is done.
-    pub free_at: SimTime,
-    /// Bytes taken so far.
-    pub bytes: u64,
-    /// Whether appends fail.
-    pub space: Space,
-}
-
-/// Whether a log directory has room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Space {
-    /// Room enough.
-    Free,
-    /// None: the broker takes the directory offline.
-    Full,
-}
-
-/// One client connection at a broker.
-#[derive(Clone, Debug, Default)]
-pub struct Connection {
-    pub(super) generation: u32,
-    pub(super) state: Socket,
-    pub(super) pending: VecDeque<RequestId>,
-}
-
-/// What a connection does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Socket {
-    /// No connection.
-    #[default]
-    Closed,
-    /// Waits for a request.
-    Idle,
-    /// A request is in hand; nothing more is read.
-    Muted,
-    /// As idle, but responses vanish.
-    SwallowingIdle,
-    /// As muted, but responses vanish.
-    SwallowingMuted,
-}
-
 impl Broker {
-    /// A broker that runs from the start, for so many producers and consumers.
-    pub fn new(
-        config: &BrokerConfig,
-        image: Arc<Image>,
-        (producers, consumers): (usize, usize),
-    ) -> Self {
+    /// A broker that runs from the start.
+    pub(crate) fn new(config: &BrokerConfig, host: BrokerHost, image: Arc<Image>) -> Self {
         Self {
             settings: config.settings.clone(),
             process: Process::Up,
             incarnation: FIRST_INCARNATION,
-            connections: vec![Connection::default(); producers * 2],
+            producers: Sockets::default(),
+            consumers: Sockets::default(),
+            handlers: HandlerPool::default(),
+            heap: host.heap,
+            is_halting: false,
+            restarts: false,
             stalled: VecDeque::new(),
             stalled_handled: VecDeque::new(),
             stalled_calls: Vec::new(),
-            consumer_sockets: vec![ConsumerSocket::default(); consumers * 2],
             image,
             replica_of: Vec::new(),
             swallow: 0,
-            disk: Disk {
-                rate: config.append_rate,
-                free_at: SimTime::ZERO,
-                bytes: 0,
-                space: Space::Free,
-            },
+            disk: Disk::new(config, host),
             request_time: config.request_time,
             slowed_by: SimSpan::ZERO,
             requests: 0,
@@ -228,18 +186,40 @@ impl Broker {
         waits
     }
 
-    /// The connection of a channel, if it is still that one.
-    pub(super) fn connection(&mut self, channel: Channel) -> Option<&mut Connection> {
-        let place = self.place(channel);
-        let connection = &mut self.connections[place];
-        (connection.generation == channel.generation && connection.state != Socket::Closed)
-            .then_some(connection)
+    pub(crate) fn is_stopping_or_down(&self) -> bool {
+        matches!(self.process, Process::ShuttingDown | Process::Down)
     }
 
-    /// Where a channel's connection is kept: each client has a bootstrap and a regular one.
-    pub(super) fn place(&self, channel: Channel) -> usize {
-        let brokers = self.image.unfenced.len();
-        channel.producer.index() * 2 + usize::from(channel.slot as usize >= brokers)
+    /// Whether its process may end at any time, without a command.
+    pub(super) fn may_exit(&self) -> bool {
+        self.process == Process::ShuttingDown
+            || self.is_halting
+            || self.disk.capacity.size.is_some()
+            || self.heap.size.is_some()
+    }
+
+    pub(crate) fn disk_size(&self) -> Option<u64> {
+        self.disk.capacity.size
+    }
+
+    /// `RequestQueueSize`. Network threads stop reading while the queue is full.
+    pub(crate) fn request_queue_size(&self, now: SimTime) -> usize {
+        self.handlers
+            .queued(now)
+            .min(self.settings.requests.queued_max_requests as usize)
+    }
+
+    pub(crate) fn request_queue_time(&self, now: SimTime) -> SimSpan {
+        self.handlers.queue_time(now)
+    }
+
+    pub(crate) fn handler_threads(&self) -> u32 {
+        self.settings.requests.num_io_threads
+    }
+
+    /// The time that all handlers together have worked so far.
+    pub(crate) fn handlers_busy(&self, now: SimTime) -> SimSpan {
+        self.handlers.busy(now)
     }
 
     /// Time that a handler spends on one Produce request now, the disk's not included.
@@ -280,44 +260,4 @@ pub enum Fencing {
     Unfenced,
     /// May not lead.
     Fenced,
-}
-
-impl Disk {
-    /// Takes `bytes`, not before `ready`; gives the moment when they are written.
-    pub(super) fn write(&mut self, ready: SimTime, bytes: u64) -> SimTime {
-        self.bytes += bytes;
-        let Some(rate) = self.rate else { return ready };
-        let span = u128::from(bytes) * u128::from(NANOS_PER_SECOND) / u128::from(rate.max(1));
-        let span = SimSpan::from_nanos(u64::try_from(span).unwrap_or(u64::MAX));
-        self.free_at = self.free_at.max(ready) + span;
-        self.free_at
-    }
-}
-
-impl Socket {
-    /// The same, with a request in hand.
-    pub(super) fn muted(self) -> Self {
-        match self {
-            Self::Idle | Self::Muted => Self::Muted,
-            Self::SwallowingIdle | Self::SwallowingMuted => Self::SwallowingMuted,
-            Self::Closed => Self::Closed,
-        }
-    }
-
-    /// The same, with nothing in hand.
-    pub(super) fn unmuted(self) -> Self {
-        match self {
-            Self::Idle | Self::Muted => Self::Idle,
-            Self::SwallowingIdle | Self::SwallowingMuted => Self::SwallowingIdle,
-            Self::Closed => Self::Closed,
-        }
-    }
-
-    pub(super) fn is_muted(self) -> bool {
-        matches!(self, Self::Muted | Self::SwallowingMuted)
-    }
-
-    pub(super) fn swallows(self) -> bool {
-        matches!(self, Self::SwallowingIdle | Self::SwallowingMuted)
-    }
 }

@@ -11,7 +11,7 @@ use crate::sim::cluster::broker::quotas::Quotas;
 use crate::sim::cluster::broker::recompression::Recompression;
 use crate::sim::cluster::broker::replication::FetcherState;
 use crate::sim::cluster::broker::retention::RETENTION_DELAY;
-use crate::sim::cluster::broker::{Broker, Connection};
+use crate::sim::cluster::broker::{Broker, heap, idle};
 use crate::sim::cluster::controller::Controller;
 use crate::sim::cluster::controller::quorum::Quorum;
 use crate::sim::cluster::group::Group;
@@ -69,7 +69,7 @@ impl Cluster {
             unfenced: vec![true; config.brokers.len()],
             topics,
         });
-        let mut brokers = new_brokers(config, &image);
+        let mut brokers = new_brokers(setup, &image);
         let all = laid_out.iter().flat_map(|ids| ids.iter());
         for &index in all.chain(transactions.state_log()) {
             for replica in &partitions[index.index()].replicas {
@@ -81,6 +81,7 @@ impl Cluster {
         let quorum = Quorum::new(&config.controllers, brokers.len(), config.seed);
         quorum.schedule(queue);
         Self {
+            idle_check_at: idle::schedule_check(&brokers, queue, SimTime::ZERO),
             controller: Controller::new(config, session_check_period(&brokers), image),
             fetchers: fetchers(&partitions, brokers.len()),
             brokers,
@@ -100,11 +101,6 @@ impl Cluster {
     /// Makes room for producers and topics that commands have named since.
     pub fn make_room(&mut self, config: &Config) {
         let (producers, topics) = (config.producers.len(), config.topics.len());
-        for broker in &mut self.brokers {
-            broker
-                .connections
-                .resize(producers * 2, Connection::default());
-        }
         self.quotas.make_room(producers);
         self.topics.resize(topics, Arc::default());
         Arc::make_mut(&mut self.topic_configs).resize(topics, Level::new());
@@ -120,11 +116,10 @@ fn own_configs(topic: &TopicConfig) -> Level {
         .collect()
 }
 
-fn new_brokers(config: &Config, image: &Arc<Image>) -> Vec<Broker> {
-    let clients = (config.producers.len(), config.consumers.len());
-    let brokers = config.brokers.iter();
-    let brokers = brokers.map(|broker| Broker::new(broker, image.clone(), clients));
-    brokers.collect()
+fn new_brokers(setup: &Setup, image: &Arc<Image>) -> Vec<Broker> {
+    let brokers = (0..).map(BrokerIndex).zip(&setup.config.brokers);
+    let new = |(index, config)| Broker::new(config, setup.environment.broker(index), image.clone());
+    brokers.map(new).collect()
 }
 
 /// What looks after logs, where there is anything to look after.
@@ -135,6 +130,13 @@ fn schedule_upkeep(
 ) {
     if state_log > 0 {
         schedule_scans(queue, brokers);
+    }
+    if brokers.iter().any(|broker| broker.heap.size.is_some()) {
+        queue.push(
+            SimTime::ZERO + heap::HEAP_CHECK_INTERVAL,
+            Rank::CONTROLLER,
+            Event::HeapCheck,
+        );
     }
     let mut partitions = partitions.iter();
     if partitions.any(|partition| partition.compaction.is_some()) {

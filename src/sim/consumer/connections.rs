@@ -4,12 +4,17 @@
 //! coordinator, which Kafka treats as a node of its own, so that a waiting fetch does not hold up
 //! a heartbeat.
 //!
-//! Simplifications: bootstrap addresses are the brokers themselves, so the first connection is
-//! also the one for records; idle connections stay open.
+//! Simplifications: a bootstrap connection is also used for records, unless the broker's advertised
+//! address is broken; only the broker closes idle connections.
 
 use crate::sim::consumer::Consumer;
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
-use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, Identity};
+use crate::sim::operation::{Address, AddressFault};
+use crate::sim::protocol::consumer::{
+    CallId, ConnectionId, ConsumerRequest, ConsumerResponse, Identity,
+};
+use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::{Lane, Way};
@@ -36,6 +41,7 @@ pub(super) struct Connection {
     retry_at: SimTime,
     /// When the attempt to make it is given up.
     setup_deadline: SimTime,
+    handshake: Handshake,
 }
 
 /// What a call that is under way is about.
@@ -76,6 +82,7 @@ impl Connection {
             failed_attempts: 0,
             retry_at: SimTime::ZERO,
             setup_deadline: SimTime::NEVER,
+            handshake: Handshake::default(),
         }
     }
 }
@@ -107,6 +114,9 @@ impl Consumer {
     ) -> bool {
         let connection = &mut self.connections[place(broker, lane)];
         match connection.state {
+            ConnectionState::Ready if connection.handshake.begin_renewal(ctx.now) => {
+                self.shake_hands(ctx, broker, lane)
+            }
             ConnectionState::Ready => return true,
             ConnectionState::Connecting | ConnectionState::CheckingApiVersions => {}
             ConnectionState::Disconnected if connection.retry_at > ctx.now => {
@@ -120,28 +130,88 @@ impl Consumer {
                 let timeout = self.settings.connection_setup_timeout;
                 let wait_ms = timeout.backoff_ms(failed, self.draws.bits32());
                 let deadline = ctx.now + SimSpan::from_millis(wait_ms);
-                self.connections[place(broker, lane)].setup_deadline = deadline;
-                let link = ctx.network.consumer(self.me, broker);
-                ctx.network.connect((link, lane), Way::Forth);
-                self.call(
-                    ctx,
-                    (broker, lane),
-                    (About::Connect, ConsumerRequest::Connect),
-                    SEGMENT_BYTES,
-                );
+                (connection.setup_deadline, connection.handshake) =
+                    (deadline, Handshake::default());
+                self.connect(ctx, broker, lane);
             }
         }
         false
+    }
+
+    fn connect(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
+        let address = match self.metadata.image {
+            None => Address::Bootstrap,
+            Some(_) => Address::Advertised(broker),
+        };
+        let ask = (About::Connect, ConsumerRequest::Connect);
+        let Some(fault) = ctx.try_address((ClientIndex::Consumer(self.me), broker), address) else {
+            return self.call(ctx, (broker, lane), ask, SEGMENT_BYTES);
+        };
+        let id = self.open_call(ctx, (broker, lane), ask);
+        if fault == AddressFault::Dropped {
+            ctx.calls.take(id);
+        } else if let Some(call) = ctx.calls.get_mut(id) {
+            call.answer = ConsumerResponse::Refused;
+            let round_trip = ctx
+                .network
+                .latency(ctx.network.consumer(self.me, broker))
+                .times(2);
+            ctx.queue.push(
+                ctx.now + round_trip,
+                self.rank,
+                Event::Deliver(Message::Refusal(id)),
+            );
+        }
+    }
+
+    /// The first metadata has arrived: from now on brokers are reached by their advertised
+    /// addresses.
+    pub(super) fn end_bootstrap(&mut self, ctx: &mut Context<'_>) {
+        for broker in (0..ctx.config.brokers.len() as u16).map(BrokerIndex) {
+            let fault =
+                ctx.address_fault(ClientIndex::Consumer(self.me), Address::Advertised(broker));
+            let state = self.connections[place(broker, Lane::Regular)].state;
+            if fault.is_some() && state != ConnectionState::Disconnected {
+                self.hang_up(ctx, broker, Lane::Regular);
+                self.disconnect(ctx, broker, Lane::Regular);
+            }
+        }
     }
 
     /// Puts a call on the wire.
     pub(super) fn call(
         &mut self,
         ctx: &mut Context<'_>,
-        (broker, lane): (BrokerIndex, Lane),
-        (about, ask): (About, ConsumerRequest),
+        to: (BrokerIndex, Lane),
+        ask: (About, ConsumerRequest),
         bytes: u32,
     ) {
+        let id = self.open_call(ctx, to, ask);
+        self.emit(ctx, to, (Message::Call(id), bytes), SimSpan::ZERO);
+    }
+
+    fn emit(
+        &self,
+        ctx: &mut Context<'_>,
+        (broker, lane): (BrokerIndex, Lane),
+        (message, bytes): (Message, u32),
+        delay: SimSpan,
+    ) {
+        let socket = ctx.network.consumer_socket(self.wire(broker, lane));
+        let transit = ctx
+            .network
+            .transmit(socket, Way::Forth, ctx.now + delay, bytes);
+        ctx.queue
+            .push(transit.arrives, self.rank, Event::Deliver(message));
+    }
+
+    /// Starts to wait for the response to a call.
+    fn open_call(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (broker, lane): (BrokerIndex, Lane),
+        (about, ask): (About, ConsumerRequest),
+    ) -> CallId {
         let timeout = match about {
             About::Connect => {
                 let deadline = self.connections[place(broker, lane)].setup_deadline;
@@ -154,15 +224,6 @@ impl Consumer {
             _ => self.request_timeout(),
         };
         let id = ctx.calls.open(self.wire(broker, lane), ask);
-        let link = ctx.network.consumer(self.me, broker);
-        let transit = ctx
-            .network
-            .transmit((link, lane), Way::Forth, ctx.now, bytes);
-        ctx.queue.push(
-            transit.arrives,
-            self.rank,
-            Event::Deliver(Message::Call(id)),
-        );
         self.sent.push(Sent {
             id,
             about,
@@ -172,26 +233,34 @@ impl Consumer {
             identity: self.identity(),
             deadline: ctx.now + timeout.max(TIMEOUT_MIN),
         });
+        id
     }
 
     fn request_timeout(&self) -> SimSpan {
         SimSpan::from_millis(self.settings.request_timeout_ms)
     }
 
-    /// The broker took the connection: ApiVersions follows.
-    pub(super) fn on_accepted(&mut self, ctx: &mut Context<'_>, sent: Sent) {
-        let connection = &mut self.connections[place(sent.broker, sent.lane)];
+    /// Moves a connection's setup or re-authentication on. `poll()` throws a failure.
+    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
+        let me = ClientIndex::Consumer(self.me);
+        let transport = ctx.access.transport(me);
+        let connection = &mut self.connections[place(broker, lane)];
         connection.state = ConnectionState::CheckingApiVersions;
-        let bytes = crate::kafka::wire::api_versions_request_bytes(self.client_id_bytes());
-        let ask = (About::ApiVersions, ConsumerRequest::ApiVersions);
-        self.call(ctx, (sent.broker, sent.lane), ask, bytes);
-    }
-
-    /// The connection may be used.
-    pub(super) fn on_ready(&mut self, sent: Sent) {
-        let connection = &mut self.connections[place(sent.broker, sent.lane)];
-        connection.state = ConnectionState::Ready;
-        connection.failed_attempts = 0;
+        match connection.handshake.advance(ctx, (me, broker), transport) {
+            Progress::Exchange(delay) => {
+                let bytes = crate::kafka::wire::api_versions_request_bytes(self.client_id_bytes());
+                let id = self.open_call(
+                    ctx,
+                    (broker, lane),
+                    (About::ApiVersions, ConsumerRequest::ApiVersions),
+                );
+                self.emit(ctx, (broker, lane), (Message::Call(id), bytes), delay);
+            }
+            Progress::Ready => {
+                (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0)
+            }
+            Progress::Failed(exception) => self.fail(ctx, exception),
+        }
     }
 
     /// A connection is gone, or could not be made: its calls fail.
@@ -213,14 +282,9 @@ impl Consumer {
     }
 
     /// The consumer closes a connection by itself.
-    fn hang_up(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
-        let wire = self.wire(broker, lane);
-        let link = ctx.network.consumer(self.me, broker);
-        let transit = ctx
-            .network
-            .transmit((link, lane), Way::Forth, ctx.now, SEGMENT_BYTES);
-        let event = Event::Deliver(Message::ConsumerClosed(wire));
-        ctx.queue.push(transit.arrives, self.rank, event);
+    fn hang_up(&self, ctx: &mut Context<'_>, broker: BrokerIndex, lane: Lane) {
+        let closed = Message::ConsumerClosed(self.wire(broker, lane));
+        self.emit(ctx, (broker, lane), (closed, SEGMENT_BYTES), SimSpan::ZERO);
     }
 
     /// The process is gone: its sockets close, and nothing is waited for.

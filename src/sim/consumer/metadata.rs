@@ -123,6 +123,9 @@ impl Consumer {
         }
         self.back_off_metadata(ctx);
         self.notice_partitions();
+        if before.is_none() {
+            self.end_bootstrap(ctx);
+        }
     }
 
     /// The request failed.

@@ -16,6 +16,24 @@ pub struct Exception {
     pub remedy: Remedy,
 }
 
+pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
+pub(crate) const SSL_POST_HANDSHAKE_FAILED: &str = "Failed to process post-handshake messages";
+/// The subclasses of `AuthenticationException`, which the released [`ExceptionClass`] lacks.
+pub(crate) const AUTHENTICATION_SUBCLASSES: [&str; 2] =
+    ["SaslAuthenticationException", "SslAuthenticationException"];
+
+impl Exception {
+    /// The most specific name. An authentication failure's subclass follows from its message.
+    pub(crate) fn name(&self) -> &'static str {
+        if self.class != ErrorClass::Java(ExceptionClass::Authentication) {
+            return self.class.name();
+        }
+        let is_ssl =
+            [SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED].contains(&self.text.as_str());
+        AUTHENTICATION_SUBCLASSES[usize::from(is_ssl)]
+    }
+}
+
 impl Hash for Exception {
     /// One without a remedy hashes as class and text: digests are those of runs without
     /// librdkafka's transactions.

@@ -57,6 +57,11 @@ pub struct Cleaned {
 }
 
 impl Compaction {
+    /// Bytes of the records that the cleaner left.
+    pub(crate) fn clean_bytes(&self) -> u64 {
+        self.clean_bytes
+    }
+
     /// The segments that were not cleaned yet.
     pub fn segments(&self) -> &Segments {
         &self.segments

@@ -9,6 +9,7 @@ mod memory;
 mod producer_state;
 mod replica;
 mod stale;
+mod usage;
 
 use std::collections::VecDeque;
 
@@ -80,6 +81,8 @@ pub struct Partition {
     /// How long decompressing takes of what was appended so far.
     decompression: Decompression,
     producers: Vec<Option<ProducerState>>,
+    /// Producer ids whose state is only counted: when they last wrote, to a second, and how many.
+    retired: VecDeque<(SimTime, u64)>,
     /// Transactional producers, once there is one.
     pub(crate) transactions: Option<Box<ProducerStates>>,
 }
@@ -147,6 +150,7 @@ impl Partition {
             injected: VecDeque::new(),
             decompression: Decompression::default(),
             producers: Vec::new(),
+            retired: VecDeque::new(),
             transactions: None,
         }
     }
@@ -229,11 +233,13 @@ impl Partition {
         if part.base_sequence < 0 {
             return Verdict::Append;
         }
-        match producers.get(producer.index()).and_then(Option::as_ref) {
-            Some(state) if state.producer_id() == part.producer_id => state.judge(part),
-            // No state at all: any sequence is accepted.
-            _ => Verdict::Append,
-        }
+        let latest = producers.get(producer.index()).and_then(Option::as_ref);
+        let mut states = latest
+            .into_iter()
+            .flat_map(ProducerState::with_predecessors);
+        let state = states.find(|state| state.producer_id() == part.producer_id);
+        // Without state any sequence is accepted.
+        state.map_or(Verdict::Append, |state| state.judge(part))
     }
 
     /// Appends a batch at the leader; gives the offset of its first record.
@@ -241,8 +247,11 @@ impl Partition {
         let batch = batch_of(producer, part, Content::Plain);
         let base_offset = self.extend_log(batch, now);
         self.note_compression(part);
-        if part.base_sequence >= 0 {
-            remember(&mut self.producers, producer, part, (base_offset, now));
+        if part.base_sequence >= 0
+            && let Some(last_write) =
+                remember(&mut self.producers, producer, part, (base_offset, now))
+        {
+            self.retire(last_write);
         }
         base_offset
     }
@@ -310,15 +319,26 @@ impl Partition {
 
     /// Producers without transactions that its leader knows.
     pub fn plain_producers(&self) -> impl Iterator<Item = &ProducerState> + '_ {
-        self.producers.iter().flatten()
+        self.producers
+            .iter()
+            .flatten()
+            .flat_map(ProducerState::with_predecessors)
     }
 
     /// Forgets producers that have not written for so long (`producer.id.expiration.ms`).
     pub fn expire_producers(&mut self, age: SimSpan, now: SimTime) -> Vec<ProducerIndex> {
         let mut expired = Vec::new();
+        self.retired
+            .retain(|(last_write, _)| now.since(*last_write) < age);
         for (place, state) in self.producers.iter_mut().enumerate() {
             let is_old = |state: &ProducerState| now.since(state.last_write()) >= age;
-            if state.as_ref().is_some_and(is_old) {
+            if let Some(state) = state {
+                state.predecessors.retain(|it| !is_old(it));
+            }
+            if state
+                .as_ref()
+                .is_some_and(|it| is_old(it) && it.predecessors.is_empty())
+            {
                 *state = None;
                 expired.push(ProducerIndex(place as u16));
             }

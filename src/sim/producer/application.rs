@@ -13,6 +13,7 @@ mod polling;
 mod replay;
 mod thread;
 mod transaction;
+mod work;
 
 pub use thread::{InHand, Thread, Waiting};
 
@@ -132,6 +133,11 @@ pub struct Load {
     /// Records begun.
     pub(in crate::sim::producer) begun: u64,
     pub(super) threads_done: u32,
+    /// How long `send()` takes to compress one record.
+    compression_time: SimSpan,
+    /// Key and value of an average record, once that was needed.
+    record_bytes: Option<u64>,
+    churn: Option<work::Churn>,
 }
 
 impl Application {
@@ -252,6 +258,9 @@ impl Application {
         let Some(place) = self.threads.iter().position(due) else {
             return;
         };
+        if self.waits_for_callbacks(ctx, client, place) {
+            return;
+        }
         let others = self
             .threads
             .iter()
@@ -264,7 +273,11 @@ impl Application {
             .min(self.poller.at);
         let is_plain = self.threads[place].is_plain();
         match self.threads[place].load {
-            Some(load) if is_plain && C::takes_in_a_loop(&self.loads[load]) => {
+            Some(load)
+                if is_plain
+                    && self.loads[load].churn.is_none()
+                    && C::takes_in_a_loop(&self.loads[load]) =>
+            {
                 C::run_loop(self, ctx, client, place, limit);
             }
             _ => self.act(ctx, client, place),
@@ -341,6 +354,9 @@ impl Load {
             begun: 0,
             step: None,
             threads_done: 0,
+            compression_time: SimSpan::ZERO,
+            record_bytes: None,
+            churn: None,
             config: config.clone(),
         }
     }

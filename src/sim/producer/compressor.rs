@@ -1,7 +1,4 @@
 //! What compression makes of a client's batches: their size while they fill, and once closed.
-//!
-//! Simplification: compressing costs the client no time. A real one compresses while `send()`
-//! appends, on the application's thread.
 
 use std::sync::Arc;
 

@@ -1,16 +1,19 @@
 //! A client's connections: one for each bootstrap address and one for each broker.
 //!
 //! Source: `NetworkClient`, `ClusterConnectionStates`, `InFlightRequests`. Connecting is a TCP
-//! round trip and an ApiVersions round trip; then requests follow each other, up to
+//! round trip, then those of TLS, ApiVersions and SASL. After that requests follow each other, up to
 //! `max.in.flight.requests.per.connection` without response, the next one only when the previous
 //! one is fully written.
 
 use std::collections::VecDeque;
 
+use crate::kafka::transport::ClientTransport;
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::access::Handshake;
 use crate::sim::runtime::queue::Rank;
+use crate::sim::symptom::Logins;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 
@@ -19,6 +22,8 @@ use crate::sim::view::ConnectionState;
 pub struct Connections {
     pub(super) me: ProducerIndex,
     pub(super) rank: Rank,
+    pub(super) transport: ClientTransport,
+    pub(super) logins: Logins,
     list: Vec<Connection>,
     /// By slot: the answer to [`Connections::oldest_question`], but for slots in `touched`.
     asked: Vec<SimTime>,
@@ -37,6 +42,12 @@ pub struct Connection {
     pub in_flight: VecDeque<InFlight>,
     /// When the last request is fully written.
     pub writable_at: SimTime,
+    /// Bytes written so far.
+    pub written: u64,
+    /// How many of them the broker is known to have read.
+    pub read: u64,
+    /// Bytes that the socket buffers at both ends hold together.
+    pub capacity: u32,
     /// When it was last used.
     pub used_ms: u64,
     /// Java: until when nothing is sent, because a broker said so (KIP-219); on the client's clock.
@@ -58,6 +69,7 @@ pub struct Connection {
     /// When the sender last could, and last did, send to it while it had something to send
     /// (`NodeLatencyStats`).
     pub latency_stats: (u64, u64),
+    pub handshake: Handshake,
 }
 
 /// One request without response.
@@ -67,6 +79,8 @@ pub struct InFlight {
     pub request: RequestId,
     /// Which API.
     pub api: ApiKey,
+    /// Bytes written to the connection up to its end.
+    pub stream_end: u64,
     /// When it was sent.
     pub sent: SimTime,
     /// Java: how long the connection was throttled meanwhile, which does not count as waiting.
@@ -92,7 +106,11 @@ pub enum Usable {
 
 impl Connections {
     /// No connection yet, of this producer, in a cluster of so many brokers.
-    pub fn new((me, rank): (ProducerIndex, Rank), brokers: usize) -> Self {
+    pub(crate) fn new(
+        (me, rank): (ProducerIndex, Rank),
+        brokers: usize,
+        transport: ClientTransport,
+    ) -> Self {
         let none = Connection {
             state: ConnectionState::Disconnected,
             generation: 0,
@@ -106,10 +124,16 @@ impl Connections {
             attempted: SimTime::ZERO,
             throttled_until_ms: 0,
             latency_stats: (0, 0),
+            written: 0,
+            read: 0,
+            capacity: 0,
+            handshake: Handshake::default(),
         };
         Self {
             me,
             rank,
+            transport,
+            logins: Logins::default(),
             list: vec![none; brokers * 2],
             asked: vec![SimTime::NEVER; brokers * 2],
             touched: Vec::new(),
@@ -195,6 +219,19 @@ impl Connection {
         request.or(is_connecting.then_some(self.attempted))
     }
 
+    /// Whether the socket buffers hold all that they can. The broker has read the oldest request
+    /// without a response, and reads no further until it has responded.
+    pub fn is_socket_full(&self) -> bool {
+        let oldest = self.in_flight.front().map_or(0, |sent| sent.stream_end);
+        self.written - self.read.max(oldest) > u64::from(self.capacity)
+    }
+
+    /// Whether anything that was sent can time out. With `acks=0` only a blocked write can.
+    pub fn is_waiting(&self) -> bool {
+        !self.in_flight.is_empty()
+            || (self.state == ConnectionState::Ready && self.is_socket_full())
+    }
+
     /// Whether a request may be sent to this node.
     pub fn usable(&self, in_flight_max: u32, now: SimTime) -> Usable {
         match self.state {
@@ -204,6 +241,7 @@ impl Connection {
             ConnectionState::Ready if self.in_flight.len() >= in_flight_max as usize => {
                 Usable::Later
             }
+            ConnectionState::Ready if self.is_socket_full() => Usable::Later,
             ConnectionState::Ready if self.writable_at > now => Usable::At(self.writable_at),
             ConnectionState::Ready => Usable::Now,
             ConnectionState::Connecting | ConnectionState::CheckingApiVersions => Usable::Later,
@@ -227,7 +265,11 @@ impl Connection {
             sent_ms.saturating_add(request_timeout_ms + 1)
         };
         let request = self.in_flight.iter().map(deadline).min();
-        setup.min(request.unwrap_or(u64::MAX))
+        let write = || {
+            self.is_waiting()
+                .then(|| self.used_ms.saturating_add(request_timeout_ms + 1))
+        };
+        setup.min(request.or_else(write).unwrap_or(u64::MAX))
     }
 
     /// When it has idled for too long, on the client's clock; never while it is not idle.

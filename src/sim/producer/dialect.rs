@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use crate::kafka::metric_name::ProducerMetric;
+use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
@@ -18,6 +19,7 @@ use crate::sim::producer::application::{Application, Load};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Channel;
@@ -34,6 +36,9 @@ pub trait Dialect: Sized {
     /// Whether an application waits before it tries a refused record again. The calls of the Java
     /// client have waited already.
     const WAITS_BEFORE_A_RETRY: bool;
+
+    /// Whether delivery callbacks run on the thread that polls, instead of one of the client's.
+    const RUNS_CALLBACKS_IN_POLL: bool;
 
     /// Whether a record that was refused for this may be taken another time.
     fn may_come_right(exception: &Exception) -> bool;
@@ -137,6 +142,18 @@ pub trait Dialect: Sized {
 
     /// A response arrived on a present connection, which wakes its own threads.
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId);
+
+    /// A socket that was full takes data again.
+    fn on_writable(&mut self, ctx: &mut Context<'_>, slot: u16);
+
+    /// Until when it cannot read from its sockets, if it is busy at `now`.
+    fn busy_until(&self, now: SimTime) -> Option<SimTime>;
+
+    /// The codec that `send()` runs on the calling thread.
+    fn send_codec(&self) -> CompressionType;
+
+    /// What its threads spend time on.
+    fn thread_time(&self) -> &ThreadTime;
 
     /// TCP stands.
     fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: u16);

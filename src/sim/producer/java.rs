@@ -4,12 +4,14 @@ pub(super) mod accumulator;
 pub(super) mod append;
 pub(super) mod batch;
 pub(super) mod buffer_pool;
+mod callbacks;
 mod choice;
 pub(super) mod client;
 mod close;
 mod drain;
 mod expiry;
 pub(super) mod idempotence;
+mod login;
 mod metadata;
 mod metrics;
 mod network;
@@ -28,7 +30,7 @@ use std::sync::Arc;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::hash::{murmur2, to_positive};
 use crate::kafka::metric_name::ProducerMetric;
-use crate::kafka::settings::Acks;
+use crate::kafka::settings::{Acks, CompressionType};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception, Flow};
@@ -41,6 +43,7 @@ use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::java::batch::Stage;
 use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -61,6 +64,7 @@ impl Client {
 
 impl Dialect for Client {
     const WAITS_BEFORE_A_RETRY: bool = false;
+    const RUNS_CALLBACKS_IN_POLL: bool = false;
 
     fn may_come_right(exception: &Exception) -> bool {
         exception.class.is_java(ExceptionClass::Retriable)
@@ -236,6 +240,23 @@ impl Dialect for Client {
 
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         Self::on_response(self, ctx, id);
+    }
+
+    fn on_writable(&mut self, ctx: &mut Context<'_>, _slot: u16) {
+        self.run_sender(ctx);
+    }
+
+    fn busy_until(&self, now: SimTime) -> Option<SimTime> {
+        (self.completing.is_some() || self.time.is_in_callback(now))
+            .then_some(self.time.callbacks_until)
+    }
+
+    fn send_codec(&self) -> CompressionType {
+        self.settings.compression.codec
+    }
+
+    fn thread_time(&self) -> &ThreadTime {
+        &self.time
     }
 
     fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: u16) {

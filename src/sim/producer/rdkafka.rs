@@ -8,8 +8,8 @@
 //! `transaction` transactions, `reports` the queue that `poll()` serves, `end` how it all ends.
 //!
 //! Simplifications, and why they are safe:
-//! - Threads cost no time: each acts at the moment when something changed, or when its sleep of
-//!   whole milliseconds is over.
+//! - Threads spend time only on compression and callbacks. Each acts when something changed, or
+//!   when its sleep of whole milliseconds is over.
 //! - A broker of `bootstrap.servers` and the same broker from metadata share one connection, as in
 //!   the client, which recognises the address.
 //! - A message that came back and is sent again together with others makes one batch on the wire
@@ -41,6 +41,7 @@ use std::sync::Arc;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::RdkafkaProducerSettings;
+use crate::kafka::transport::ClientTransport;
 use crate::sim::config::Config;
 use crate::sim::fact::Exception;
 use crate::sim::fact::exception::Remedy;
@@ -49,6 +50,7 @@ use crate::sim::producer::api::Route;
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::compressor::Compressor;
 use crate::sim::producer::connections::Connections;
+use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::{SimSpan, SimTime};
@@ -89,6 +91,7 @@ pub struct Rdkafka {
     transactions: Option<Box<Transactions>>,
     queue: QueueCount,
     reports: Reports,
+    time: ThreadTime,
     statistics: Statistics,
     draws: Draws,
     closing: Closing,
@@ -147,11 +150,12 @@ enum Woken {
 
 impl Rdkafka {
     /// A client that was just made, in its `incarnation`th process.
-    pub fn new(
+    pub(crate) fn new(
         config: &Config,
         me: ProducerIndex,
         settings: &RdkafkaProducerSettings,
         (incarnation, now): (u16, SimTime),
+        (transport, time): (ClientTransport, ThreadTime),
     ) -> Self {
         let (brokers, topics) = (config.brokers.len(), config.topics.len());
         let rank = Rank::producer(config, me);
@@ -169,12 +173,13 @@ impl Rdkafka {
             batches: Batches::default(),
             compressor: Compressor::new(config, me, codec),
             threads: vec![BrokerThread::new(now, settings); brokers],
-            connections: Connections::new((me, rank), brokers),
+            connections: Connections::new((me, rank), brokers, transport),
             metadata: Metadata::new(now),
             producer_ids: ProducerIds::new(settings, now),
             transactions: Transactions::new(settings),
             queue: QueueCount::default(),
             reports: Reports::default(),
+            time,
             statistics: Statistics::new((brokers, topics), settings.statistics_interval_ms, now),
             draws: Draws {
                 partition: stream(Purpose::Sticky),
@@ -206,6 +211,14 @@ impl Rdkafka {
             }
             self.first_ordinals[place] = toppar.next_ordinal;
         }
+    }
+
+    /// Broker threads that have partitions to serve.
+    pub fn threads_with_partitions(&self) -> usize {
+        self.threads
+            .iter()
+            .filter(|thread| !thread.toppars.is_empty())
+            .count()
     }
 
     /// One of its threads does something by then.

@@ -1,17 +1,19 @@
 //! What every client does with its connections, whichever library it is: segments and requests on
 //! the link, and sockets that the kernel closes.
 
-use crate::sim::fact::Node;
-use crate::sim::producer::connections::{Connections, Slot};
+use crate::sim::environment::ClientIndex;
+use crate::sim::operation::{Address, AddressFault};
+use crate::sim::producer::connections::{Connections, InFlight, Slot};
 use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
-use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::network::Way;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 
 /// Bytes of a TCP segment without payload.
-pub const SEGMENT_BYTES: u32 = 40;
+const SEGMENT_BYTES: u32 = 40;
 
 impl Connections {
     /// The present connection of a slot, as messages name it.
@@ -30,21 +32,117 @@ impl Connections {
             && connection.state != ConnectionState::Disconnected
     }
 
-    /// Puts a message on the link; says when its last byte is written.
-    pub fn emit(&self, ctx: &mut Context<'_>, slot: Slot, message: Message, bytes: u32) -> SimTime {
-        let link = ctx.network.client(self.me, self.broker_of(slot));
-        let lane = match self.node_of(slot) {
-            Node::Bootstrap(_) => Lane::Bootstrap,
-            Node::Broker(_) => Lane::Regular,
-        };
-        if matches!(message, Message::Connect(_)) {
-            ctx.network.connect((link, lane), Way::Forth);
+    /// Starts a new connection in a slot, to this address of its broker.
+    pub(super) fn connect(&mut self, ctx: &mut Context<'_>, slot: Slot, address: Address) {
+        let broker = self.broker_of(slot);
+        let capacity = self.transport.buffers.send_window
+            + ctx.network.transport(broker).listener.receive_window;
+        let connection = self.get_mut(slot);
+        connection.state = ConnectionState::Connecting;
+        connection.generation += 1;
+        connection.attempted = ctx.now;
+        connection.used_ms = ctx.now.as_millis();
+        connection.writable_at = SimTime::ZERO;
+        (connection.written, connection.read, connection.capacity) = (0, 0, capacity);
+        connection.handshake = Handshake::default();
+        let channel = self.channel(slot);
+        match ctx.try_address((ClientIndex::Producer(self.me), broker), address) {
+            None => self.emit(ctx, slot, Message::Connect(channel)),
+            Some(AddressFault::Dropped) => {}
+            // A DNS query takes a round trip, too.
+            Some(AddressFault::Refused | AddressFault::Unresolvable) => {
+                let at = ctx.now
+                    + ctx
+                        .network
+                        .latency(ctx.network.client(self.me, broker))
+                        .times(2);
+                ctx.network.expect(self.me, at);
+                ctx.queue
+                    .push(at, self.rank, Event::Deliver(Message::Refused(channel)));
+            }
         }
+    }
+
+    /// Moves a connection's setup or re-authentication on. A failure closes the socket.
+    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, slot: Slot) -> Progress {
+        let (ends, transport) = (
+            (ClientIndex::Producer(self.me), self.broker_of(slot)),
+            self.transport,
+        );
+        let connection = self.get_mut(slot);
+        let progress = connection.handshake.advance(ctx, ends, transport);
+        connection.state = match progress {
+            Progress::Ready => ConnectionState::Ready,
+            Progress::Exchange(_) | Progress::Failed(_) => ConnectionState::CheckingApiVersions,
+        };
+        let outcomes = if connection.handshake.is_renewal() {
+            &mut self.logins.reauthentication
+        } else {
+            &mut self.logins.authentication
+        };
+        match progress {
+            Progress::Exchange(_) => {}
+            Progress::Ready => outcomes.successful += 1,
+            Progress::Failed(_) => {
+                outcomes.failed += 1;
+                self.close(ctx, slot);
+            }
+        }
+        progress
+    }
+
+    /// Tells the broker that the client has closed its end.
+    pub fn close(&self, ctx: &mut Context<'_>, slot: Slot) {
+        self.emit(ctx, slot, Message::Closed(self.channel(slot)));
+    }
+
+    fn emit(&self, ctx: &mut Context<'_>, slot: Slot, message: Message) {
+        let socket = ctx.network.producer_socket(self.channel(slot));
         let transit = ctx
             .network
-            .transmit((link, lane), Way::Forth, ctx.now, bytes);
+            .transmit(socket, Way::Forth, ctx.now, SEGMENT_BYTES);
         ctx.queue
             .push(transit.arrives, self.rank, Event::Deliver(message));
+    }
+
+    /// Writes a request from `start` on, and returns when its last byte leaves. `deadline` is
+    /// librdkafka's timeout for it.
+    pub fn write(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (id, bytes): (RequestId, u32),
+        start: SimTime,
+        deadline: SimTime,
+    ) -> SimTime {
+        let request = ctx.requests.get_mut(id);
+        let listener = ctx.network.transport(request.broker).listener;
+        let window = self
+            .transport
+            .buffers
+            .send_window
+            .min(listener.receive_window);
+        let stream = (ctx.network.producer_socket(request.channel), Way::Forth);
+        let transit = ctx
+            .network
+            .transmit_within(Some(window), stream, start, bytes);
+        ctx.queue.push(
+            transit.arrives,
+            self.rank,
+            Event::Deliver(Message::Request(id)),
+        );
+        let connection = self.get_mut(request.channel.slot);
+        connection.written += u64::from(bytes);
+        connection.writable_at = transit.written;
+        connection.used_ms = ctx.now.as_millis();
+        (request.bytes, request.sent, request.stream_end) = (bytes, ctx.now, connection.written);
+        connection.in_flight.push_back(InFlight {
+            request: id,
+            api: request.api,
+            stream_end: connection.written,
+            sent: ctx.now,
+            throttled_ms: 0,
+            deadline,
+        });
         transit.written
     }
 
@@ -65,8 +163,7 @@ impl Connections {
                 continue;
             }
             connection.state = ConnectionState::Disconnected;
-            let closed = Message::Closed(self.channel(slot));
-            self.emit(ctx, slot, closed, SEGMENT_BYTES);
+            self.close(ctx, slot);
         }
     }
 }

@@ -6,8 +6,10 @@
 
 use std::sync::Arc;
 
+use crate::kafka::api::Api;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{Assignor, FetchSettings, OffsetReset, TopicCreation};
+use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::network::Lane;
@@ -59,11 +61,6 @@ impl ConnectionId {
             Lane::Bootstrap
         }
     }
-
-    /// Its place among all connections to one broker.
-    pub fn place(self) -> usize {
-        self.consumer.index() * 2 + self.lane() as usize
-    }
 }
 
 /// A group's name for one member's life (`member.id`); 0 is none.
@@ -89,6 +86,8 @@ pub struct Call {
     pub ask: ConsumerRequest,
     /// What is answered.
     pub answer: ConsumerResponse,
+    /// Bytes of that on the wire.
+    pub response_bytes: u32,
 }
 
 /// What a consumer asks.
@@ -118,6 +117,25 @@ pub enum ConsumerRequest {
     ListOffsets(OffsetReset, Vec<PartitionIndex>),
     /// `Fetch`; the response is written into its parts.
     Fetch(Fetch),
+}
+
+impl ConsumerRequest {
+    pub(crate) const fn api(&self) -> Option<Api> {
+        Some(match self {
+            Self::Connect => return None,
+            Self::ApiVersions => Api::ApiVersions,
+            Self::Metadata(..) => Api::Metadata,
+            Self::FindCoordinator(_) => Api::FindCoordinator,
+            Self::Join(_) => Api::JoinGroup,
+            Self::Sync(..) => Api::SyncGroup,
+            Self::Heartbeat(_) => Api::Heartbeat,
+            Self::Leave(..) => Api::LeaveGroup,
+            Self::Commit(..) => Api::OffsetCommit,
+            Self::Committed(..) => Api::OffsetFetch,
+            Self::ListOffsets(..) => Api::ListOffsets,
+            Self::Fetch(_) => Api::Fetch,
+        })
+    }
 }
 
 /// Why a member leaves.
@@ -203,6 +221,8 @@ pub enum ConsumerResponse {
     Offsets(Vec<(PartitionIndex, Result<Option<u64>, ErrorCode>)>),
     /// It failed.
     Error(ErrorCode),
+    /// The client is not authorized, and `poll()` throws this.
+    Denied(Arc<Exception>),
 }
 
 /// The response to `JoinGroup`.
@@ -247,6 +267,7 @@ impl Calls {
             wire,
             ask,
             answer: ConsumerResponse::Nothing,
+            response_bytes: 0,
         });
         CallId { slot, uses: *uses }
     }

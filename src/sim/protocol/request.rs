@@ -6,11 +6,12 @@
 
 use std::sync::Arc;
 
+use crate::kafka::api::Api;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
-use crate::sim::protocol::transaction::Transact;
+use crate::sim::protocol::transaction::{Transact, TxnAsk};
 use crate::sim::runtime::event::Channel;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
@@ -25,7 +26,7 @@ pub struct RequestId {
 /// Which API.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApiKey {
-    /// First on every connection.
+    /// First on every connection; also stands for each TLS and SASL round trip.
     ApiVersions,
     /// Topics and brokers.
     Metadata,
@@ -48,6 +49,8 @@ pub struct Request {
     pub api: ApiKey,
     /// Bytes of the request on the wire.
     pub bytes: u32,
+    /// Bytes written to its connection up to its end.
+    pub stream_end: u64,
     /// Produce: bytes of a response to all its batches.
     pub response_bytes: u32,
     /// When the client handed it to its socket.
@@ -66,10 +69,12 @@ pub struct Request {
     pub parts: Vec<Part>,
     /// Metadata: the topics asked for.
     pub topics: Vec<TopicIndex>,
+    /// Metadata: those of them that the client may not describe.
+    pub denied_topics: Vec<TopicIndex>,
     /// Metadata: what the broker knew.
     pub image: Option<Arc<Image>>,
-    /// `InitProducerId`: the id and epoch given.
-    pub producer_id: (i64, i16),
+    /// `InitProducerId`: the id and epoch given, unless the client is not authorized.
+    pub producer_id: Option<(i64, i16)>,
     /// Produce with acks=all: batches that still wait for replicas.
     pub waiting: u16,
     /// `throttle_time_ms` of the response.
@@ -78,6 +83,29 @@ pub struct Request {
     pub transaction: Option<Box<Transact>>,
     holders: u8,
     uses: u32,
+}
+
+impl Request {
+    /// Whether the broker sends no response: a Produce with `acks=0`.
+    pub fn is_unanswered(&self) -> bool {
+        self.api == ApiKey::Produce && self.acks == 0
+    }
+
+    pub(crate) fn protocol_api(&self) -> Api {
+        match (self.api, self.transaction.as_ref().map(|it| &it.ask)) {
+            (ApiKey::ApiVersions, _) => Api::ApiVersions,
+            (ApiKey::Metadata, _) => Api::Metadata,
+            (ApiKey::InitProducerId, _) | (_, Some(TxnAsk::InitProducerId { .. })) => {
+                Api::InitProducerId
+            }
+            (_, None | Some(TxnAsk::Produce(..))) => Api::Produce,
+            (_, Some(TxnAsk::FindCoordinator(_))) => Api::FindCoordinator,
+            (_, Some(TxnAsk::AddPartitions(..))) => Api::AddPartitionsToTxn,
+            (_, Some(TxnAsk::AddOffsets(..))) => Api::AddOffsetsToTxn,
+            (_, Some(TxnAsk::CommitOffsets { .. })) => Api::TxnOffsetCommit,
+            (_, Some(TxnAsk::EndTxn { .. })) => Api::EndTxn,
+        }
+    }
 }
 
 /// One batch of a produce request and its response.
@@ -134,6 +162,7 @@ impl Requests {
         let request = &mut self.slots[slot];
         request.parts.clear();
         request.topics.clear();
+        request.denied_topics.clear();
         (request.image, request.transaction) = (None, None);
         (request.channel, request.broker, request.api) = (channel, broker, api);
         (request.sent, request.waiting, request.holders) = (now, 0, 2);
@@ -214,7 +243,9 @@ impl Requests {
             parts: Vec::new(),
             topics: Vec::new(),
             image: None,
-            producer_id: (-1, -1),
+            producer_id: None,
+            stream_end: 0,
+            denied_topics: Vec::new(),
             waiting: 0,
             throttle_ms: 0,
             transaction: None,

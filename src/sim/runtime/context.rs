@@ -4,14 +4,17 @@
 //! happened.
 
 use crate::sim::config::Config;
+use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Fact, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 use crate::sim::protocol::consumer::Calls;
 use crate::sim::protocol::request::Requests;
+use crate::sim::runtime::access::Access;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
 use crate::sim::runtime::output::Outbox;
 use crate::sim::runtime::queue::{EventQueue, Rank};
+use crate::sim::symptom::{Symptom, SymptomKind};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 use crate::sim::tracking::key_places::KeyPlaces;
@@ -27,6 +30,8 @@ pub struct Context<'a> {
     pub config: &'a Config,
     /// All links.
     pub network: &'a mut Network,
+    /// Addresses, credentials and ACLs.
+    pub access: &'a mut Access,
     /// Requests in flight.
     pub requests: &'a mut Requests,
     /// Requests of consumers in flight.
@@ -56,6 +61,46 @@ impl Context<'_> {
     /// Somebody who looks closely sees something now: no part of the run, so not in its digest.
     pub fn note(&mut self, rank: Rank, fact: Fact) {
         self.outbox.note(self.now, rank, fact);
+    }
+
+    /// Something failed between a client and a broker.
+    pub(crate) fn symptom(
+        &mut self,
+        kind: SymptomKind,
+        (client, broker): (ClientIndex, BrokerIndex),
+        detail: String,
+    ) {
+        let rank = match client {
+            ClientIndex::Producer(producer) => Rank::producer(self.config, producer),
+            ClientIndex::Consumer(consumer) => Rank::consumer(self.config, consumer),
+        };
+        let client = Some(client);
+        self.outbox.symptom(
+            self.now,
+            rank,
+            Symptom {
+                kind,
+                client,
+                broker,
+                detail,
+            },
+        );
+    }
+
+    /// Something failed at a broker.
+    pub(crate) fn broker_symptom(
+        &mut self,
+        kind: SymptomKind,
+        broker: BrokerIndex,
+        detail: String,
+    ) {
+        let symptom = Symptom {
+            kind,
+            client: None,
+            broker,
+            detail,
+        };
+        self.outbox.symptom(self.now, Rank::broker(broker), symptom);
     }
 
     /// A step of records that somebody may follow.

@@ -4,7 +4,7 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, Top
 use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::consumer::{CallId, ConnectionId};
 use crate::sim::protocol::request::RequestId;
-use crate::sim::runtime::network::Lane;
+use crate::sim::runtime::network::{Lane, LinkIndex};
 
 /// Something that will happen at its moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,6 +14,21 @@ pub enum Event {
     Run { producer: ProducerIndex, turn: u32 },
     /// A message reaches the other end of its link.
     Deliver(Message),
+    /// A message has passed its receiver's network interface.
+    Received(Message),
+    /// A stalled connection of this link moves again.
+    StallOver(LinkIndex),
+    /// Brokers look for connections that have been idle for too long.
+    IdleCheck,
+    /// Brokers with a limited heap collect garbage.
+    HeapCheck,
+    /// A broker whose log directory failed halts.
+    LogDirectoryFailed {
+        broker: BrokerIndex,
+        incarnation: u32,
+    },
+    /// The `--for` of an operation is over; the number indexes the list of actions.
+    Revert(u32),
     /// A broker's request handler and disk are done with a request.
     RequestHandled {
         broker: BrokerIndex,
@@ -205,6 +220,12 @@ pub struct Channel {
 }
 
 impl Channel {
+    /// Its broker, in a cluster of so many.
+    pub fn broker(self, brokers: usize) -> BrokerIndex {
+        let slot = usize::from(self.slot);
+        BrokerIndex(slot.checked_sub(brokers).unwrap_or(slot) as u16)
+    }
+
     /// Where it runs on the link to its broker, in a cluster of so many.
     pub fn lane(self, brokers: usize) -> Lane {
         if (self.slot as usize) < brokers {

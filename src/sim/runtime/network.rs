@@ -1,29 +1,29 @@
-//! Links between machines: latency, jitter, bandwidth, loss, cut and refusal. It knows no Kafka.
+//! Hosts, the links between them, and the TCP connections on each link.
 //!
-//! Each direction of a link belongs to its sender, which is what lets a producer run ahead of the
-//! others: nobody else touches the queue in front of its own wire. Simplifications, and why they
-//! are safe:
-//! - TCP's windows are not modelled: a message leaves at the link's rate and is there one latency
-//!   later. Kafka's batches are small against the bandwidth-delay product of a data centre.
-//! - Loss does not lose: the message, and with it everything behind it in that direction, is late
-//!   by the retransmission timeout (200 ms, doubling), as TCP shows it to an application.
-//! - On a cut link a message waits and is there after the cut, at TCP's next retransmission. What
-//!   was on the wire when the link was healed comes behind all that waited.
+//! Each direction of a link belongs to its sender, and so does a host's outgoing bandwidth. That
+//! lets a producer run ahead of the others. Everything that several senders share is decided on
+//! arrival, in event order.
+//!
+//! Loss delays a message, and those behind it on its connection, by the retransmission timeout.
+//! On a cut link each connection waits, and resumes at its own next retransmission.
 
+mod link;
+mod stream;
+mod transmit;
+
+pub use link::Arrival;
+
+use crate::kafka::transport::BrokerTransport;
 use crate::sim::command::LinkFault;
-use crate::sim::config::{Config, LATENCY_MIN, LinkConfig, Peer};
+use crate::sim::config::{Config, LATENCY_MIN, Peer};
+use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
-use crate::sim::runtime::event::Message;
-use crate::sim::runtime::rng::{Purpose, Stream};
-use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
-
-/// TCP's first retransmission timeout on a data-centre network (Linux `TCP_RTO_MIN`).
-const RETRANSMISSION: SimSpan = SimSpan::from_millis(200);
-/// TCP's longest time between two retransmissions (Linux `TCP_RTO_MAX`).
-const RETRANSMISSION_MAX: SimSpan = SimSpan::from_seconds(120);
-/// A message that is lost so often in a row is let through.
-const LOSSES_MAX: u32 = 8;
+use crate::sim::protocol::consumer::ConnectionId;
+use crate::sim::runtime::event::{Channel, Fetcher, Message};
+use crate::sim::time::{SimSpan, SimTime};
+use link::{Link, Passing, Stall};
+use transmit::{Direction, Host};
 
 /// One link, by its place in [`Network`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,13 +38,24 @@ pub enum Way {
     Back = 1,
 }
 
+impl Way {
+    /// The way from one broker to another.
+    pub fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
+        if from < to { Self::Forth } else { Self::Back }
+    }
+}
+
 /// All links.
 #[derive(Clone, Debug)]
 pub struct Network {
     links: Vec<Link>,
     directions: Vec<Direction>,
+    /// The controller, brokers, consumers, then producers.
+    hosts: Vec<Host>,
+    transports: Vec<BrokerTransport>,
     brokers: usize,
     producers: usize,
+    consumers: usize,
     /// The first link of a consumer: they come last, so that the streams of all others keep their
     /// numbers.
     first_consumer: usize,
@@ -56,126 +67,70 @@ pub struct Network {
     inbound: Vec<Vec<SimTime>>,
 }
 
-#[derive(Clone, Debug)]
-#[repr(C, align(64))]
-struct Link {
-    now: LinkConfig,
-    passing: Passing,
-    /// When the last of what waited for a cut to end arrives.
-    released_until: SimTime,
-    ends: (Peer, Peer),
-    configured: LinkConfig,
-    /// When it last stopped passing everything.
-    stopped: SimTime,
-    held: Vec<Held>,
-    /// What waited for a cut to end and is on its way again.
-    released: Vec<Message>,
-    /// When the last of what was on the wire when the link was healed would arrive.
-    on_wire_until: SimTime,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Passing {
-    Open,
-    Cut,
-    Refusing,
-}
-
-/// What becomes of a message that is due to arrive.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Arrival {
-    /// It is let through.
-    Passes,
-    /// It is kept until the link is healed, or it is gone: the link is down.
-    Stays,
-    /// Earlier bytes of its stream are still on their way: it is there then.
-    Later(SimTime),
-}
-
-/// A message that waits for a cut to end.
-#[derive(Clone, Copy, Debug)]
-struct Held {
-    arrived: SimTime,
-    message: Message,
-}
-
-#[derive(Clone, Debug)]
-#[repr(align(64))]
-struct Direction {
-    wire_free: SimTime,
-    /// By lane: TCP hands over in order within a connection.
-    last_arrival: [SimTime; LANES],
-    draws: Stream,
-}
-
-/// Connections that two machines have with each other at most: a client has one as to a bootstrap
-/// address and one as to a broker.
-const LANES: usize = 2;
-
-/// One connection's place on a link.
+/// A place for one connection at a time on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lane {
-    /// A client's to a broker from metadata; a replica fetcher's; a consumer's for records.
+    /// A producer's to a broker from metadata; a consumer's for records; the replica fetcher of the
+    /// broker with the lower index.
     Regular = 0,
-    /// A producer's to a bootstrap address; a consumer's to its group's coordinator.
+    /// A producer's to a bootstrap address; a consumer's to its coordinator; the other fetcher.
     Bootstrap = 1,
+    /// Transactional requests between brokers.
+    Peer = 2,
 }
 
-/// When a message leaves and arrives.
+/// One TCP connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Transit {
-    /// The last byte is on the wire.
-    pub written: SimTime,
-    /// The last byte is at the other end.
-    pub arrives: SimTime,
+pub struct Socket {
+    pub link: LinkIndex,
+    pub lane: Lane,
+    /// Grows with every connection on the lane.
+    pub generation: u32,
 }
 
 impl Network {
     /// The links of a configured world.
-    pub fn new(config: &Config) -> Self {
+    pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
         let (brokers, producers) = (config.brokers.len(), config.first_producers().len());
+        let all_brokers = || (0..brokers as u16).map(BrokerIndex);
+        let bandwidths = std::iter::once(None)
+            .chain(all_brokers().map(|it| environment.broker(it).bandwidth))
+            .chain(ClientIndex::all(config).map(|it| environment.client(it).bandwidth));
+        let transports = config
+            .brokers
+            .iter()
+            .map(|it| BrokerTransport::of(&it.given));
         let mut network = Self {
             links: Vec::new(),
             directions: Vec::new(),
+            hosts: bandwidths.map(Host::new).collect(),
+            transports: transports.collect(),
             brokers,
             producers,
+            consumers: config.consumers.len(),
             first_consumer: 0,
             first_clone: 0,
             absent: Vec::new(),
             inbound: vec![Vec::new(); producers],
         };
-        for producer in 0..producers {
-            for broker in 0..brokers {
-                let ends = (
-                    Peer::Producer(ProducerIndex(producer as u16)),
-                    Peer::Broker(BrokerIndex(broker as u16)),
-                );
-                network.add(config, ends);
-            }
+        for producer in (0..producers as u16).map(ProducerIndex) {
+            network.add_client(config, ClientIndex::Producer(producer));
         }
-        for a in 0..brokers {
-            for b in 0..brokers {
-                let ends = (
-                    Peer::Broker(BrokerIndex(a as u16)),
-                    Peer::Broker(BrokerIndex(b as u16)),
-                );
-                network.add(config, ends);
-            }
+        for broker in all_brokers() {
+            network.add_links(config, (Peer::Broker(broker), 1 + broker.index()));
         }
-        for broker in 0..brokers {
-            network.add(
-                config,
-                (Peer::Controller, Peer::Broker(BrokerIndex(broker as u16))),
-            );
-        }
+        network.add_links(config, (Peer::Controller, 0));
         network.first_consumer = network.links.len();
-        for consumer in &config.consumers {
-            for broker in 0..brokers {
-                let member = Peer::Member(consumer.group, consumer.number);
-                network.add(config, (member, Peer::Broker(BrokerIndex(broker as u16))));
-            }
+        for consumer in (0..config.consumers.len() as u16).map(ConsumerIndex) {
+            network.add_client(config, ClientIndex::Consumer(consumer));
         }
         network.first_clone = network.links.len();
+        for link in network.links.iter_mut().filter(|link| link.has_client()) {
+            let mut rules = environment.idle_timeouts.iter().rev();
+            let rule = rules.find(|(a, b, _)| joins(*a, *b, link.ends));
+            link.idle_timeout = rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO);
+            link.configured_idle_timeout = link.idle_timeout;
+        }
         for _ in 0..config.added.producers {
             network.add_clone(config);
         }
@@ -184,53 +139,104 @@ impl Network {
 
     /// Keeps places for the links of one more clone.
     pub fn add_clone(&mut self, config: &Config) {
-        let clone = Peer::Producer(ProducerIndex(self.inbound.len() as u16));
+        let clone = ProducerIndex(self.inbound.len() as u16);
         self.inbound.push(Vec::new());
-        self.absent.push(clone);
-        for broker in (0..self.brokers as u16).map(BrokerIndex) {
-            self.add(config, (clone, Peer::Broker(broker)));
-        }
+        self.absent.push(Peer::Producer(clone));
+        let host = self.host_of(ClientIndex::Producer(clone));
+        self.hosts
+            .resize(self.hosts.len().max(host + 1), Host::new(None));
+        self.add_client(config, ClientIndex::Producer(clone));
     }
 
     /// A clone's machine stands beside the original's: its links begin as those are now.
     pub fn copy_links(&mut self, original: ProducerIndex, clone: ProducerIndex) {
         self.absent.retain(|&peer| peer != Peer::Producer(clone));
+        let [from, to] = [original, clone].map(|it| self.host_of(ClientIndex::Producer(it)));
+        self.hosts[to] = Host::new(self.hosts[from].bandwidth);
         for broker in (0..self.brokers as u16).map(BrokerIndex) {
             let [from, to] = [original, clone].map(|it| self.client(it, broker).0 as usize);
             let from = &self.links[from];
             let state = (from.configured, from.now, from.passing, from.stopped);
+            let middlebox = (from.idle_timeout, from.configured_idle_timeout);
             let to = &mut self.links[to];
             (to.configured, to.now, to.passing, to.stopped) = state;
+            (to.idle_timeout, to.configured_idle_timeout) = middlebox;
         }
     }
 
-    fn add(&mut self, config: &Config, ends: (Peer, Peer)) {
-        let mut link = config.link;
-        for over in &config.links {
-            if joins(over.a, over.b, ends) {
-                link = over.link;
+    fn host_of(&self, client: ClientIndex) -> usize {
+        1 + self.brokers
+            + match client {
+                ClientIndex::Consumer(consumer) => consumer.index(),
+                ClientIndex::Producer(producer) => self.consumers + producer.index(),
             }
+    }
+
+    fn add_client(&mut self, config: &Config, client: ClientIndex) {
+        self.add_links(config, (client.peer(config), self.host_of(client)));
+    }
+
+    /// Links one host to every broker.
+    fn add_links(&mut self, config: &Config, (peer, host): (Peer, usize)) {
+        for broker in (0..self.brokers as u16).map(BrokerIndex) {
+            let ends = (peer, Peer::Broker(broker));
+            let over = config.links.iter().rev().find(|it| joins(it.a, it.b, ends));
+            let mut link = over.map_or(config.link, |over| over.link);
+            link.latency = link.latency.max(LATENCY_MIN);
+            self.directions
+                .extend(Direction::both(config.seed, self.links.len() as u32));
+            self.links.push(Link::new(
+                ends,
+                [host as u32, 1 + u32::from(broker.0)],
+                link,
+            ));
         }
-        link.latency = link.latency.max(LATENCY_MIN);
-        let index = self.links.len() as u32;
-        for purpose in [Purpose::LinkForth, Purpose::LinkBack] {
-            self.directions.push(Direction {
-                wire_free: SimTime::ZERO,
-                last_arrival: [SimTime::ZERO; LANES],
-                draws: Stream::new(config.seed, purpose, index, 0),
-            });
+    }
+
+    /// A broker's socket buffers and session lifetime.
+    pub(crate) fn transport(&self, broker: BrokerIndex) -> BrokerTransport {
+        self.transports[broker.index()]
+    }
+
+    pub fn producer_socket(&self, channel: Channel) -> Socket {
+        Socket {
+            link: self.client(channel.producer, channel.broker(self.brokers)),
+            lane: channel.lane(self.brokers),
+            generation: channel.generation,
         }
-        self.links.push(Link {
-            ends,
-            configured: link,
-            now: link,
-            passing: Passing::Open,
-            stopped: SimTime::ZERO,
-            held: Vec::new(),
-            released: Vec::new(),
-            released_until: SimTime::ZERO,
-            on_wire_until: SimTime::ZERO,
-        });
+    }
+
+    pub fn consumer_socket(&self, wire: ConnectionId) -> Socket {
+        Socket {
+            link: self.consumer(wire.consumer, wire.broker()),
+            lane: wire.lane(),
+            generation: wire.generation,
+        }
+    }
+
+    pub fn fetcher_socket(&self, fetcher: Fetcher) -> Socket {
+        let Fetcher {
+            follower,
+            leader,
+            turn,
+        } = fetcher;
+        Socket {
+            link: self.replica(follower, leader),
+            lane: if follower < leader {
+                Lane::Regular
+            } else {
+                Lane::Bootstrap
+            },
+            generation: turn,
+        }
+    }
+
+    pub fn peer_socket(&self, a: BrokerIndex, b: BrokerIndex) -> Socket {
+        Socket {
+            link: self.replica(a, b),
+            lane: Lane::Peer,
+            generation: 0,
+        }
     }
 
     /// The link between a producer and a broker.
@@ -299,61 +305,31 @@ impl Network {
         self.links[link.0 as usize].now.latency
     }
 
-    /// A new connection on a lane: this end does not wait for what an earlier one has in flight.
-    pub fn connect(&mut self, (link, lane): (LinkIndex, Lane), way: Way) {
-        let direction = &mut self.directions[link.0 as usize * 2 + way as usize];
-        direction.last_arrival[lane as usize] = SimTime::ZERO;
-    }
-
-    /// Sends `bytes` at `now`.
-    pub fn transmit(
-        &mut self,
-        (link, lane): (LinkIndex, Lane),
-        way: Way,
-        now: SimTime,
-        bytes: u32,
-    ) -> Transit {
-        let config = self.links[link.0 as usize].now;
-        let direction = &mut self.directions[link.0 as usize * 2 + way as usize];
-        let mut written = now;
-        if let Some(bandwidth) = config.bandwidth {
-            let span = u64::from(bytes) * NANOS_PER_SECOND / bandwidth.max(1);
-            written = now.max(direction.wire_free) + SimSpan::from_nanos(span);
-            direction.wire_free = written;
-        }
-        let mut arrives = written + config.latency;
-        if config.jitter > SimSpan::ZERO {
-            arrives += SimSpan::from_nanos(direction.draws.below(config.jitter.as_nanos() + 1));
-        }
-        if config.loss_ppm > 0 {
-            arrives += direction.late_by(config.loss_ppm);
-        }
-        let last_arrival = &mut direction.last_arrival[lane as usize];
-        arrives = arrives.max(*last_arrival);
-        *last_arrival = arrives;
-        Transit { written, arrives }
-    }
-
     /// What becomes of a message that is due to arrive now.
-    pub fn arrive(&mut self, link: LinkIndex, now: SimTime, message: Message) -> Arrival {
-        let link = &mut self.links[link.0 as usize];
-        match link.passing {
-            Passing::Open => link.let_in(now, message),
-            Passing::Cut => {
-                link.held.push(Held {
-                    arrived: now,
-                    message,
-                });
-                Arrival::Stays
-            }
-            // Only the news that nobody is there passes.
-            Passing::Refusing => match message {
-                Message::Refused(_)
-                | Message::Reset(_)
-                | Message::Refusal(_)
-                | Message::ConsumerReset(_) => Arrival::Passes,
-                _ => Arrival::Stays,
-            },
+    pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {
+        self.links[stream.0.link.0 as usize].arrive(stream, now, message)
+    }
+
+    /// Holds a message, and everything behind it on its connection, from `now` to `until`.
+    pub fn stall(
+        &mut self,
+        stream: (Socket, Way),
+        (now, until): (SimTime, SimTime),
+        message: Message,
+    ) {
+        self.links[stream.0.link.0 as usize].stall(stream, (now, Some(until)), message);
+    }
+
+    /// Removes a stall of this link that is over.
+    pub fn take_stall(&mut self, link: LinkIndex, now: SimTime) -> Option<Stall> {
+        self.links[link.0 as usize].take_stall(now)
+    }
+
+    /// The producer that this direction of a link leads to, if any.
+    pub fn receiving_producer(&self, link: LinkIndex, way: Way) -> Option<ProducerIndex> {
+        match (self.ends(link).0, way) {
+            (Peer::Producer(producer), Way::Back) => Some(producer),
+            _ => None,
         }
     }
 
@@ -403,133 +379,75 @@ impl Network {
         self.links[link.0 as usize].ends
     }
 
-    /// Changes a link; messages that waited in a cut come out with their arrival when it ends.
+    /// Changes a link. If that ends a cut, returns when each stalled connection moves again.
     pub fn change(
         &mut self,
         index: LinkIndex,
-        fault: LinkFault,
+        change: LinkChange,
         now: SimTime,
-    ) -> Vec<(SimTime, Message)> {
+    ) -> Vec<(Way, SimTime)> {
+        use LinkChange::{Apply, Revert};
         let link = &mut self.links[index.0 as usize];
         if link.passing == Passing::Open {
             link.stopped = now;
         }
-        match fault {
-            LinkFault::Cut => {
-                link.passing = Passing::Cut;
-                link.released.clear();
+        match change {
+            Apply(LinkFault::Cut) => link.passing = Passing::Cut,
+            Apply(LinkFault::Refuse) => link.passing = Passing::Refusing,
+            Apply(LinkFault::Heal) => (link.passing, link.now) = (Passing::Open, link.configured),
+            Apply(LinkFault::Delay(extra)) => link.now.latency = link.configured.latency + extra,
+            Apply(LinkFault::Limit(bandwidth)) => link.now.bandwidth = bandwidth,
+            Apply(LinkFault::Loss(ppm)) => link.now.loss_ppm = ppm,
+            Revert(LinkFault::Cut) if link.passing == Passing::Cut => link.passing = Passing::Open,
+            Revert(LinkFault::Refuse) if link.passing == Passing::Refusing => {
+                link.passing = Passing::Open
             }
-            LinkFault::Refuse => {
-                link.passing = Passing::Refusing;
-                link.released.clear();
-                // What waited meets the refusal: whoever wished to connect hears of it.
-                let held = std::mem::take(&mut link.held);
-                return held.into_iter().map(|held| (now, held.message)).collect();
-            }
-            LinkFault::Heal => {
-                link.passing = Passing::Open;
-                link.now = link.configured;
-                return self.release(index, now);
-            }
-            LinkFault::Delay(extra) => link.now.latency = link.configured.latency + extra,
-            LinkFault::Limit(bandwidth) => link.now.bandwidth = bandwidth,
-            LinkFault::Loss(ppm) => link.now.loss_ppm = ppm,
-            // It befalls connections, not the link.
-            LinkFault::Reset => {}
+            Revert(LinkFault::Delay(_)) => link.now.latency = link.configured.latency,
+            Revert(LinkFault::Limit(_)) => link.now.bandwidth = link.configured.bandwidth,
+            Revert(LinkFault::Loss(_)) => link.now.loss_ppm = link.configured.loss_ppm,
+            // A reset concerns connections, not the link.
+            Apply(LinkFault::Reset) | Revert(_) => {}
         }
-        Vec::new()
+        if link.passing == Passing::Cut {
+            Vec::new()
+        } else {
+            link.end_cut(now)
+        }
+    }
+
+    /// Sets the middlebox of the client links between two ends, given each one's configured idle
+    /// timeout. Says whether there is such a link.
+    pub fn set_idle_timeout(
+        &mut self,
+        (a, b): (Peer, Peer),
+        timeout: impl Fn(Option<SimSpan>) -> Option<SimSpan>,
+    ) -> bool {
+        let mut is_found = false;
+        for index in self.between(a, b) {
+            let link = &mut self.links[index.0 as usize];
+            if link.has_client() {
+                link.idle_timeout = timeout(link.configured_idle_timeout);
+                is_found = true;
+            }
+        }
+        is_found
     }
 }
 
-impl Network {
-    /// What a healed link held back, in order, and nothing that is sent later overtakes it.
-    fn release(&mut self, index: LinkIndex, now: SimTime) -> Vec<(SimTime, Message)> {
-        let link = &mut self.links[index.0 as usize];
-        let held = std::mem::take(&mut link.held);
-        let mut last = now;
-        let released: Vec<(SimTime, Message)> = held
-            .into_iter()
-            .map(|held| {
-                last = last.max(resent(held.arrived, now) + link.now.latency);
-                (last, held.message)
-            })
-            .collect();
-        link.released = released.iter().map(|(_, message)| *message).collect();
-        link.released_until = last;
-        link.on_wire_until = now;
-        for way in [Way::Forth, Way::Back] {
-            let direction = &mut self.directions[index.0 as usize * 2 + way as usize];
-            for arrival in &mut direction.last_arrival {
-                link.on_wire_until = link.on_wire_until.max(*arrival);
-                *arrival = last.max(*arrival);
-            }
-        }
-        released
-    }
-}
-
-impl Link {
-    /// What was on the wire when the link was healed must not overtake what waited before. What is
-    /// sent later comes behind it anyway, or is of a new connection and waits for nobody.
-    fn let_in(&mut self, now: SimTime, message: Message) -> Arrival {
-        if self.released_until <= now {
-            return Arrival::Passes;
-        }
-        if let Some(place) = self.released.iter().position(|&other| other == message) {
-            self.released.remove(place);
-            return Arrival::Passes;
-        }
-        if now <= self.on_wire_until {
-            return Arrival::Later(self.released_until);
-        }
-        Arrival::Passes
-    }
-}
-
-impl Direction {
-    fn late_by(&mut self, loss_ppm: u32) -> SimSpan {
-        let (mut late, mut timeout) = (SimSpan::ZERO, RETRANSMISSION);
-        for _ in 0..LOSSES_MAX {
-            if self.draws.below(1_000_000) >= u64::from(loss_ppm) {
-                break;
-            }
-            late += timeout;
-            timeout = timeout.times(2);
-        }
-        late
-    }
-}
-
-/// TCP's first retransmission at or after `healed` of a message that was due at `due`.
-fn resent(due: SimTime, healed: SimTime) -> SimTime {
-    let (mut at, mut timeout) = (due, RETRANSMISSION);
-    while at < healed {
-        at += timeout;
-        timeout = timeout.times(2).min(RETRANSMISSION_MAX);
-    }
-    at
+/// A fault begins or ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LinkChange {
+    Apply(LinkFault),
+    Revert(LinkFault),
 }
 
 fn joins(a: Peer, b: Peer, ends: (Peer, Peer)) -> bool {
-    let is = |peer: Peer, end: Peer| {
-        let is_of_group = matches!(
-            (peer, end),
-            (Peer::Group(group), Peer::Member(of, _)) if group == of
-        );
-        peer == Peer::Any || peer == end || is_of_group
-    };
-    (is(a, ends.0) && is(b, ends.1)) || (is(a, ends.1) && is(b, ends.0))
+    (a.includes(ends.0) && b.includes(ends.1)) || (a.includes(ends.1) && b.includes(ends.0))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_resent_message_comes_at_the_next_doubling_of_the_timeout() {
-        let at = |healed_ms| resent(SimTime::ZERO, SimTime::from_millis(healed_ms)).as_millis();
-        assert_eq!([at(0), at(1), at(201), at(601)], [0, 200, 600, 1400]);
-    }
 
     #[test]
     fn a_star_joins_every_pair_in_either_direction() {

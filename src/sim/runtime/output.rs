@@ -9,6 +9,7 @@ use std::hash::{Hash, Hasher};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::{Fact, Flow, Stamped};
 use crate::sim::runtime::queue::Rank;
+use crate::sim::symptom::{Symptom, Symptoms};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 
@@ -41,6 +42,7 @@ pub struct Outbox {
     pending: Output,
     occurrences: Vec<(SimTime, Rank, Occurrence)>,
     drained_occurrences: Vec<(SimTime, Occurrence)>,
+    pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
     /// Entities from this rank on are in the digest only once they have said something.
     first_added: usize,
@@ -59,6 +61,7 @@ impl Outbox {
             pending: Output::default(),
             occurrences: Vec::new(),
             drained_occurrences: Vec::new(),
+            symptoms: Symptoms::default(),
             entities: vec![Entity::default(); ranks],
             first_added: ranks,
         }
@@ -100,6 +103,13 @@ impl Outbox {
         self.occurrences.push((at, rank, occurrence));
     }
 
+    /// Records a symptom, and reports it unless it repeats a recent one.
+    pub fn symptom(&mut self, at: SimTime, rank: Rank, symptom: Symptom) {
+        if self.symptoms.record(at, &symptom) {
+            self.occurrence(at, rank, Occurrence::Symptom(symptom));
+        }
+    }
+
     /// The occurrences that the last [`Outbox::drain`] released.
     pub fn drained_occurrences(&self) -> &[(SimTime, Occurrence)] {
         &self.drained_occurrences
@@ -139,7 +149,12 @@ impl Outbox {
             .facts
             .partition_point(|stamped| stamped.at <= now);
         out.facts.extend(self.pending.facts.drain(..ready));
-        self.occurrences.sort_by_key(|(at, rank, _)| (*at, rank.0));
+        // A client and its broker both report symptoms under the client's rank.
+        self.occurrences
+            .sort_by_key(|(at, rank, occurrence)| match occurrence {
+                Occurrence::Symptom(symptom) => (*at, rank.0, Some(symptom.kind)),
+                _ => (*at, rank.0, None),
+            });
         let ready = self.occurrences.partition_point(|(at, ..)| *at <= now);
         self.drained_occurrences = self
             .occurrences

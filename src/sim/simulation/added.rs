@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::sim::command::Command;
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
@@ -33,6 +34,10 @@ impl Simulation {
         clone: ProducerIndex,
     ) {
         self.network.copy_links(original, clone);
+        self.access.copy_identity(
+            ClientIndex::Producer(original),
+            ClientIndex::Producer(clone),
+        );
         self.begin_replays(at, clone);
         let (mut ctx, cluster, producers) = self.split(at);
         let mut twin = producers[original.index()].twin(ctx.config, ctx.network, clone);

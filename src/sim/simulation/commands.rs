@@ -6,6 +6,7 @@ use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::LinkChange;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
@@ -17,11 +18,13 @@ impl Simulation {
     pub(super) fn run_action(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
         match Action::clone(&self.actions[number as usize]) {
-            Action::Command(command) => self.apply_command(at, command),
+            Action::Command(command) => drop(self.apply_command(at, command)),
+            Action::Operation(operation) => self.apply_operation(at, operation),
         }
     }
 
-    fn apply_command(&mut self, at: SimTime, command: Command) {
+    /// Returns the command as it was applied, unless it was refused.
+    pub(super) fn apply_command(&mut self, at: SimTime, command: Command) -> Option<Arc<Command>> {
         let command = self.resolve_coordinator(Arc::new(command));
         let outcome = self.execute(at, &command);
         let outcome = outcome.and_then(|()| self.show(at, &command));
@@ -34,6 +37,7 @@ impl Simulation {
                 );
             }
         }
+        let applied = outcome.is_ok().then(|| Arc::clone(&command));
         let (mut ctx, ..) = self.split(at);
         let fact = match outcome {
             Ok(None) => Fact::CommandApplied(command),
@@ -41,6 +45,7 @@ impl Simulation {
             Err(reason) => Fact::CommandRefused { command, reason },
         };
         ctx.fact(Rank::CONTROLLER, fact);
+        applied
     }
 
     /// Fills in the broker that currently coordinates a transactional id.
@@ -96,7 +101,9 @@ impl Simulation {
         let (mut ctx, cluster, producers) = self.split(at);
         let ctx = &mut ctx;
         match command {
-            Command::Link(a, b, fault) => self.change_links(at, (*a, *b), *fault)?,
+            Command::Link(a, b, fault) => {
+                self.change_links(at, (*a, *b), LinkChange::Apply(*fault))?
+            }
             Command::Broker(broker, fault) => cluster.on_fault(ctx, *broker, *fault)?,
             Command::KillCoordinator(kill) => {
                 let found = kill

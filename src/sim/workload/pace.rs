@@ -18,6 +18,8 @@ pub struct Pace {
     threads: u64,
     /// Rate factor of a throttle, in parts per million.
     pub factor_ppm: u32,
+    /// The time that each record takes its thread at least.
+    pub interval_min: SimSpan,
 }
 
 /// An interval that holds up to a moment.
@@ -36,6 +38,7 @@ impl Pace {
             rate: rate.clone(),
             threads: u64::from(threads.max(1)),
             factor_ppm: 1_000_000,
+            interval_min: SimSpan::ZERO,
         }
     }
 
@@ -70,6 +73,7 @@ impl Pace {
             let numerator = u128::from(self.threads) * u128::from(NANOS_PER_SECOND * MICRO);
             (numerator << 32) / u128::from(rate)
         };
+        let interval = interval.max(u128::from(self.interval_min.as_nanos()) << 32);
         Step { interval, until }
     }
 }

@@ -1,7 +1,6 @@
 //! Expectations about how often an event occurs and when it first does.
 
 use super::{Decision, Outcome};
-use crate::insight::events::log::producer_of;
 use crate::insight::events::row::Event;
 use crate::insight::expect::expectation::{EventCheck, EventKind};
 use crate::insight::expect::spec::Options;
@@ -78,10 +77,12 @@ pub(crate) fn matches(
         Event::Occurrence(_) => None,
     };
     let exception = || exception_of(fact?, config);
-    let producer = || producer_of(fact?);
+    let producer = || event.producer();
     let is_kind = match &check.event {
         EventKind::Fact(name) => event.kind() == name,
-        EventKind::Exception(class) => exception().is_some_and(|it| it.class.is_a(*class)),
+        EventKind::Exception(class) => exception().is_some_and(|it| {
+            it.class.is_a(*class) && options.subclass.is_none_or(|name| name == it.name())
+        }),
     };
     is_kind
         && check

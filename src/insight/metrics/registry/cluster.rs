@@ -31,7 +31,39 @@ table! {
             "Total quota throttle time imposed on producers."
             => value(|_, it| Some(millis(it.throttled)));
     }
-    added {}
+    added {
+        "ProducerIdCount" Count
+            "Producer ids that the broker remembers, summed over its replicas."
+            => jmx("kafka_server_replicamanager_produceridcount", |run, it| {
+                Some(run.simulation.producer_id_count(it.index) as f64)
+            });
+        "RequestQueueSize" Count
+            "Requests that wait for a request handler."
+            => jmx("kafka_network_requestchannel_requestqueuesize", |run, it| {
+                Some(run.simulation.handlers(it.index).queue_size as f64)
+            });
+        "RequestHandlerAvgIdlePercent" Ratio
+            "Share of the last second in which request handlers were idle, from 0 to 1."
+            => rate(|run, it| Some(run.simulation.handlers(it.index).idle_seconds));
+        "kdrill-request-queue-ms" Milliseconds
+            "Time that the newest queued request still waits for a request handler."
+            => value(|run, it| Some(millis(run.simulation.handlers(it.index).queue_time)));
+        "kdrill-disk-used-bytes" Bytes
+            "Bytes in the log directory, including `disk-used`."
+            => value(|run, it| Some(run.simulation.disk_used(it.index) as f64));
+        "kdrill-disk-used-ratio" Ratio
+            "Share of `disk-size` in use."
+            => value(|run, it| {
+                let size = run.simulation.disk_size(it.index)?;
+                Some(run.simulation.disk_used(it.index) as f64 / size as f64)
+            });
+        "kdrill-heap-used-ratio" Ratio
+            "Live data as a share of `heap-size`."
+            => value(|run, it| run.simulation.heap_share(it.index));
+        "kdrill-network-utilization" Ratio
+            "Recent share of `host-bandwidth` in use, in the busier direction."
+            => value(|run, it| Some(run.simulation.broker_utilization(it.index).min(1.0)));
+    }
 }
 
 table! {

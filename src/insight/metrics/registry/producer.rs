@@ -1,6 +1,7 @@
 //! Producer metrics that kdrill measures itself.
 
 use super::{Derivation, derived, millis, rate, served, value};
+use crate::sim::environment::ClientIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 
 table! {
@@ -87,6 +88,38 @@ table! {
             => value(|_, it| Some(it.totals.cross_rack_bytes as f64));
     }
     added {
+        "failed-authentication-total" Count
+            "Connections of the current client whose authentication failed."
+            => value(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
+        "successful-authentication-total" Count
+            "Connections of the current client that authenticated or needed no authentication."
+            => value(|run, it| {
+                Some(run.simulation.logins(it.index).authentication.successful as f64)
+            });
+        "failed-reauthentication-total" Count
+            "Failed re-authentications of the current client."
+            => value(|run, it| {
+                Some(run.simulation.logins(it.index).reauthentication.failed as f64)
+            });
+        "successful-reauthentication-total" Count
+            "Successful re-authentications of the current client."
+            => value(|run, it| {
+                Some(run.simulation.logins(it.index).reauthentication.successful as f64)
+            });
+        "kdrill-clients-created" Count
+            "Total clients that the application has created."
+            => value(|run, it| Some(run.simulation.clients_created(it.index) as f64));
+        "kdrill-callback-time-share" Ratio
+            "Recent share of time spent in delivery callbacks."
+            => value(|run, it| Some(run.simulation.thread_shares(it.index).callbacks.min(1.0)));
+        "kdrill-compression-time-share" Ratio
+            "Recent share of time that each compressing thread spent on compression."
+            => value(|run, it| Some(run.simulation.thread_shares(it.index).compression.min(1.0)));
+        "kdrill-network-utilization" Ratio
+            "Recent share of `host-bandwidth` in use."
+            => value(|run, it| {
+                Some(run.simulation.client_utilization(ClientIndex::Producer(it.index)).min(1.0))
+            });
         "kdrill-ack-latency-p50-ms" Milliseconds
             "Median send-to-ack latency of all batches."
             => served(|run, it| run.latency.quantile_ms(it.index, 0.5));

@@ -60,16 +60,13 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("broker.rack", String, "", "Broker rack.").null(),
     // Requests.
     count("num.network.threads", "3", "Network threads per listener.").ignored(),
-    count("num.io.threads", "8", "Request handler threads.")
-        .high()
-        .ignored(),
+    count("num.io.threads", "8", "Request handler threads.").high(),
     count(
         "queued.max.requests",
         "500",
         "Maximum queued requests before network threads block.",
     )
-    .high()
-    .ignored(),
+    .high(),
     key(
         "queued.max.request.bytes",
         Long,
@@ -93,8 +90,58 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Long,
         "600000",
         "Idle connection timeout.",
+    ),
+    key(
+        "socket.send.buffer.bytes",
+        Int,
+        "102400",
+        "Listener send buffer size; -1 uses the OS default.",
+    ),
+    key(
+        "socket.receive.buffer.bytes",
+        Int,
+        "102400",
+        "Listener receive buffer size; -1 uses the OS default.",
+    ),
+    key(
+        "replica.socket.receive.buffer.bytes",
+        Int,
+        "65536",
+        "Replica fetcher receive buffer size; -1 uses the OS default.",
+    ),
+    // Security.
+    key(
+        "connections.max.reauth.ms",
+        Long,
+        "0",
+        "SASL session lifetime; 0 is unlimited.",
+    ),
+    key(
+        "connection.failed.authentication.delay.ms",
+        Int,
+        "100",
+        "Delay before a failed authentication is reported.",
     )
-    .ignored(),
+    .valid(AT_LEAST_0),
+    key(
+        "authorizer.class.name",
+        String,
+        "",
+        "Enables ACLs; every class acts as StandardAuthorizer.",
+    ),
+    key(
+        "super.users",
+        String,
+        "",
+        "Principals that need no ACLs, separated by semicolons.",
+    ),
+    key(
+        "allow.everyone.if.no.acl.found",
+        Boolean,
+        "false",
+        "Allow access to resources without any ACL.",
+    ),
+    // Quotas.
     count("quota.window.num", "11", "Number of quota samples."),
     count(
         "quota.window.size.seconds",
@@ -174,8 +221,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Boolean,
         "true",
         "Transfer leadership before shutting down.",
-    )
-    .ignored(),
+    ),
     key(
         "auto.leader.rebalance.enable",
         Boolean,
@@ -488,8 +534,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Log recovery threads per data directory.",
     )
     .valid(AT_LEAST_1)
-    .high()
-    .ignored(),
+    .high(),
     key(
         "compression.type",
         String,

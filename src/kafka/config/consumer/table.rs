@@ -35,7 +35,7 @@ pub(super) const CONSUMER: &[ConfigKey] = &[
     key("client.rack", String, "", "Client rack, for fetching from a nearby replica.").since(2, 4).ignored(),
     key("max.partition.fetch.bytes", Int, "1048576", "Maximum bytes per partition in a fetch response.").valid(AT_LEAST_0).high(),
     key("send.buffer.bytes", Int, "131072", "Socket send buffer size; -1 uses the OS default.").valid(Valid::AtLeast(-1)).medium().ignored(),
-    key("receive.buffer.bytes", Int, "65536", "Socket receive buffer size; -1 uses the OS default.").valid(Valid::AtLeast(-1)).medium().ignored(),
+    key("receive.buffer.bytes", Int, "65536", "Socket receive buffer size; -1 uses the OS default.").valid(Valid::AtLeast(-1)).medium(),
     key("fetch.min.bytes", Int, "1", "Minimum bytes in a fetch response.").valid(AT_LEAST_0).high(),
     key("fetch.max.bytes", Int, "52428800", "Maximum bytes in a fetch response.").valid(AT_LEAST_0).medium(),
     key("fetch.max.wait.ms", Int, "500", "Maximum time a fetch waits for fetch.min.bytes.").valid(AT_LEAST_0),

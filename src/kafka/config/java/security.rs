@@ -40,7 +40,8 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "SSL",
         "SASL_PLAINTEXT",
     ]))
-    .medium(),
+    .medium()
+    .modelled(),
     key(
         "security.providers",
         String,
@@ -209,7 +210,8 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "GSSAPI",
         "SASL authentication mechanism.",
     )
-    .medium(),
+    .medium()
+    .modelled(),
     key(
         "sasl.jaas.config",
         Password,

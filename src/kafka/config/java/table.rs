@@ -165,8 +165,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Socket send buffer size; -1 uses the OS default.",
     )
     .valid(Valid::AtLeast(-1))
-    .medium()
-    .ignored(),
+    .medium(),
     key(
         "receive.buffer.bytes",
         Int,

@@ -10,7 +10,9 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{IsolationLevel, OffsetReset, TopicCreation};
 use crate::kafka::wire::API_VERSIONS_RESPONSE_BYTES;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::Process;
+use crate::sim::cluster::broker::sockets::Write;
+use crate::sim::cluster::broker::{Process, authorize};
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::FetchMinimum;
 use crate::sim::log::transactions::producer_states::Hide;
@@ -19,11 +21,9 @@ use crate::sim::protocol::consumer::{
 };
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
-
-use std::collections::VecDeque;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
@@ -35,86 +35,27 @@ const SMALL_RESPONSE_BYTES: u32 = 50;
 /// Bytes of a partition in a response about offsets.
 const OFFSET_BYTES: u32 = 26;
 
-/// One connection of a consumer, at its broker.
-#[derive(Clone, Debug, Default)]
-pub struct ConsumerSocket {
-    generation: u32,
-    state: ConsumerSocketState,
-    pending: VecDeque<CallId>,
-}
-
-/// What a connection does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum ConsumerSocketState {
-    #[default]
-    Closed,
-    Idle,
-    /// A request is in hand; nothing more is read.
-    Muted,
-}
-
 impl Cluster {
-    /// The end of a consumer's connection, if it still is that one.
-    fn consumer_socket(&mut self, wire: ConnectionId) -> Option<&mut ConsumerSocket> {
-        let end = &mut self.brokers[wire.broker().index()].consumer_sockets[wire.place()];
-        let is_it = end.generation == wire.generation && end.state != ConsumerSocketState::Closed;
-        is_it.then_some(end)
-    }
-
     /// A consumer's request, or its connection attempt, is there.
     pub(crate) fn on_call(&mut self, ctx: &mut Context<'_>, id: CallId) {
         let Some(call) = ctx.calls.get(id) else {
             return;
         };
         let wire = call.wire;
-        let is_gone = matches!(
-            self.brokers[wire.broker().index()].process,
-            Process::Down | Process::Starting
-        );
-        if matches!(call.ask, ConsumerRequest::Connect) {
-            return self.on_consumer_connect(ctx, id, wire);
-        }
-        let Some(end) = self.consumer_socket(wire) else {
-            ctx.calls.take(id);
-            if is_gone {
-                send_reset(ctx, wire);
-            }
-            return;
-        };
-        if end.state == ConsumerSocketState::Muted {
-            end.pending.push_back(id);
-        } else {
-            end.state = ConsumerSocketState::Muted;
-            self.start_call(ctx, wire.broker(), id);
-        }
-    }
-
-    fn on_consumer_connect(&mut self, ctx: &mut Context<'_>, id: CallId, wire: ConnectionId) {
         let broker = &mut self.brokers[wire.broker().index()];
-        if matches!(broker.process, Process::Down | Process::Starting) {
-            return transmit(ctx, id, ConsumerResponse::Refused, SEGMENT_BYTES);
-        }
-        let end = ConsumerSocket {
-            generation: wire.generation,
-            state: ConsumerSocketState::Idle,
-            pending: VecDeque::new(),
-        };
-        let earlier = std::mem::replace(&mut broker.consumer_sockets[wire.place()], end);
-        for lost in earlier.pending {
-            ctx.calls.take(lost);
-        }
-        let link = ctx.network.consumer(wire.consumer, wire.broker());
-        ctx.network.connect((link, wire.lane()), Way::Back);
-        transmit(ctx, id, ConsumerResponse::Accepted, SEGMENT_BYTES);
-    }
-
-    /// A consumer closed its end.
-    pub(crate) fn on_consumer_closed(&mut self, ctx: &mut Context<'_>, wire: ConnectionId) {
-        if let Some(end) = self.consumer_socket(wire) {
-            end.state = ConsumerSocketState::Closed;
-            for id in std::mem::take(&mut end.pending) {
-                ctx.calls.take(id);
+        if matches!(call.ask, ConsumerRequest::Connect) {
+            if matches!(broker.process, Process::Down | Process::Starting) {
+                return transmit(ctx, id, ConsumerResponse::Refused, SEGMENT_BYTES);
             }
+            broker.consumers.open(wire, ctx.now);
+            return transmit(ctx, id, ConsumerResponse::Accepted, SEGMENT_BYTES);
+        }
+        let Some(socket) = broker.consumers.get_mut(wire) else {
+            ctx.calls.take(id);
+            return send_reset(ctx, wire);
+        };
+        if let Some(id) = socket.receive(id) {
+            self.start_call(ctx, wire.broker(), id);
         }
     }
 
@@ -138,25 +79,13 @@ impl Cluster {
         at: BrokerIndex,
         whose: impl Fn(ConsumerIndex) -> bool,
     ) -> Vec<ConnectionId> {
-        let mut closed = Vec::new();
-        let ends = &mut self.brokers[at.index()].consumer_sockets;
-        for (place, end) in ends.iter_mut().enumerate() {
-            let consumer = ConsumerIndex((place / 2) as u16);
-            if end.state == ConsumerSocketState::Closed || !whose(consumer) {
-                continue;
-            }
-            end.state = ConsumerSocketState::Closed;
-            for id in std::mem::take(&mut end.pending) {
-                ctx.calls.take(id);
-            }
-            let lane = if place % 2 == 0 {
-                Lane::Regular
-            } else {
-                Lane::Bootstrap
-            };
-            closed.push(ConnectionId::new(consumer, (at, lane), end.generation));
+        let closed = self.brokers[at.index()]
+            .consumers
+            .close_all(|it| whose(it.key.consumer));
+        for &id in closed.iter().flat_map(|socket| &socket.pending) {
+            ctx.calls.take(id);
         }
-        closed
+        closed.iter().map(|socket| socket.key).collect()
     }
 
     /// A broker's process is gone: what it owed to consumers is lost.
@@ -173,10 +102,13 @@ impl Cluster {
         self.reset_consumers(ctx, at, |_| true);
     }
 
-    /// A handler takes the request; it takes no time unless the broker is slowed down.
+    /// Queues the request for a handler, which it occupies only if the broker is slowed down.
     fn start_call(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: CallId) {
-        let broker = &self.brokers[at.index()];
-        if broker.slowed_by == SimSpan::ZERO {
+        let broker = &mut self.brokers[at.index()];
+        let start = broker.handlers.acquire(ctx.now, broker.handler_threads());
+        let done = start + broker.slowed_by;
+        broker.handlers.occupy(start, done);
+        if done == ctx.now {
             return self.handle_call(ctx, id);
         }
         let event = Event::CallHandled {
@@ -184,11 +116,10 @@ impl Cluster {
             incarnation: broker.incarnation,
             call: id,
         };
-        ctx.queue
-            .push(ctx.now + broker.slowed_by, Rank::broker(at), event);
+        ctx.queue.push(done, Rank::broker(at), event);
     }
 
-    /// A broker that was slowed down gets to a request.
+    /// A handler is done with a request that it could not serve at once.
     pub(crate) fn on_call_handled(
         &mut self,
         ctx: &mut Context<'_>,
@@ -207,6 +138,12 @@ impl Cluster {
 
     /// A request takes effect.
     pub(crate) fn handle_call(&mut self, ctx: &mut Context<'_>, id: CallId) {
+        if ctx.access.authorizer.is_some()
+            && let Some(exception) = authorize::call(ctx, id)
+        {
+            let denied = ConsumerResponse::Denied(exception);
+            return self.respond_to_consumer(ctx, id, denied, SMALL_RESPONSE_BYTES);
+        }
         let Some(call) = ctx.calls.get_mut(id) else {
             return;
         };
@@ -445,17 +382,24 @@ impl Cluster {
         let Some(wire) = ctx.calls.get(id).map(|call| call.wire) else {
             return;
         };
-        let Some(end) = self.consumer_socket(wire) else {
-            ctx.calls.take(id);
-            return;
-        };
-        end.state = ConsumerSocketState::Idle;
-        let next = end.pending.pop_front();
-        if next.is_some() {
-            end.state = ConsumerSocketState::Muted;
+        let sockets = &mut self.brokers[wire.broker().index()].consumers;
+        let round_trip = ctx
+            .network
+            .latency(ctx.network.consumer_socket(wire).link)
+            .times(2);
+        match sockets
+            .get_mut(wire)
+            .map(|socket| socket.write(ctx.now, round_trip))
+        {
+            Some(Write::Sent) => transmit(ctx, id, answer, bytes),
+            Some(Write::Lost) => drop(ctx.calls.take(id)),
+            Some(Write::Failed) | None => {
+                for id in sockets.close(wire).into_iter().chain([id]) {
+                    ctx.calls.take(id);
+                }
+            }
         }
-        transmit(ctx, id, answer, bytes);
-        if let Some(next) = next {
+        if let Some(next) = sockets.read_next(wire, ctx.now) {
             self.start_call(ctx, wire.broker(), next);
         }
     }
@@ -488,20 +432,26 @@ fn transmit(ctx: &mut Context<'_>, id: CallId, answer: ConsumerResponse, bytes: 
     let Some(call) = ctx.calls.get_mut(id) else {
         return;
     };
-    call.answer = answer;
+    (call.answer, call.response_bytes) = (answer, bytes);
     let wire = call.wire;
     deliver(ctx, wire, Message::ConsumerResponse(id), bytes);
 }
 
-fn send_reset(ctx: &mut Context<'_>, wire: ConnectionId) {
+pub(super) fn send_reset(ctx: &mut Context<'_>, wire: ConnectionId) {
     deliver(ctx, wire, Message::ConsumerReset(wire), SEGMENT_BYTES);
 }
 
 fn deliver(ctx: &mut Context<'_>, wire: ConnectionId, message: Message, bytes: u32) {
-    let link = ctx.network.consumer(wire.consumer, wire.broker());
+    let consumer = ctx
+        .access
+        .transport(ClientIndex::Consumer(wire.consumer))
+        .buffers;
+    let broker = ctx.network.transport(wire.broker()).listener;
+    let window = broker.send_window.min(consumer.receive_window);
+    let stream = (ctx.network.consumer_socket(wire), Way::Back);
     let transit = ctx
         .network
-        .transmit((link, wire.lane()), Way::Back, ctx.now, bytes);
+        .transmit_within(Some(window), stream, ctx.now, bytes);
     let rank = Rank::broker(wire.broker());
     ctx.queue
         .push(transit.arrives, rank, Event::Deliver(message));

@@ -5,7 +5,7 @@
 //! Source: `DynamicBrokerConfig`, `ConfigurationControlManager`.
 //!
 //! Simplifications: all replicas of a partition have the settings of its leader; a broker has one
-//! replication throttle, the lower of the two; numbers of threads are checked and change nothing.
+//! replication throttle, the lower of the two; of the thread counts only `num.io.threads` acts.
 
 use std::sync::Arc;
 

@@ -9,16 +9,20 @@ use crate::kafka::wire::{
     metadata_response_bytes,
 };
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::{Connection, Process, Socket};
+use crate::sim::cluster::broker::sockets::Write;
+use crate::sim::cluster::broker::{Process, authorize};
 use crate::sim::config::{Config, MovedLeader};
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::partition::Waiting;
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::protocol::transaction::TxnAnswer;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
+use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 
 /// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.
@@ -32,70 +36,63 @@ impl Cluster {
             send(ctx, at, Message::Refused(channel), SEGMENT_BYTES);
             return;
         }
-        let place = broker.place(channel);
-        let earlier = std::mem::take(&mut broker.connections[place].pending);
-        broker.requests -= earlier.len() as u32;
-        for request in earlier {
-            ctx.requests.release(request);
-        }
-        broker.connections[place] = Connection {
-            generation: channel.generation,
-            state: Socket::Idle,
-            pending: std::collections::VecDeque::new(),
-        };
-        let lane = channel.lane(ctx.config.brokers.len());
-        let link = ctx.network.client(channel.producer, at);
-        ctx.network.connect((link, lane), Way::Back);
+        broker.producers.open(channel, ctx.now);
         send(ctx, at, Message::Accepted(channel), SEGMENT_BYTES);
     }
 
-    /// A client closed its end: what it sent and nobody read is gone; what is in hand goes on.
-    pub(crate) fn on_closed(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
+    /// Closes the broker's end: what nobody has read is gone, and the request in progress goes on.
+    fn close(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
         let broker = &mut self.brokers[at.index()];
-        let Some(connection) = broker.connection(channel) else {
-            return;
-        };
-        connection.state = Socket::Closed;
-        let pending = std::mem::take(&mut connection.pending);
-        broker.requests -= pending.len() as u32;
-        for request in pending {
+        for request in broker.producers.close(channel) {
+            broker.requests -= 1;
             ctx.requests.release(request);
         }
     }
 
     /// A request is in the socket buffer.
     pub(crate) fn on_request(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
-        let channel = ctx.requests.get(id).channel;
+        let request = ctx.requests.get_mut(id);
+        request.arrived = ctx.now;
+        let channel = request.channel;
         let broker = &mut self.brokers[at.index()];
-        let Some(connection) = broker.connection(channel) else {
+        let Some(socket) = broker.producers.get_mut(channel) else {
             ctx.requests.release(id);
-            if matches!(broker.process, Process::Down | Process::Starting) {
-                send(ctx, at, Message::Reset(channel), SEGMENT_BYTES);
-            }
-            return;
+            return send_reset(ctx, at, channel);
         };
-        ctx.requests.get_mut(id).arrived = ctx.now;
-        if connection.state.is_muted() {
-            connection.pending.push_back(id);
-            broker.requests += 1;
-            return;
-        }
-        connection.state = connection.state.muted();
+        let next = socket.receive(id);
         broker.requests += 1;
-        self.start_request(ctx, at, id);
+        if broker.producers.is_replaced(channel) {
+            let api = ctx.requests.get(id).protocol_api();
+            let detail =
+                format!("a {api} request arrived on a connection that the client has replaced");
+            ctx.symptom(
+                SymptomKind::LateRequest,
+                (ClientIndex::Producer(channel.producer), at),
+                detail,
+            );
+        }
+        if let Some(id) = next {
+            self.start_request(ctx, at, id);
+        }
     }
 
-    /// A handler takes the request. What it appends takes time: the handler's own, compression that
-    /// its topic wants anew, and then the disk's; other requests take none unless the broker is
-    /// slowed down.
+    /// Queues the request for a handler. A Produce occupies it for `request-time`, for any
+    /// recompression and until the disk has written; other requests only if the broker is slowed.
     fn start_request(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
-        let mut done = ctx.now + self.brokers[at.index()].slowed_by;
+        let broker = &mut self.brokers[at.index()];
+        let start = broker.handlers.acquire(ctx.now, broker.handler_threads());
+        let mut done = start + broker.slowed_by;
         if ctx.requests.get(id).api == ApiKey::Produce {
             let (bytes, took) = self.recompress(ctx, at, id);
+            let fits = self.reserve_space(ctx, at, bytes);
             let broker = &mut self.brokers[at.index()];
-            done = broker.disk.write(done + broker.request_time + took, bytes);
+            done = broker.disk.write(
+                done + broker.request_time + took,
+                if fits { bytes } else { 0 },
+            );
         }
-        let broker = &self.brokers[at.index()];
+        let broker = &mut self.brokers[at.index()];
+        broker.handlers.occupy(start, done);
         let incarnation = broker.incarnation;
         let event = Event::RequestHandled {
             broker: at,
@@ -121,15 +118,24 @@ impl Cluster {
             broker.stalled_handled.push_back(id);
             return;
         }
+        let denied = ctx
+            .access
+            .authorizer
+            .is_some()
+            .then(|| authorize::request(ctx, id).err())
+            .flatten();
         match ctx.requests.get(id).api {
             ApiKey::ApiVersions => self.answer(ctx, at, id, API_VERSIONS_RESPONSE_BYTES),
             ApiKey::Metadata => self.respond_to_metadata(ctx, at, id),
             ApiKey::InitProducerId => {
-                let producer_id = self.controller.next_producer_id(at);
-                ctx.requests.get_mut(id).producer_id = (producer_id, 0);
+                let assign = || (self.controller.next_producer_id(at), 0);
+                ctx.requests.get_mut(id).producer_id = denied.is_none().then(assign);
                 self.answer(ctx, at, id, PRODUCER_ID_RESPONSE_BYTES);
             }
-            ApiKey::Transactional => self.on_transactional(ctx, at, id),
+            ApiKey::Transactional => match denied {
+                Some(error) => self.reply(ctx, (at, id), TxnAnswer::Error(error)),
+                None => self.on_transactional(ctx, at, id),
+            },
             ApiKey::Produce => self.handle_produce(ctx, at, id),
         }
     }
@@ -137,7 +143,9 @@ impl Cluster {
     #[cold]
     fn respond_to_metadata(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
         let image = self.brokers[at.index()].image.clone();
-        let topics = ctx.requests.get(id).topics.clone();
+        let request = ctx.requests.get(id);
+        let mut topics = request.topics.clone();
+        topics.retain(|topic| !request.denied_topics.contains(topic));
         let bytes = self.metadata_bytes(ctx.config, &image, &topics);
         self.auto_create(ctx, &topics);
         ctx.requests.get_mut(id).image = Some(image);
@@ -299,13 +307,25 @@ impl Cluster {
         id: RequestId,
         is_refused: bool,
     ) {
-        let channel = ctx.requests.get(id).channel;
+        let request = ctx.requests.get(id);
+        let (channel, bytes) = (request.channel, request.bytes);
         if is_refused {
-            self.on_closed(ctx, at, channel);
-            send(ctx, at, Message::Reset(channel), SEGMENT_BYTES);
+            self.close(ctx, at, channel);
+            send_reset(ctx, at, channel);
         }
         let throttle_ms = self.throttle_ms(ctx, at, id);
-        ctx.requests.release(id);
+        let window = ctx.network.transport(at).listener.receive_window;
+        let socket = self.brokers[at.index()].producers.get_mut(channel);
+        let reopens_window = socket.is_some_and(|socket| {
+            socket.unreported = socket.unreported.saturating_add(bytes);
+            socket.unreported >= window / 2 && std::mem::take(&mut socket.unreported) > 0
+        });
+        if reopens_window {
+            // Only TCP's window update tells the client how far the broker has read.
+            send(ctx, at, Message::Response(id), SEGMENT_BYTES);
+        } else {
+            ctx.requests.release(id);
+        }
         self.unmute(ctx, (at, throttle_ms), channel);
     }
 
@@ -325,23 +345,25 @@ impl Cluster {
             (request.channel, request.api)
         };
         let broker = &mut self.brokers[at.index()];
-        let wants_swallow = broker.swallow > 0 && api == ApiKey::Produce;
-        let Some(connection) = broker.connection(channel) else {
+        let Some(socket) = broker.producers.get_mut(channel) else {
             broker.requests -= 1;
             ctx.requests.release(id);
             return;
         };
-        if wants_swallow && !connection.state.swallows() {
-            connection.state = Socket::SwallowingMuted;
+        if broker.swallow > 0 && api == ApiKey::Produce && !socket.swallows {
+            socket.swallows = true;
             broker.swallow -= 1;
         }
-        let vanishes = broker
-            .connection(channel)
-            .is_some_and(|c| c.state.swallows());
-        if vanishes {
-            ctx.requests.release(id);
-        } else {
-            send(ctx, at, Message::Response(id), bytes);
+        let latency = ctx
+            .network
+            .latency(ctx.network.client(channel.producer, at));
+        match socket.write(ctx.now, latency.times(2)) {
+            Write::Sent => send(ctx, at, Message::Response(id), bytes),
+            Write::Lost => ctx.requests.release(id),
+            Write::Failed => {
+                ctx.requests.release(id);
+                self.close(ctx, at, channel);
+            }
         }
         self.brokers[at.index()].produce_requests += u64::from(api == ApiKey::Produce);
         self.unmute(ctx, (at, throttle_ms), channel);
@@ -370,13 +392,10 @@ impl Cluster {
 
     /// Reads a connection again.
     pub(crate) fn read_next(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
-        let broker = &mut self.brokers[at.index()];
-        let Some(connection) = broker.connection(channel) else {
-            return;
-        };
-        connection.state = connection.state.unmuted();
-        if let Some(next) = connection.pending.pop_front() {
-            connection.state = connection.state.muted();
+        if let Some(next) = self.brokers[at.index()]
+            .producers
+            .read_next(channel, ctx.now)
+        {
             self.start_request(ctx, at, next);
         }
     }
@@ -437,18 +456,20 @@ fn leave(
     done
 }
 
+pub(super) fn send_reset(ctx: &mut Context<'_>, at: BrokerIndex, channel: Channel) {
+    send(ctx, at, Message::Reset(channel), SEGMENT_BYTES);
+}
+
 /// Sends a message from a broker to a client.
-pub(crate) fn send(ctx: &mut Context<'_>, at: BrokerIndex, message: Message, bytes: u32) {
+fn send(ctx: &mut Context<'_>, at: BrokerIndex, message: Message, bytes: u32) {
     let channel = match message {
         Message::Response(id) => ctx.requests.get(id).channel,
         Message::Accepted(channel) | Message::Refused(channel) | Message::Reset(channel) => channel,
         _ => return,
     };
-    let producer = channel.producer;
-    let lane = channel.lane(ctx.config.brokers.len());
-    let link = (ctx.network.client(producer, at), lane);
-    let transit = ctx.network.transmit(link, Way::Back, ctx.now, bytes);
-    ctx.network.expect(producer, transit.arrives);
+    let socket = ctx.network.producer_socket(channel);
+    let transit = ctx.network.transmit(socket, Way::Back, ctx.now, bytes);
+    ctx.network.expect(channel.producer, transit.arrives);
     ctx.queue
         .push(transit.arrives, Rank::broker(at), Event::Deliver(message));
 }

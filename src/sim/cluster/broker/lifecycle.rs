@@ -4,9 +4,9 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
-use crate::sim::cluster::broker::handler::send;
+use crate::sim::cluster::broker::handler::send_reset;
 use crate::sim::cluster::broker::isr::IsrRequests;
-use crate::sim::cluster::broker::{Fencing, Heartbeats, LastEnd, Process, Socket, Space};
+use crate::sim::cluster::broker::{Fencing, Heartbeats, LastEnd, Process, Space};
 use crate::sim::cluster::controller::election::Retirement;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
 use crate::sim::cluster::transaction::schedule_scan;
@@ -25,8 +25,6 @@ const SHUTDOWN_POLL: SimSpan = SimSpan::from_millis(50);
 const STARTING: SimSpan = SimSpan::from_seconds(3);
 /// Injected errors that wait for one partition at most.
 const INJECTED_MAX: u32 = 100_000;
-/// Bytes of a TCP reset.
-const RESET_BYTES: u32 = 40;
 
 impl Cluster {
     /// A command befalls a broker. What it finds nothing to act on is said in words.
@@ -39,7 +37,7 @@ impl Cluster {
         let broker = &mut self.brokers[at.index()];
         match (fault, broker.process) {
             (BrokerFault::DiskRate(rate), _) => broker.disk.rate = rate.map(|rate| rate.max(1)),
-            (BrokerFault::DiskFull, _) => broker.disk.space = Space::Full,
+            (BrokerFault::DiskFull, _) => self.fill_disk(ctx, at),
             (BrokerFault::DiskHeal, _) => {
                 broker.disk.rate = ctx.config.brokers[at.index()].append_rate;
                 broker.disk.space = Space::Free;
@@ -74,7 +72,7 @@ impl Cluster {
 
     /// The process dies: connections are reset, what it had in hand is forgotten. The controller
     /// will notice when its session ends.
-    fn kill(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, lose_tail_records: u64) {
+    pub(super) fn kill(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, lose_tail_records: u64) {
         self.end_process(ctx, at);
         self.lose_controller(ctx, at);
         self.brokers[at.index()].last_end = LastEnd::Crash;
@@ -82,6 +80,27 @@ impl Cluster {
             self.lose_tail(ctx, (at, index), lose_tail_records);
         }
         self.say(ctx, at);
+        self.restart_if_wanted(ctx, at);
+    }
+
+    /// Starts a broker now, or as soon as its shutdown is complete.
+    pub(crate) fn start_when_down(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+    ) -> Result<(), &'static str> {
+        let broker = &mut self.brokers[at.index()];
+        if broker.process == Process::ShuttingDown || broker.is_halting {
+            broker.restarts = true;
+            return Ok(());
+        }
+        self.on_fault(ctx, at, BrokerFault::Start)
+    }
+
+    fn restart_if_wanted(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+        if std::mem::take(&mut self.brokers[at.index()].restarts) {
+            self.start(ctx, at);
+        }
     }
 
     fn end_process(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
@@ -93,6 +112,8 @@ impl Cluster {
         broker.process = Process::Down;
         broker.incarnation += 1;
         broker.requests = 0;
+        broker.is_halting = false;
+        broker.handlers.clear(ctx.now);
         broker.disk.free_at = ctx.now;
         broker.isr_requests = IsrRequests::default();
         broker.heartbeats = Heartbeats::Regular;
@@ -124,7 +145,7 @@ impl Cluster {
         whose: impl Fn(ProducerIndex) -> bool,
     ) {
         for channel in self.close_connections(ctx, at, whose) {
-            send(ctx, at, Message::Reset(channel), RESET_BYTES);
+            send_reset(ctx, at, channel);
         }
     }
 
@@ -136,30 +157,13 @@ impl Cluster {
         at: BrokerIndex,
         whose: impl Fn(ProducerIndex) -> bool,
     ) -> Vec<Channel> {
-        let brokers = self.brokers.len();
         let broker = &mut self.brokers[at.index()];
-        let mut lost = Vec::new();
-        let mut reset = Vec::new();
-        for (place, connection) in broker.connections.iter_mut().enumerate() {
-            let producer = ProducerIndex((place / 2) as u16);
-            if connection.state == Socket::Closed || !whose(producer) {
-                continue;
-            }
-            let slot = (place % 2) * brokers + at.index();
-            let generation = connection.generation;
-            reset.push(Channel {
-                producer,
-                slot: slot as u16,
-                generation,
-            });
-            connection.state = Socket::Closed;
-            lost.extend(connection.pending.drain(..));
-        }
-        broker.requests = broker.requests.saturating_sub(lost.len() as u32);
-        for id in lost {
+        let closed = broker.producers.close_all(|it| whose(it.key.producer));
+        for &id in closed.iter().flat_map(|socket| &socket.pending) {
+            broker.requests = broker.requests.saturating_sub(1);
             ctx.requests.release(id);
         }
-        reset
+        closed.iter().map(|socket| socket.key).collect()
     }
 
     /// Requests in purgatory die with their broker.
@@ -203,6 +207,12 @@ impl Cluster {
 
     /// Controlled shutdown: leaders move away first, then the process ends.
     fn stop(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+        if !self.brokers[at.index()].settings.controlled_shutdown {
+            // The logs are flushed, but the controller notices only when the session expires.
+            self.end_process(ctx, at);
+            self.hand_over_controller(ctx, at);
+            return self.say(ctx, at);
+        }
         self.brokers[at.index()].process = Process::ShuttingDown;
         self.say(ctx, at);
         if self.is_controlled(ctx) {
@@ -249,6 +259,7 @@ impl Cluster {
             self.fence(ctx, at);
         }
         self.hand_over_controller(ctx, at);
+        self.restart_if_wanted(ctx, at);
     }
 
     /// The process goes on where it was: with everything that its kernel took meanwhile.
@@ -298,7 +309,11 @@ impl Cluster {
         let heartbeat = SimSpan::from_millis(settings.broker_heartbeat_interval_ms.max(1));
         let last = self.controller.last_heartbeat(at);
         let is_known = self.controller.fencing(at) == Fencing::Unfenced || last > SimTime::ZERO;
+        let broker = &self.brokers[at.index()];
         let mut registered = ready;
+        if broker.last_end == LastEnd::Crash && !broker.is_full() {
+            registered += self.recover_logs(ctx, at);
+        }
         // It asks again every heartbeat interval.
         while is_known && registered < last + session {
             registered += heartbeat;
@@ -318,11 +333,10 @@ impl Cluster {
         at: BrokerIndex,
         incarnation: u32,
     ) {
-        let broker = &self.brokers[at.index()];
-        if broker.incarnation != incarnation {
+        if self.brokers[at.index()].incarnation != incarnation || self.fails_to_start(ctx, at) {
             return;
         }
-        let settings = broker.settings.controller;
+        let settings = self.brokers[at.index()].settings.controller;
         let session = SimSpan::from_millis(settings.broker_session_timeout_ms);
         let last = self.controller.last_heartbeat(at);
         let is_known = self.controller.fencing(at) == Fencing::Unfenced;

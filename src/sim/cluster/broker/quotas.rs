@@ -3,14 +3,15 @@
 //! Every broker counts by itself, the whole request, when it is handled; a client that is over is
 //! answered at once, with the time for which its connection stays unread (KIP-219).
 //!
-//! Source: `KafkaApis.handleProduceRequest`, `ClientQuotaManager`. Simplifications: a quota reaches
-//! all brokers at once; everybody is `ANONYMOUS`, since nobody logs in.
+//! Source: `KafkaApis.handleProduceRequest`, `ClientQuotaManager`. Simplification: a quota reaches
+//! all brokers at once.
 
 use std::sync::Arc;
 
-use crate::kafka::quota::{ANONYMOUS, Quota, QuotaEntity, QuotaSensor, QuotaShare, quota_of};
+use crate::kafka::quota::{Quota, QuotaEntity, QuotaSensor, QuotaShare, quota_of};
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
@@ -29,11 +30,9 @@ pub struct Quotas {
 
 /// Whose bytes are counted together at one broker.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ShareKey {
-    /// Everybody's with this `client.id`.
-    ClientId(Arc<str>),
-    /// The only user's.
-    User,
+pub struct ShareKey {
+    principal: Option<Arc<str>>,
+    client_id: Option<Arc<str>>,
 }
 
 impl Quotas {
@@ -87,12 +86,17 @@ impl Cluster {
             return 0;
         }
         let client_id = &self.quotas.client_ids[request.channel.producer.index()];
-        let Some(quota) = quota_of(&self.quotas.given, ANONYMOUS, client_id) else {
+        let principal = ctx
+            .access
+            .principal(ClientIndex::Producer(request.channel.producer));
+        let user = principal.strip_prefix("User:").unwrap_or(principal);
+        let Some(quota) = quota_of(&self.quotas.given, user, client_id) else {
             return 0;
         };
-        let key = match quota.entity.share() {
-            QuotaShare::ClientId => ShareKey::ClientId(Arc::clone(client_id)),
-            QuotaShare::User => ShareKey::User,
+        let key = ShareKey {
+            principal: quota.entity.user.is_some().then(|| Arc::clone(principal)),
+            client_id: (quota.entity.share() == QuotaShare::ClientId)
+                .then(|| Arc::clone(client_id)),
         };
         let broker = &mut self.brokers[at.index()];
         let windows = broker.settings.requests;

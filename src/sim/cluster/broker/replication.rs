@@ -20,7 +20,7 @@ use crate::sim::log::partition::Source;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Fetcher, Message};
-use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -195,8 +195,16 @@ impl Cluster {
         state.brought.extend(brought);
         state.state = Fetching::UnderWay;
         let fetcher = self.fetcher(follower, leader);
-        let ends = (follower, leader);
-        carry(ctx, ends, Message::Fetch(fetcher), FETCH_REQUEST_BYTES);
+        let (socket, way) = (
+            ctx.network.fetcher_socket(fetcher),
+            Way::between(follower, leader),
+        );
+        let transit = ctx
+            .network
+            .transmit(socket, way, ctx.now, FETCH_REQUEST_BYTES);
+        let event = Event::Deliver(Message::Fetch(fetcher));
+        ctx.queue
+            .push(transit.arrives, Rank::broker(follower), event);
     }
 
     // === A fetch at the leader
@@ -367,10 +375,25 @@ impl Cluster {
     fn respond(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
         let fetcher = self.fetcher(follower, leader);
-        let state = &mut self.fetchers[place];
-        state.state = Fetching::UnderWay;
-        let wire = state.bytes.min(u64::from(u32::MAX / 2)) as u32 + FETCH_RESPONSE_BYTES;
-        carry(ctx, (leader, follower), Message::Fetched(fetcher), wire);
+        self.fetchers[place].state = Fetching::UnderWay;
+        let send_window = ctx.network.transport(leader).listener.send_window;
+        let window = send_window.min(ctx.network.transport(follower).fetcher_window);
+        let stream = (
+            ctx.network.fetcher_socket(fetcher),
+            Way::between(leader, follower),
+        );
+        let bytes = self.fetched_bytes(fetcher);
+        let transit = ctx
+            .network
+            .transmit_within(Some(window), stream, ctx.now, bytes);
+        let event = Event::Deliver(Message::Fetched(fetcher));
+        ctx.queue.push(transit.arrives, Rank::broker(leader), event);
+    }
+
+    /// Bytes of the fetch response in flight.
+    pub(crate) fn fetched_bytes(&self, fetcher: Fetcher) -> u32 {
+        let state = &self.fetchers[self.fetcher_place(fetcher.follower, fetcher.leader)];
+        state.bytes.min(u64::from(u32::MAX / 2)) as u32 + FETCH_RESPONSE_BYTES
     }
 
     /// A fetch has waited as long as it may: it goes back empty, and the next one brings in what
@@ -400,6 +423,9 @@ impl Cluster {
             self.cut_tail(ctx, fetcher, (index, offset));
         }
         let (bytes, done) = (self.fetchers[place].bytes, ctx.now);
+        if !self.reserve_space(ctx, fetcher.follower, bytes) {
+            return; // The broker is about to halt.
+        }
         let broker = &mut self.brokers[fetcher.follower.index()];
         let done = if bytes == 0 {
             done
@@ -591,20 +617,4 @@ impl Cluster {
     pub(crate) fn fetcher_place(&self, follower: BrokerIndex, leader: BrokerIndex) -> usize {
         follower.index() * self.brokers.len() + leader.index()
     }
-}
-
-/// Sends a message from one broker to another.
-fn carry(
-    ctx: &mut Context<'_>,
-    (from, to): (BrokerIndex, BrokerIndex),
-    message: Message,
-    bytes: u32,
-) {
-    let link = ctx.network.replica(from, to);
-    let way = if from < to { Way::Forth } else { Way::Back };
-    let transit = ctx
-        .network
-        .transmit((link, Lane::Regular), way, ctx.now, bytes);
-    ctx.queue
-        .push(transit.arrives, Rank::broker(from), Event::Deliver(message));
 }

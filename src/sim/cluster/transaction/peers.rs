@@ -19,7 +19,7 @@ use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::network::{Lane, Way};
+use crate::sim::runtime::network::Way;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
@@ -276,11 +276,10 @@ fn carry(
             .queue
             .push(ctx.now + LOOPBACK, Rank::broker(from), event);
     }
-    let link = ctx.network.replica(from, to);
-    let way = if from < to { Way::Forth } else { Way::Back };
+    let socket = ctx.network.peer_socket(from, to);
     let transit = ctx
         .network
-        .transmit((link, Lane::Bootstrap), way, ctx.now, bytes);
+        .transmit(socket, Way::between(from, to), ctx.now, bytes);
     ctx.queue
         .push(transit.arrives, Rank::broker(from), Event::Deliver(message));
 }

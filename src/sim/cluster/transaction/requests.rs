@@ -70,7 +70,7 @@ impl Cluster {
     }
 
     /// Answers a transactional request.
-    pub(super) fn reply(
+    pub(in crate::sim::cluster) fn reply(
         &mut self,
         ctx: &mut Context<'_>,
         (at, id): (BrokerIndex, RequestId),

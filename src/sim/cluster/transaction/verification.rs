@@ -60,7 +60,7 @@ impl Cluster {
         for (place, part) in (0..).zip(&mut request.parts) {
             let partition = &mut self.partitions[part.partition.index()];
             let is_here = image.find(part.partition).is_some() && partition.is_led_by(at);
-            if !is_here || !is_asked {
+            if !is_here || !is_asked || part.error.is_some() {
                 continue;
             }
             match partition.begin_verification(part, version) {

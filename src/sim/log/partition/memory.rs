@@ -12,6 +12,9 @@ use crate::sim::time::SimTime;
 
 use super::{Partition, ProducerState};
 
+/// Earlier producer ids of one application that are kept in full; older ones are only counted.
+const PREDECESSORS_MAX: usize = 8;
+
 impl Partition {
     /// What a leader knows of producers is made of its log: of what the last batches in it say, and
     /// of what it remembered of batches before those.
@@ -26,8 +29,15 @@ impl Partition {
         for slot in &mut producers {
             if let Some(state) = slot {
                 state.forget_from(oldest.min(end_offset));
+                state.predecessors.retain_mut(|it| {
+                    it.forget_from(oldest.min(end_offset));
+                    !it.is_empty()
+                });
             }
-            if slot.as_ref().is_some_and(ProducerState::is_empty) {
+            if slot
+                .as_ref()
+                .is_some_and(|it| it.is_empty() && it.predecessors.is_empty())
+            {
                 *slot = None;
             }
         }
@@ -120,21 +130,34 @@ fn part_of(partition: &Partition, batch: &LogBatch) -> Part {
     }
 }
 
-/// A leader remembers a batch that it appended.
+/// A leader remembers a batch that it appended. If that displaces the state of an earlier producer
+/// id, returns when that one last wrote.
 pub(super) fn remember(
     producers: &mut Vec<Option<ProducerState>>,
     producer: ProducerIndex,
     part: &Part,
     (base_offset, now): (u64, SimTime),
-) {
+) -> Option<SimTime> {
     if producers.len() <= producer.index() {
         producers.resize(producer.index() + 1, None);
     }
-    let slot = &mut producers[producer.index()];
-    let state = match slot {
-        Some(state) if state.producer_id() == part.producer_id => state,
-        slot => slot.insert(ProducerState::new((part.producer_id, part.epoch))),
-    };
+    let new = || ProducerState::new((part.producer_id, part.epoch));
+    let is_it = |state: &ProducerState| state.producer_id() == part.producer_id;
+    let mut state = producers[producer.index()].get_or_insert_with(new);
+    let mut displaced = None;
+    if is_it(state) {
+        // Nearly every batch.
+    } else if let Some(index) = state.predecessors.iter().position(is_it) {
+        state = &mut state.predecessors[index];
+    } else {
+        let mut previous = std::mem::replace(state, new());
+        state.predecessors = std::mem::take(&mut previous.predecessors);
+        if state.predecessors.len() == PREDECESSORS_MAX {
+            displaced = Some(state.predecessors.remove(0).last_write());
+        }
+        state.predecessors.push(previous);
+    }
     state.append(part, base_offset);
     state.note_write(now);
+    displaced
 }

@@ -20,6 +20,8 @@ pub struct ProducerState {
     count: u8,
     last: u8,
     batches: [Remembered; BATCHES_RETAINED],
+    /// Earlier producer ids of the same application, oldest first. Their requests may still arrive.
+    pub(super) predecessors: Vec<Self>,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -50,7 +52,12 @@ impl ProducerState {
             count: 0,
             last: 0,
             batches: [Remembered::default(); BATCHES_RETAINED],
+            predecessors: Vec::new(),
         }
+    }
+
+    pub(super) fn with_predecessors(&self) -> impl Iterator<Item = &Self> {
+        std::iter::once(self).chain(&self.predecessors)
     }
 
     /// Its id.

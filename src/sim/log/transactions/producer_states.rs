@@ -138,6 +138,10 @@ pub enum Verifying {
 }
 
 impl ProducerStates {
+    pub(crate) fn producer_count(&self) -> usize {
+        self.now.producers.len()
+    }
+
     /// Whether a batch needs the coordinator's word, which is then being asked for.
     pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
         let (producer_id, epoch) = (part.producer_id, part.epoch);

@@ -52,6 +52,13 @@ impl Application {
         let Some(load) = thread.load.map(|at| &mut self.loads[at]) else {
             return;
         };
+        if load.is_client_spent() {
+            return self.close(ctx, client, place, None);
+        }
+        if (load.left() > 0 || !thread.backlog.is_empty()) && load.take_new_client() {
+            self.wish = Wish::NewClient;
+            return;
+        }
         if thread.backlog_open
             && let Some(record) = thread.backlog.pop_front()
         {
@@ -281,7 +288,11 @@ impl Application {
     ) {
         let thread = &mut self.threads[place];
         thread.waiting = Waiting::Working;
-        if thread.load.is_some() {
+        if let Some(load) = thread.load {
+            if self.loads[load].count_for_client() {
+                thread.next_at = ctx.now;
+                return;
+            }
             self.pace_on(ctx, place);
             self.wake_for_commit(ctx, place);
             return;
@@ -313,7 +324,7 @@ impl Application {
         };
         if thread.backlog_open && !thread.backlog.is_empty() {
             // The backlog is sent as fast as the client takes it.
-            thread.next_at = ctx.now;
+            thread.next_at = ctx.now + load.compression_time;
             return;
         }
         let (pace, arrival) = (&load.pace, load.config.arrival);
@@ -324,7 +335,7 @@ impl Application {
             }
             Pacing::Open => {
                 thread.arrives_at = thread.next_interval(pace, arrival, thread.arrives_at);
-                thread.next_at = thread.arrives_at.max(ctx.now);
+                thread.next_at = thread.arrives_at.max(ctx.now + load.compression_time);
             }
         }
     }
@@ -396,6 +407,10 @@ impl Application {
         // What it waited for is no receipt of a record.
         self.threads[place].awaited.clear();
         if let Some(load) = self.threads[place].load {
+            if self.loads[load].note_client_closed() {
+                self.threads[place].waiting = Waiting::Working;
+                return self.pace_on(ctx, place);
+            }
             let thread = &mut self.threads[place];
             let is_open = self.loads[load].config.at_end == AtEnd::Flush;
             // What came back during a flush is sent again after it.

@@ -39,7 +39,8 @@ impl Application {
                 Some(Route::Partition(number)) => number < count,
                 _ => count > 0,
             };
-            if is_there {
+            let started = thread.call.map_or(ctx.now, |call| call.started);
+            if is_there || client.metadata.has_error_for(topic, started) {
                 self.unblock(ctx, place);
             } else if ctx.now < deadline {
                 client.metadata.request_topic(topic);

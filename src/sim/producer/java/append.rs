@@ -79,6 +79,9 @@ impl Client {
                 self.pool.deallocate(unused);
                 self.serve_waiters(ctx.now);
             }
+            if self.metadata.has_error_for(call.topic, call.started) {
+                return self.metadata_error(ctx, call);
+            }
             return self.wait_for_metadata(call);
         }
         if call
@@ -133,6 +136,21 @@ impl Client {
         .text();
         self.serve_waiters(ctx.now);
         exception(ExceptionClass::BufferExhausted, text)
+    }
+
+    #[cold]
+    fn metadata_error(&mut self, ctx: &Context<'_>, call: &SendCall) -> Sent {
+        self.metrics.send_failed(ctx.now.as_millis());
+        Sent::Failed(
+            self.metadata
+                .authentication_error
+                .take()
+                .unwrap_or_else(|| {
+                    let text =
+                        message::topic_not_authorized(&ctx.config.topics[call.topic.index()].name);
+                    exception(ExceptionClass::TopicAuthorization, text)
+                }),
+        )
     }
 
     fn wait_for_metadata(&mut self, call: &SendCall) -> Sent {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::settings::JavaProducerSettings;
+use crate::kafka::transport::ClientTransport;
 use crate::sim::config::Config;
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
@@ -24,6 +25,8 @@ use crate::sim::producer::java::metrics::ClientMetrics;
 use crate::sim::producer::java::partitioner::Sticky;
 use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::producer::java::transaction::TransactionManager;
+use crate::sim::producer::thread_time::ThreadTime;
+use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::SimTime;
@@ -63,6 +66,11 @@ pub struct Client {
     pub(crate) look_spared_at: SimTime,
     /// What the sender's last look left behind.
     pub(crate) left: Left,
+    pub(crate) time: ThreadTime,
+    /// The Produce response whose callbacks the sender is running.
+    pub(crate) completing: Option<RequestId>,
+    /// When a denied `InitProducerId` is repeated, on the client's clock.
+    pub(crate) producer_id_retry_ms: u64,
     pub(crate) draws: Draws,
     /// What ended the client for good, if anything did.
     pub(crate) fatal: Option<Arc<Exception>>,
@@ -128,11 +136,12 @@ pub enum Woken {
 
 impl Client {
     /// A client that was just constructed, in its `incarnation`th process.
-    pub fn new(
+    pub(crate) fn new(
         config: &Config,
         me: ProducerIndex,
         settings: Arc<JavaProducerSettings>,
         incarnation: u16,
+        (transport, time): (ClientTransport, ThreadTime),
     ) -> Self {
         let (seed, brokers) = (config.seed, config.brokers.len());
         let major = u32::from(me.0);
@@ -152,7 +161,7 @@ impl Client {
             client_id: client_id.into(),
             accumulator: Accumulator::new(Compressor::new(config, me, codec)),
             pool: BufferPool::new(settings.buffer_memory, settings.batch_size),
-            connections: Connections::new((me, Rank::producer(config, me)), brokers),
+            connections: Connections::new((me, Rank::producer(config, me)), brokers, transport),
             metadata: ClientMetadata::new(config.topics.len()),
             idempotence: Idempotence::new(settings.idempotence),
             transaction: TransactionManager::new(&settings, config.transactions.version),
@@ -172,6 +181,9 @@ impl Client {
                 reconnect: stream(Purpose::Reconnect),
                 least_loaded_node: stream(Purpose::LeastLoadedNode),
             },
+            time,
+            completing: None,
+            producer_id_retry_ms: 0,
             fatal: None,
             woken: Vec::new(),
             counts: Counts::default(),

@@ -31,6 +31,7 @@ impl Client {
 
     /// The time of `close(timeout)` is over: what is left fails.
     pub fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
+        self.finish_callbacks(ctx);
         let reason = (ExceptionClass::Kafka, message::CLOSED_FORCEFULLY);
         self.abort_batches(ctx, reason);
         if self.closing != Closing::Done {
@@ -71,6 +72,10 @@ impl Client {
     /// The process is gone: its kernel closes the sockets, and nobody waits for answers.
     pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
         self.connections.hang_up(ctx);
+        if let Some(id) = self.completing.take() {
+            ctx.requests.release(id);
+            ctx.requests.release(id);
+        }
         self.closing = Closing::Done;
         self.sleep = Sleep::for_good();
         self.woken.clear();

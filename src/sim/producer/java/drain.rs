@@ -179,6 +179,10 @@ impl Client {
             let codec = self.settings.compression.codec;
             let queue = &self.accumulator.queues[batch.queue as usize];
             request.parts.push(part(queue, batch, (batch_id, codec)));
+            if batch.attempts == 0 {
+                // `send()` has already spent this time.
+                self.time.compress(ctx.now, codec, batch.plain);
+            }
             if ctx.records.notes(queue.topic) {
                 let attempt = batch.attempts + 1;
                 ctx.outbox.trace(Trace {
@@ -247,6 +251,7 @@ impl Client {
     /// acks=0: the request is done when it is written to the socket.
     fn complete_unanswered(&mut self, ctx: &mut Context<'_>, slot: u16, id: RequestId) {
         self.connections.get_mut(slot).in_flight.pop_back();
+        self.start_callbacks(ctx, id);
         self.complete_produce(ctx, id);
         ctx.requests.release(id);
     }

@@ -112,6 +112,8 @@ impl Client {
         let batch = self.accumulator.batches.get(id).clone();
         let partition = self.accumulator.queues[batch.queue as usize].partition;
         self.counts.failed += u64::from(batch.records);
+        self.time
+            .run_callbacks(ctx.now, partition.name().topic, batch.records);
         let (producer, records) = (self.me, batch.records);
         let first_ordinal = batch.first_ordinal;
         ctx.flow(

@@ -28,6 +28,8 @@ pub enum ProducerIdState {
     Wanted,
     /// Asked for.
     Requested,
+    /// The request was dropped by a failed authentication, and is never made again.
+    Lost,
     /// Known.
     Ready {
         /// The id.

@@ -2,8 +2,11 @@
 
 use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::settings::MetadataSettings;
+use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::rng::Stream;
+use crate::sim::time::SimTime;
+use std::sync::Arc;
 
 /// A client's metadata.
 #[derive(Clone, Debug)]
@@ -24,6 +27,8 @@ pub struct ClientMetadata {
     attempt_started_ms: Option<u64>,
     /// Whether a request is on its way.
     pub in_flight: InFlightUpdate,
+    /// Thrown to the next call that waits for metadata (`Metadata.fatalError`).
+    pub authentication_error: Option<Arc<Exception>>,
 }
 
 /// A topic as the client sees it.
@@ -39,6 +44,8 @@ pub struct TopicState {
     pub is_known: bool,
     /// How often a topic of its name was deleted, as far as the client has heard.
     pub deletions: u32,
+    /// When a response last said that the client may not describe it.
+    pub denied_at: SimTime,
 }
 
 /// Where a broker stands, seen from the client.
@@ -97,6 +104,7 @@ impl ClientMetadata {
             equivalent_responses: 0,
             attempt_started_ms: None,
             in_flight: InFlightUpdate::None,
+            authentication_error: None,
         }
     }
 
@@ -114,6 +122,11 @@ impl ClientMetadata {
     pub fn partitions(&self, topic: TopicIndex) -> Option<&[u32]> {
         let state = self.topic(topic);
         state.is_known.then_some(state.queues.as_slice())
+    }
+
+    /// Whether a call that has waited for this topic since `started` gets an exception.
+    pub fn has_error_for(&self, topic: TopicIndex, started: SimTime) -> bool {
+        self.authentication_error.is_some() || started < self.topic(topic).denied_at
     }
 
     /// The brokers that a response names, each with where it stands.

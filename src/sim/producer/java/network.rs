@@ -2,18 +2,15 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::RecoveryStrategy;
-use crate::kafka::wire::{
-    api_versions_request_bytes, init_producer_id_request_bytes, metadata_request_bytes,
-};
-use crate::sim::fact::{Disconnect, Fact};
+use crate::kafka::wire::{init_producer_id_request_bytes, metadata_request_bytes};
+use crate::sim::fact::{Disconnect, Fact, Node};
+use crate::sim::operation::Address;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::{Connection, InFlight, Slot, Usable};
 use crate::sim::producer::java::client::{Client, Woken};
 use crate::sim::producer::java::idempotence::ProducerIdState;
-use crate::sim::producer::wire::SEGMENT_BYTES;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::Message;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
 
@@ -33,11 +30,12 @@ impl Client {
     pub(super) fn connect(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         let now_ms = ctx.now.as_millis();
         let draw = self.draws.reconnect.bits32();
+        let address = match self.connections.node_of(slot) {
+            Node::Bootstrap(_) => Address::Bootstrap,
+            Node::Broker(broker) => Address::Advertised(broker),
+        };
+        self.connections.connect(ctx, slot, address);
         let connection = self.connections.get_mut(slot);
-        connection.state = ConnectionState::Connecting;
-        connection.generation += 1;
-        connection.attempted = ctx.now;
-        connection.used_ms = now_ms;
         let failures = connection.setup_failures;
         let timeout = self.settings.connection_setup_timeout;
         connection.setup_deadline_ms = timeout.map_or(u64::MAX, |timeout| {
@@ -46,8 +44,6 @@ impl Client {
         let deadline_ms = connection.setup_deadline_ms;
         self.timeout_not_before_ms = self.timeout_not_before_ms.min(deadline_ms);
         self.metrics.connection_opened(now_ms);
-        let connect = Message::Connect(self.connections.channel(slot));
-        self.connections.emit(ctx, slot, connect, SEGMENT_BYTES);
     }
 
     /// Puts a request on the wire.
@@ -58,53 +54,10 @@ impl Client {
         id: RequestId,
         bytes: u32,
     ) {
-        let now_ms = ctx.now.as_millis();
-        let request = ctx.requests.get_mut(id);
-        request.bytes = bytes;
-        let api = request.api;
-        let written = self
-            .connections
-            .emit(ctx, slot, Message::Request(id), bytes);
-        self.metrics.request_sent(slot as usize, bytes, now_ms);
-        let connection = self.connections.get_mut(slot);
-        connection.writable_at = written;
-        connection.used_ms = now_ms;
-        connection.in_flight.push_back(InFlight {
-            request: id,
-            api,
-            sent: ctx.now,
-            throttled_ms: 0,
-            deadline: SimTime::NEVER,
-        });
-    }
-
-    /// TCP stands: ApiVersions follows.
-    pub fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
-        if self.connections.get(slot).state != ConnectionState::Connecting {
-            return;
-        }
-        self.connections.get_mut(slot).state = ConnectionState::CheckingApiVersions;
-        let id = self
-            .connections
-            .open_request(ctx, slot, ApiKey::ApiVersions);
-        let bytes = api_versions_request_bytes(self.client_id.len() as u32);
-        self.transmit(ctx, slot, id, bytes);
-    }
-
-    /// ApiVersions answered: the connection may be used.
-    #[cold]
-    pub(super) fn on_ready(&mut self, ctx: &mut Context<'_>, slot: Slot) {
-        let connection = self.connections.get_mut(slot);
-        connection.state = ConnectionState::Ready;
-        (connection.failed_attempts, connection.setup_failures) = (0, 0);
-        let node = self.connections.node_of(slot);
-        ctx.fact(
-            self.rank,
-            Fact::Connected {
-                producer: self.me,
-                node,
-            },
-        );
+        self.connections
+            .write(ctx, (id, bytes), ctx.now, SimTime::NEVER);
+        self.metrics
+            .request_sent(slot as usize, bytes, ctx.now.as_millis());
     }
 
     /// A connection is gone: its requests fail, metadata is suspect, backoff begins.
@@ -126,8 +79,7 @@ impl Client {
         self.metrics.connection_closed(now_ms);
         let is_own_doing = !matches!(why, Disconnect::Reset | Disconnect::Refused);
         if is_own_doing {
-            let closed = Message::Closed(self.connections.channel(slot));
-            self.connections.emit(ctx, slot, closed, SEGMENT_BYTES);
+            self.connections.close(ctx, slot);
         }
         ctx.fact(
             self.rank,
@@ -260,7 +212,7 @@ impl Client {
             Usable::AtMs(at_ms) => self.sleep.wake_by_ms(at_ms),
             Usable::Now | Usable::Later => {}
         }
-        usable == Usable::Now
+        usable == Usable::Now && !self.renews_session(ctx, slot)
     }
 
     fn send_metadata_request(&mut self, ctx: &mut Context<'_>, slot: Slot) {
@@ -278,7 +230,12 @@ impl Client {
 
     /// Asks for a producer id, which comes before any data.
     pub(super) fn init_producer_id(&mut self, ctx: &mut Context<'_>) {
-        if self.idempotence.state == ProducerIdState::Wanted {
+        if self.idempotence.state != ProducerIdState::Wanted {
+            return;
+        }
+        if ctx.now.as_millis() < self.producer_id_retry_ms {
+            self.sleep.wake_by_ms(self.producer_id_retry_ms);
+        } else {
             self.init_producer_id_now(ctx);
         }
     }
@@ -321,7 +278,10 @@ impl Client {
                 // One that a broker throttles is no choice, and no ready connection either: where
                 // all are, a due update goes back to the bootstrap addresses.
                 ConnectionState::Ready if connection.is_throttled(ctx.now) => {}
-                ConnectionState::Ready if connection.in_flight.len() < max_in_flight => {
+                ConnectionState::Ready
+                    if connection.in_flight.len() < max_in_flight
+                        && !connection.is_socket_full() =>
+                {
                     let load = connection.in_flight.len();
                     if fewest.is_none_or(|(least, _)| load < least) {
                         fewest = Some((load, slot));
@@ -373,6 +333,7 @@ impl Client {
     /// The client ends: connections close.
     pub(super) fn end(&mut self, ctx: &mut Context<'_>) {
         self.closing = Closing::Done;
+        self.finish_callbacks(ctx);
         self.disconnect_all(ctx);
         self.woken.push(Woken::Completed);
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });

@@ -16,6 +16,7 @@ use crate::sim::producer::java::idempotence::{Idempotence, ProducerIdState};
 use crate::sim::producer::java::metadata::{News, Standing};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
 use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 
 /// A response to a produce request of one partition, with its frame: what byte counters take any
@@ -47,10 +48,12 @@ impl Client {
             connection.throttle(throttle_ms, ctx.now);
         }
         let received = (RESPONSE_BYTES, throttle_ms);
-        self.metrics
-            .response_received(channel.slot as usize, received, now_ms);
+        if api != ApiKey::ApiVersions || self.is_measured(channel.slot) {
+            self.metrics
+                .response_received(channel.slot as usize, received, now_ms);
+        }
         match api {
-            ApiKey::ApiVersions => self.on_ready(ctx, channel.slot),
+            ApiKey::ApiVersions => self.shake_hands(ctx, channel.slot),
             ApiKey::Metadata => self.on_metadata(ctx, id),
             ApiKey::InitProducerId => self.on_producer_id(ctx, id),
             ApiKey::Transactional => self.on_transactional(ctx, id),
@@ -59,6 +62,11 @@ impl Client {
                     sent.map_or(0, |sent| now_ms.saturating_sub(sent.sent.as_millis()));
                 self.metrics
                     .produce_latency(channel.slot as usize, latency_ms, now_ms);
+                self.start_callbacks(ctx, id);
+                if self.waits_for_callbacks(ctx) {
+                    self.completing = Some(id);
+                    return;
+                }
                 self.complete_produce(ctx, id);
             }
         }
@@ -73,10 +81,18 @@ impl Client {
 
     #[cold]
     fn on_producer_id(&mut self, ctx: &mut Context<'_>, id: RequestId) {
-        let (producer_id, epoch) = ctx.requests.get(id).producer_id;
         if self.fatal.is_some() {
             return;
         }
+        let Some((producer_id, epoch)) = ctx.requests.get(id).producer_id else {
+            // `Sender.shouldHandleAuthorizationError`: what waits fails, and the client asks again.
+            let error = ErrorCode::ClusterAuthorizationFailed;
+            self.abort_batches(ctx, (error.exception(), error.default_message()));
+            self.idempotence.state = ProducerIdState::Wanted;
+            let backoff_ms = self.settings.retry_backoff.initial_ms.max(1);
+            self.producer_id_retry_ms = ctx.now.as_millis().saturating_add(backoff_ms);
+            return;
+        };
         self.idempotence.state = ProducerIdState::Ready { producer_id, epoch };
         let producer = self.me;
         ctx.fact(
@@ -96,10 +112,14 @@ impl Client {
         let Some(image) = request.image.clone() else {
             return;
         };
-        let topics = request.topics.clone();
+        let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
         let mut news = News::Nothing;
         let mut wants_another = false;
         for &topic in &topics {
+            if denied.contains(&topic) {
+                self.forget_denied(topic, ctx.now);
+                continue;
+            }
             let known = image.topic(topic);
             if !self.follow_deletions(topic, known.deletions) || known.partitions.is_empty() {
                 wants_another = true;
@@ -158,6 +178,15 @@ impl Client {
                     topics,
                 },
             );
+        }
+    }
+
+    /// The client may not describe this topic, so its metadata no longer has it.
+    fn forget_denied(&mut self, topic: TopicIndex, now: SimTime) {
+        let state = self.metadata.topic_mut(topic);
+        (state.is_known, state.denied_at) = (false, now);
+        for &place in &state.queues {
+            self.accumulator.front_mut(place).leader = None;
         }
     }
 

@@ -1,7 +1,7 @@
 //! The sender thread: ready batches, ready nodes and the poll timeout.
 //!
-//! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. The thread
-//! itself costs no time: it acts at the moment when something changed. It looks again when a
+//! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. Apart from
+//! callbacks the thread costs no time: it acts at the moment when something changed. It looks again when a
 //! response, an append or a timer gives it a reason, never twice at one moment for the same one.
 
 use crate::sim::config::BROKERS_MAX;
@@ -67,9 +67,10 @@ impl Client {
     /// The sender wakes and does all there is to do now; `sleep` says when it looks again.
     pub fn run_sender(&mut self, ctx: &mut Context<'_>) {
         self.sleep = Sleep::for_good();
-        if self.closing == Closing::Done {
+        if self.closing == Closing::Done || self.waits_for_callbacks(ctx) {
             return;
         }
+        self.finish_callbacks(ctx);
         if self.timeout_not_before_ms <= ctx.now.as_millis() {
             self.time_out(ctx);
         }
@@ -297,7 +298,7 @@ impl Client {
             }
             // `NetworkClient.poll` sleeps for `request.timeout.ms` at most: a request that times
             // out while nothing else happens is noticed when that sleep is over, not before.
-            if !connection.in_flight.is_empty() {
+            if connection.is_waiting() {
                 next = next.min(now_ms.saturating_add(timeout_ms));
             }
             next = next.min(connection.idle_deadline_ms(idle_ms));

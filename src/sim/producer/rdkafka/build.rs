@@ -93,6 +93,11 @@ impl Rdkafka {
         };
         batch.built = ctx.now;
         self.sequence(&mut batch);
+        let took = self
+            .time
+            .compress(ctx.now, self.settings.compression.codec, batch.bytes());
+        let compressing = &mut self.threads[broker.index()].compressing;
+        *compressing = (compressing.0.max(ctx.now) + took, took);
         let codec = self.compress(&mut batch, topic);
         let bytes = self.count_built(&batch, broker, ctx.now);
         let request = self.open_produce(ctx, broker, (id, &batch, codec), name_bytes);

@@ -5,15 +5,16 @@
 
 use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::wire::api_versions_request_bytes;
+use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::Address;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::serve::{Health, Outgoing, Want};
-use crate::sim::producer::wire::SEGMENT_BYTES;
 use crate::sim::protocol::request::ApiKey;
+use crate::sim::runtime::access::Progress;
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::Message as Wire;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -98,14 +99,23 @@ impl Rdkafka {
         self.update_backoff(ctx.now, broker);
         let slot = self.connections.slot_of(broker);
         let setup_ms = self.settings.connections.setup_timeout_ms;
-        let connection = self.connections.get_mut(slot);
-        connection.state = ConnectionState::Connecting;
-        connection.generation += 1;
-        connection.attempted = ctx.now;
-        connection.used_ms = ctx.now.as_millis();
-        connection.setup_deadline_ms = ctx.now.as_millis().saturating_add(setup_ms);
-        let connect = Wire::Connect(self.connections.channel(slot));
-        self.connections.emit(ctx, slot, connect, SEGMENT_BYTES);
+        let advertised = Address::Advertised(broker);
+        let is_bootstrap = self.metadata.is_bootstrapping;
+        self.threads[broker.index()].is_bootstrap_only = is_bootstrap
+            && ctx
+                .address_fault(ClientIndex::Producer(self.me), advertised)
+                .is_some();
+        self.connections.connect(
+            ctx,
+            slot,
+            if is_bootstrap {
+                Address::Bootstrap
+            } else {
+                advertised
+            },
+        );
+        self.connections.get_mut(slot).setup_deadline_ms =
+            ctx.now.as_millis().saturating_add(setup_ms);
         let statistics = &mut self.statistics.brokers[broker.index()];
         statistics.connects += 1;
         statistics.state_since = ctx.now;
@@ -131,29 +141,65 @@ impl Rdkafka {
         thread.backoff_ms = (base * 2).min(max_ms);
     }
 
-    /// TCP stands: ApiVersions follows.
+    /// TCP stands: the handshake follows.
     pub(super) fn accepted(&mut self, ctx: &mut Context<'_>, slot: u16) {
-        if self.connections.get(slot).state != ConnectionState::Connecting {
-            return;
+        if self.connections.get(slot).state == ConnectionState::Connecting {
+            self.shake_hands(ctx, self.connections.broker_of(slot));
         }
-        self.connections.get_mut(slot).state = ConnectionState::CheckingApiVersions;
-        let request = self
-            .connections
-            .open_request(ctx, slot, ApiKey::ApiVersions);
-        let out = Outgoing {
-            request,
-            api: ApiKey::ApiVersions,
-            bytes: api_versions_request_bytes(self.client_id.len() as u32),
-            queued: ctx.now,
-            deadline: self.socket_deadline(ctx.now),
-        };
-        self.transmit(ctx, slot, out);
     }
 
-    /// ApiVersions answered: the connection may be used.
-    pub(super) fn connected(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+    /// Re-authenticates if the connection's session is about to expire, and says whether it does.
+    pub(super) fn renews_session(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> bool {
         let slot = self.connections.slot_of(broker);
-        self.connections.get_mut(slot).state = ConnectionState::Ready;
+        let renews = self.connections.transport.sasl.is_some()
+            && self
+                .connections
+                .get_mut(slot)
+                .handshake
+                .begin_renewal(ctx.now);
+        if renews {
+            self.shake_hands(ctx, broker);
+        }
+        renews
+    }
+
+    /// A failure goes to the error callback only; messages wait until they time out.
+    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+        let slot = self.connections.slot_of(broker);
+        match self.connections.shake_hands(ctx, slot) {
+            Progress::Exchange(delay) => {
+                let out = Outgoing {
+                    request: self
+                        .connections
+                        .open_request(ctx, slot, ApiKey::ApiVersions),
+                    api: ApiKey::ApiVersions,
+                    bytes: api_versions_request_bytes(self.client_id.len() as u32),
+                    queued: ctx.now + delay,
+                    deadline: self.socket_deadline(ctx.now),
+                };
+                self.transmit(ctx, slot, out);
+            }
+            Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
+            Progress::Ready => self.connected(ctx, broker),
+            Progress::Failed(_) => self.lose_connection(ctx, slot, Disconnect::Reset),
+        }
+    }
+
+    /// Metadata has arrived: from now on brokers are reached by their advertised addresses.
+    pub(super) fn end_bootstrap(&mut self, ctx: &mut Context<'_>) {
+        self.metadata.is_bootstrapping = false;
+        for broker in self.brokers() {
+            let is_bootstrap_only =
+                std::mem::take(&mut self.threads[broker.index()].is_bootstrap_only);
+            if is_bootstrap_only && self.state_of(broker) != ConnectionState::Disconnected {
+                self.lose_connection(ctx, self.connections.slot_of(broker), Disconnect::Local);
+            }
+        }
+    }
+
+    /// The handshake is complete: the connection may be used.
+    fn connected(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+        let slot = self.connections.slot_of(broker);
         self.statistics.brokers[broker.index()].state_since = ctx.now;
         let thread = &mut self.threads[broker.index()];
         (thread.health, thread.want, thread.timed_out) = (Health::Fine, Want::No, 0);
@@ -174,8 +220,7 @@ impl Rdkafka {
         let in_flight = std::mem::take(&mut connection.in_flight);
         let is_own_doing = !matches!(why, Disconnect::Reset | Disconnect::Refused);
         if is_own_doing {
-            let closed = Wire::Closed(self.connections.channel(slot));
-            self.connections.emit(ctx, slot, closed, SEGMENT_BYTES);
+            self.connections.close(ctx, slot);
         }
         let connection = self.connections.get_mut(slot);
         connection.state = ConnectionState::Disconnected;
@@ -229,6 +274,7 @@ impl Rdkafka {
             thread.health = Health::Fine;
         }
         if self.settings.metadata.recovery == RecoveryStrategy::Rebootstrap {
+            self.metadata.is_bootstrapping = true;
             ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
         }
     }

@@ -181,8 +181,17 @@ impl Rdkafka {
     }
 
     pub(super) fn producer_id_came(&mut self, ctx: &mut Context<'_>, id: RequestId) {
-        let given = ctx.requests.get(id).producer_id;
-        self.assign_producer_id(ctx, given);
+        let request = ctx.requests.get(id);
+        if let Some(given) = request.producer_id {
+            return self.assign_producer_id(ctx, given);
+        }
+        let error = RdkafkaError::ClusterAuthorizationFailed;
+        let broker = ctx.config.brokers[request.broker.index()].id;
+        let text = format!(
+            "Failed to acquire idempotence PID from broker {broker}: {}",
+            error.text()
+        );
+        self.fail_for_good(ctx, error, text);
     }
 
     pub(super) fn producer_id_failed(&mut self, now: SimTime) {

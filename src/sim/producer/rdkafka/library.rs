@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::kafka::settings::{Acks, RequiredAcks};
+use crate::kafka::settings::{Acks, CompressionType, RequiredAcks};
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::Call;
 use crate::sim::fact::{BlockedOn, Disconnect, Exception};
@@ -16,6 +16,7 @@ use crate::sim::producer::application::{Application, InHand, Load};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::{Dialect, Receipt};
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception, plain};
+use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -24,6 +25,7 @@ use crate::sim::workload::{HashedKey, KeyHash};
 
 impl Dialect for Rdkafka {
     const WAITS_BEFORE_A_RETRY: bool = true;
+    const RUNS_CALLBACKS_IN_POLL: bool = true;
 
     /// A full queue gets room; nothing else that `produce()` refuses comes right by itself.
     fn may_come_right(exception: &Exception) -> bool {
@@ -132,6 +134,8 @@ impl Dialect for Rdkafka {
     }
 
     fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
+        self.time.callback_times.clear();
+        self.time.callbacks_until = SimTime::ZERO;
         self.purge(ctx);
         self.serve_reports(ctx);
         if self.closing != Closing::Done {
@@ -151,7 +155,7 @@ impl Dialect for Rdkafka {
     }
 
     fn has_reports(&self) -> bool {
-        !self.reports.is_empty()
+        self.reports.can_be_served()
     }
 
     fn metric(&self, _metric: ProducerMetric, _now: SimTime) -> Option<f64> {
@@ -209,6 +213,25 @@ impl Dialect for Rdkafka {
     fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         self.receive(ctx, id);
         self.run(ctx);
+    }
+
+    fn on_writable(&mut self, ctx: &mut Context<'_>, slot: u16) {
+        self.wake_thread(self.connections.broker_of(slot), ctx.now);
+        self.run(ctx);
+    }
+
+    /// Broker threads run no callbacks.
+    fn busy_until(&self, _now: SimTime) -> Option<SimTime> {
+        None
+    }
+
+    /// Broker threads compress.
+    fn send_codec(&self) -> CompressionType {
+        CompressionType::None
+    }
+
+    fn thread_time(&self) -> &ThreadTime {
+        &self.time
     }
 
     fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: u16) {

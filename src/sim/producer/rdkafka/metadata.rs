@@ -32,6 +32,8 @@ pub struct Metadata {
     repeats: u32,
     /// When the latest answer came.
     pub told: Option<SimTime>,
+    /// Whether new connections go to the bootstrap addresses.
+    pub is_bootstrapping: bool,
     /// When topics are looked at next.
     scan_at: SimTime,
 }
@@ -62,6 +64,7 @@ impl Metadata {
             asks_at: SimTime::NEVER,
             repeats: 0,
             told: None,
+            is_bootstrapping: true,
             scan_at: now + SCAN_INTERVAL,
         }
     }
@@ -176,9 +179,20 @@ impl Rdkafka {
         let Some(image) = request.image.clone() else {
             return;
         };
-        let topics = request.topics.clone();
+        let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
+        self.end_bootstrap(ctx);
         let (mut leaders, mut is_news) = (Leaders::Known, false);
         for topic in topics {
+            if denied.contains(&topic) {
+                let state = &mut self.topics[topic.index()];
+                state.knowledge = Knowledge::Unauthorized;
+                let (count, error) = (
+                    state.unassigned.len(),
+                    RdkafkaError::TopicAuthorizationFailed,
+                );
+                self.expire_unassigned(ctx, topic, count, exception(error));
+                continue;
+            }
             let known = image.topic(topic);
             if !self.follow_deletions(ctx, topic, known.deletions) || known.partitions.is_empty() {
                 leaders = Leaders::Missing;

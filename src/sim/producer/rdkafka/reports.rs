@@ -16,6 +16,7 @@ use crate::sim::producer::dialect::Receipt;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken};
 use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 
 /// Reports that wait, and who waits for which message.
@@ -24,6 +25,8 @@ pub struct Reports {
     waiting: VecDeque<Report>,
     tickets: Vec<Ticket>,
     next_ticket: u64,
+    /// Whether `poll()` is inside the callbacks of an earlier report.
+    pub is_in_callback: bool,
 }
 
 /// What became of messages in a row.
@@ -93,6 +96,11 @@ impl Reports {
         self.waiting.is_empty()
     }
 
+    /// Whether a call of `poll()` would serve anything now.
+    pub fn can_be_served(&self) -> bool {
+        !self.is_empty() && !self.is_in_callback
+    }
+
     /// All that waits, taken away.
     pub fn take(&mut self) -> VecDeque<Report> {
         std::mem::take(&mut self.waiting)
@@ -144,10 +152,29 @@ impl Rdkafka {
         }
     }
 
-    /// `rd_kafka_poll()`: every report that waits is served, in order.
+    /// `rd_kafka_poll()`: reports are served in order, each after the callbacks of the one before.
     pub(super) fn serve_reports(&mut self, ctx: &mut Context<'_>) {
-        for report in self.reports.take() {
+        while !self.time.is_in_callback(ctx.now)
+            && let Some(report) = self.reports.waiting.pop_front()
+        {
+            let topic = match report.outcome {
+                Outcome::Delivered(acknowledged) => acknowledged.partition.name().topic,
+                Outcome::Failed { topic, .. } => topic,
+            };
+            self.time.run_callbacks(ctx.now, topic, report.records);
             self.serve_report(ctx, report);
+        }
+        let done = self.watch_callbacks(ctx.now);
+        self.wake_by(done);
+    }
+
+    /// Notes whether callbacks are running, and returns when they are done.
+    pub(super) fn watch_callbacks(&mut self, now: SimTime) -> SimTime {
+        self.reports.is_in_callback = self.time.is_in_callback(now);
+        if self.reports.is_in_callback {
+            self.time.callbacks_until
+        } else {
+            SimTime::NEVER
         }
     }
 

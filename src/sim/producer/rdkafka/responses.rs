@@ -44,7 +44,7 @@ impl Rdkafka {
             statistics.throttle.add(u64::from(throttle_ms));
         }
         match api {
-            ApiKey::ApiVersions => self.connected(ctx, broker),
+            ApiKey::ApiVersions => self.shake_hands(ctx, broker),
             ApiKey::Metadata => self.learn(ctx, id),
             ApiKey::InitProducerId => self.producer_id_came(ctx, id),
             ApiKey::Produce => self.complete_produce(ctx, id),

@@ -9,12 +9,10 @@ use std::collections::VecDeque;
 use crate::kafka::settings::RdkafkaProducerSettings;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
-use crate::sim::producer::connections::InFlight;
 use crate::sim::producer::rdkafka::toppar::{Drain, First, Signal, WakeRule};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::event::Message as Wire;
 use crate::sim::time::{NANOS_PER_MILLI, SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -48,6 +46,11 @@ pub struct BrokerThread {
     pub backoff_ms: u64,
     /// Requests that timed out since the connection stood.
     pub timed_out: u32,
+    /// When it is done with the batches that it is compressing, and how long the last one takes.
+    pub compressing: (SimTime, SimSpan),
+    /// Whether its connection reached the broker by a bootstrap address, though the advertised one
+    /// is broken. Such a connection carries no messages.
+    pub is_bootstrap_only: bool,
 }
 
 /// A request that waits for its socket.
@@ -107,6 +110,8 @@ impl BrokerThread {
             reconnect_at: None,
             backoff_ms: settings.connections.reconnect_backoff_ms,
             timed_out: 0,
+            compressing: (SimTime::ZERO, SimSpan::ZERO),
+            is_bootstrap_only: false,
         }
     }
 }
@@ -118,7 +123,7 @@ impl Rdkafka {
             self.wakes_at = SimTime::NEVER;
             return;
         }
-        let mut wakes_at = self.run_main(ctx);
+        let mut wakes_at = self.run_main(ctx).min(self.watch_callbacks(ctx.now));
         for broker in (0..self.threads.len() as u16).map(BrokerIndex) {
             if self.threads[broker.index()].wakes_at <= ctx.now {
                 self.serve(ctx, broker);
@@ -221,7 +226,8 @@ impl Rdkafka {
             space = space.min(self.idempotent_space(place));
         }
         let slot = self.connections.slot_of(broker);
-        let is_up = self.connections.get(slot).state == ConnectionState::Ready;
+        let is_up = self.connections.get(slot).state == ConnectionState::Ready
+            && !self.threads[broker.index()].is_bootstrap_only;
         match ready {
             Some(at) => return Visit::NotBefore(at.min(expiry)),
             None if space == 0 || !is_up => return Visit::NotBefore(expiry),
@@ -311,7 +317,14 @@ impl Rdkafka {
             let connection = self.connections.get(slot);
             let is_ready = connection.state == ConnectionState::Ready;
             let is_full = connection.in_flight.len() >= self.settings.max_in_flight as usize;
-            if !is_ready || is_full || connection.writable_at > ctx.now {
+            if !is_ready
+                || is_full
+                || connection.writable_at > ctx.now
+                || connection.is_socket_full()
+            {
+                return;
+            }
+            if self.renews_session(ctx, broker) {
                 return;
             }
             let Some(out) = self.threads[broker.index()].outbufs.pop_front() else {
@@ -340,23 +353,15 @@ impl Rdkafka {
 
     /// Puts a request on the wire.
     pub(super) fn transmit(&mut self, ctx: &mut Context<'_>, slot: u16, out: Outgoing) {
-        let request = ctx.requests.get_mut(out.request);
-        (request.bytes, request.sent) = (out.bytes, ctx.now);
-        let wire = Wire::Request(out.request);
-        let written = self.connections.emit(ctx, slot, wire, out.bytes);
         let broker = self.connections.broker_of(slot);
+        let (compressed, took) = self.threads[broker.index()].compressing;
+        let start = ctx.now.max(compressed).max(out.queued);
+        let written = self
+            .connections
+            .write(ctx, (out.request, out.bytes), start, out.deadline);
+        // The thread compresses its next batch while the kernel sends this one.
+        self.connections.get_mut(slot).writable_at = start.max(written - took);
         let statistics = &mut self.statistics.brokers[broker.index()];
-        let waited = written.since(out.queued);
-        statistics.written(out.api, out.bytes, (ctx.now, waited));
-        let connection = self.connections.get_mut(slot);
-        connection.writable_at = written;
-        connection.used_ms = ctx.now.as_millis();
-        connection.in_flight.push_back(InFlight {
-            request: out.request,
-            api: out.api,
-            sent: ctx.now,
-            throttled_ms: 0,
-            deadline: out.deadline,
-        });
+        statistics.written(out.api, out.bytes, (ctx.now, written.since(out.queued)));
     }
 }

@@ -161,8 +161,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (0, 100_000_000),
         "0",
         "Socket send buffer size; 0 uses the OS default.",
-    )
-    .ignored(),
+    ),
     Property::integer(
         "socket.receive.buffer.bytes",
         (0, 100_000_000),

@@ -5,7 +5,7 @@ use super::super::property::Property;
 
 /// Properties of TLS and of logins.
 pub(in super::super) const SECURITY: &[Property] = &[
-Property::word("security.protocol", &["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"], "plaintext", "Security protocol for broker connections.").high().ignored(),
+Property::word("security.protocol", &["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"], "plaintext", "Security protocol for broker connections.").high(),
 Property::optional("ssl.cipher.suites", "Allowed TLS cipher suites.").ignored(),
 Property::optional("ssl.curves.list", "Allowed TLS curves.").ignored(),
 Property::optional("ssl.sigalgs.list", "Allowed TLS signature algorithms.").ignored(),
@@ -27,7 +27,7 @@ Property::optional("ssl.engine.location", "Path to the OpenSSL engine library.")
 Property::text("ssl.engine.id", "dynamic", "OpenSSL engine id.").ignored(),
 Property::flag("enable.ssl.certificate.verification", "true", "Verify the broker's certificate.").ignored(),
 Property::word("ssl.endpoint.identification.algorithm", &["none", "https"], "https", "Broker hostname verification algorithm.").ignored(),
-Property::text("sasl.mechanisms", "GSSAPI", "SASL authentication mechanism.").high().ignored().valid(Valid::NonEmpty).alias(&["sasl.mechanism"]),
+Property::text("sasl.mechanisms", "GSSAPI", "SASL authentication mechanism.").high().valid(Valid::NonEmpty).alias(&["sasl.mechanism"]),
 Property::text("sasl.kerberos.service.name", "kafka", "Kerberos service name of the brokers.").ignored(),
 Property::text("sasl.kerberos.principal", "kafkaclient", "Kerberos principal of the client.").ignored(),
 Property::text("sasl.kerberos.kinit.cmd", "kinit -R -t \"%{sasl.kerberos.keytab}\" -k %{sasl.kerberos.principal} || kinit -t \"%{sasl.kerberos.keytab}\" -k %{sasl.kerberos.principal}", "Kerberos kinit command.").ignored(),

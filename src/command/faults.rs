@@ -1,0 +1,342 @@
+//! Resolves fault commands, with their rack targets and `--for`.
+
+use crate::kafka::acl;
+use crate::sim::command::{BrokerFault, Command, LinkFault};
+use crate::sim::config::{DURATION_MAX, Peer};
+use crate::sim::extension::Action;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::{
+    Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
+};
+use crate::sim::time::SimSpan;
+
+use super::grammar::access::{
+    AddressArgs, AddressVerb, CertificateArgs, CertificateVerb, CredentialsVerb, DnsVerb,
+    RequestVerb,
+};
+use super::grammar::{BrokerVerb, DiskVerb, Ends, Lasting, LinkVerb};
+use super::parse::{Parsed, Resolver};
+use super::problem::CommandProblem;
+
+/// Marks a rack where a broker or a link endpoint is expected.
+pub(super) const RACK: &str = "rack:";
+/// Flags that only say how to reach a cluster. Their values are not stored.
+const CONNECTION_FLAGS: [&str; 3] = [
+    "--bootstrap-server",
+    "--bootstrap-controller",
+    "--command-config",
+];
+
+type Resolved = Result<Parsed, CommandProblem>;
+
+/// A fault without `--for`.
+pub(super) const PERMANENT: Lasting = Lasting { duration: None };
+
+impl Resolver<'_> {
+    /// A released command where one says the same, and an operation otherwise.
+    pub(super) fn operation(&self, steps: Vec<Step>, Lasting { duration }: Lasting) -> Resolved {
+        if let ([Step::Command(command)], None) = (steps.as_slice(), duration) {
+            return Ok(command.clone().into());
+        }
+        if duration.is_some_and(|it| it == SimSpan::ZERO || it > DURATION_MAX) {
+            let message = "--for must be greater than 0 and at most 30 days";
+            return Err(CommandProblem::new(message, self.place.of("--for")));
+        }
+        let mut words = self.place.words.iter().map(|word| word.text.as_str());
+        let mut kept = Vec::new();
+        while let Some(word) = words.next() {
+            match CONNECTION_FLAGS
+                .iter()
+                .find_map(|flag| word.strip_prefix(flag))
+            {
+                Some("") => drop(words.next()),
+                Some(_) => {}
+                None if word == "*" => kept.push(word.into()),
+                None => kept.push(shell_words::quote(word)),
+            }
+        }
+        let line = kept.join(" ");
+        Ok(Parsed::Action(Action::Operation(Operation {
+            line,
+            steps,
+            duration,
+        })))
+    }
+
+    pub(super) fn lasting(&self, command: Command, lasting: Lasting) -> Resolved {
+        self.operation(vec![Step::Command(command)], lasting)
+    }
+
+    fn on_brokers(
+        &self,
+        target: &str,
+        lasting: Lasting,
+        step: impl Fn(BrokerIndex) -> Step,
+    ) -> Resolved {
+        self.operation(
+            self.brokers(target)?.into_iter().map(step).collect(),
+            lasting,
+        )
+    }
+
+    fn broker_fault(&self, target: &str, fault: BrokerFault, lasting: Lasting) -> Resolved {
+        self.on_brokers(target, lasting, |broker| {
+            Step::Command(Command::Broker(broker, fault))
+        })
+    }
+
+    pub(super) fn broker_verb(&self, verb: BrokerVerb) -> Resolved {
+        let (target, fault, lasting) = match verb {
+            BrokerVerb::Kill {
+                target,
+                lose_tail,
+                lasting,
+            } => (
+                target,
+                BrokerFault::Kill {
+                    lose_tail_records: lose_tail,
+                },
+                lasting,
+            ),
+            BrokerVerb::Stop { target, lasting } => (target, BrokerFault::Stop, lasting),
+            BrokerVerb::Start { target } => (target, BrokerFault::Start, PERMANENT),
+            BrokerVerb::Pause { target, lasting } => (target, BrokerFault::Pause, lasting),
+            BrokerVerb::Resume { target } => (target, BrokerFault::Resume, PERMANENT),
+            BrokerVerb::Slow {
+                target,
+                by,
+                lasting,
+            } => (target, BrokerFault::Slow(by), lasting),
+            BrokerVerb::Fence { target } => (target, BrokerFault::Fence, PERMANENT),
+            BrokerVerb::Restart { target } => {
+                return self.on_brokers(&target.brokers, PERMANENT, Step::Restart);
+            }
+            BrokerVerb::Heap { target, size } => {
+                return self.on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeHeap(it, size));
+            }
+            BrokerVerb::Config {
+                broker,
+                broker_setting,
+            } => return Ok(self.broker_config(&broker, &broker_setting)?.into()),
+        };
+        self.broker_fault(&target.brokers, fault, lasting)
+    }
+
+    pub(super) fn disk_verb(&self, verb: DiskVerb) -> Resolved {
+        let (target, fault, lasting) = match verb {
+            DiskVerb::Slow {
+                target,
+                rate,
+                lasting,
+            } => {
+                self.above_zero(rate.0)?;
+                (target, BrokerFault::DiskRate(rate.0), lasting)
+            }
+            DiskVerb::Full { target, lasting } => (target, BrokerFault::DiskFull, lasting),
+            DiskVerb::Heal { target } => (target, BrokerFault::DiskHeal, PERMANENT),
+            DiskVerb::Resize { target, size } => {
+                return self.on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeDisk(it, size));
+            }
+        };
+        self.broker_fault(&target.brokers, fault, lasting)
+    }
+
+    pub(super) fn link_verb(&self, verb: LinkVerb) -> Resolved {
+        let (ends, fault, lasting) = match verb {
+            LinkVerb::Cut { ends, lasting } => (ends, LinkFault::Cut, lasting),
+            LinkVerb::Heal(ends) => (ends, LinkFault::Heal, PERMANENT),
+            LinkVerb::Refuse { ends, lasting } => (ends, LinkFault::Refuse, lasting),
+            LinkVerb::Reset(ends) => (ends, LinkFault::Reset, PERMANENT),
+            LinkVerb::Delay { ends, by, lasting } => (ends, LinkFault::Delay(by), lasting),
+            LinkVerb::Limit {
+                ends,
+                rate,
+                lasting,
+            } => {
+                self.above_zero(rate.0)?;
+                (ends, LinkFault::Limit(rate.0), lasting)
+            }
+            LinkVerb::Loss {
+                ends,
+                share,
+                lasting,
+            } => (ends, LinkFault::Loss(share), lasting),
+            LinkVerb::IdleTimeout {
+                ends,
+                timeout,
+                lasting,
+            } => {
+                let steps = self
+                    .links(&ends)?
+                    .into_iter()
+                    .map(|(a, b)| Step::IdleTimeout(a, b, timeout.0));
+                return self.operation(steps.collect(), lasting);
+            }
+        };
+        let steps = self
+            .links(&ends)?
+            .into_iter()
+            .map(|(a, b)| Step::Command(Command::Link(a, b, fault)));
+        self.operation(steps.collect(), lasting)
+    }
+
+    pub(super) fn request_verb(&self, verb: RequestVerb) -> Resolved {
+        let RequestVerb::Delay { api, by, from, to } = verb;
+        let to = match to.as_str() {
+            "*" => Peer::Any,
+            id => Peer::Broker(self.broker(id)?),
+        };
+        let from = self.peer(&from)?;
+        self.operation(
+            vec![Step::DelayRequest(RequestDelay { api, from, to, by })],
+            PERMANENT,
+        )
+    }
+
+    pub(super) fn address_verb(&self, verb: AddressVerb) -> Resolved {
+        match verb {
+            AddressVerb::Refuse { args, lasting } => {
+                self.address(&args, Some(AddressFault::Refused), lasting)
+            }
+            AddressVerb::Drop { args, lasting } => {
+                self.address(&args, Some(AddressFault::Dropped), lasting)
+            }
+            AddressVerb::Heal(args) => self.address(&args, None, PERMANENT),
+        }
+    }
+
+    pub(super) fn dns_verb(&self, verb: DnsVerb) -> Resolved {
+        match verb {
+            DnsVerb::Fail { args, lasting } => {
+                self.address(&args, Some(AddressFault::Unresolvable), lasting)
+            }
+            DnsVerb::Heal(args) => self.address(&args, None, PERMANENT),
+        }
+    }
+
+    fn address(
+        &self,
+        args: &AddressArgs,
+        fault: Option<AddressFault>,
+        lasting: Lasting,
+    ) -> Resolved {
+        let clients = self.peer(&args.client)?;
+        if clients != Peer::Any && !is_client(clients) {
+            let message = "--client must be a producer, a consumer group or one of its members";
+            return Err(CommandProblem::new(message, self.place.of(&args.client)));
+        }
+        let addresses = match args.address.as_str() {
+            "bootstrap" => vec![Address::Bootstrap],
+            target => {
+                let hint = "expected `bootstrap`, a broker id, rack:NAME or `*`";
+                let brokers = self.brokers(target).map_err(|problem| problem.hint(hint))?;
+                brokers.into_iter().map(Address::Advertised).collect()
+            }
+        };
+        let steps = addresses
+            .into_iter()
+            .map(|it| Step::Address(it, clients, fault));
+        self.operation(steps.collect(), lasting)
+    }
+
+    pub(super) fn credentials_verb(&self, verb: CredentialsVerb) -> Resolved {
+        let (name, validity, lasting) = match verb {
+            CredentialsVerb::Expire { principal, lasting } => {
+                (principal, Validity::Expired, lasting)
+            }
+            CredentialsVerb::Renew { principal } => (principal, Validity::Valid, PERMANENT),
+        };
+        self.operation(
+            vec![Step::Credential(
+                Credential::Sasl(principal(&name)),
+                validity,
+            )],
+            lasting,
+        )
+    }
+
+    pub(super) fn certificate_verb(&self, verb: CertificateVerb) -> Resolved {
+        let (CertificateArgs { owner }, validity, lasting) = match verb {
+            CertificateVerb::Expire { args, lasting } => (args, Validity::Expired, lasting),
+            CertificateVerb::Renew(args) => (args, Validity::Valid, PERMANENT),
+        };
+        if owner == "*" || owner.starts_with(RACK) || owner.parse::<u32>().is_ok() {
+            let step = |it| Step::Credential(Credential::BrokerCertificate(it), validity);
+            return self.on_brokers(&owner, lasting, step);
+        }
+        let credential = Credential::ClientCertificate(principal(&owner));
+        self.operation(vec![Step::Credential(credential, validity)], lasting)
+    }
+
+    /// A broker id, `rack:NAME` or `*`.
+    fn brokers(&self, target: &str) -> Result<Vec<BrokerIndex>, CommandProblem> {
+        let hosts = match target.strip_prefix(RACK) {
+            Some(_) => self.endpoints(target)?,
+            None if target == "*" => self.names.hosts().collect(),
+            None => return Ok(vec![self.broker(target)?]),
+        };
+        let broker = |peer| match peer {
+            Peer::Broker(broker) => Some(broker),
+            _ => None,
+        };
+        let brokers: Vec<_> = hosts.into_iter().filter_map(broker).collect();
+        if brokers.is_empty() {
+            return Err(CommandProblem::new(
+                format!("`{target}` has no brokers"),
+                self.place.of(target),
+            ));
+        }
+        Ok(brokers)
+    }
+
+    fn endpoints(&self, name: &str) -> Result<Vec<Peer>, CommandProblem> {
+        if !name.starts_with(RACK) {
+            return Ok(vec![self.peer(name)?]);
+        }
+        let hosts = self.names.rack(&name[RACK.len()..]);
+        let unknown = || {
+            let known: Vec<String> = self.names.racks().map(|it| format!("{RACK}{it}")).collect();
+            self.unknown("rack", name, &known)
+        };
+        hosts.map(<[Peer]>::to_vec).ok_or_else(unknown)
+    }
+
+    /// The pairs of endpoints that a link command names. Opposite a rack, `*` means every host
+    /// outside it, so that the rack stays connected within itself.
+    fn links(&self, ends: &Ends) -> Result<Vec<(Peer, Peer)>, CommandProblem> {
+        let (a, b) = (self.endpoints(&ends.a)?, self.endpoints(&ends.b)?);
+        let outside = |own: &[Peer], other: &[Peer]| match own {
+            [Peer::Any] if other.len() > 1 => self
+                .names
+                .hosts()
+                .filter(|it| !other.contains(it))
+                .collect(),
+            _ => own.to_vec(),
+        };
+        let (a, b) = (outside(&a, &b), outside(&b, &a));
+        let is_single = a.len() * b.len() == 1;
+        let is_link = |&(a, b): &(Peer, Peer)| {
+            let reaches = |it| matches!(it, Peer::Broker(_) | Peer::Any);
+            // The engine refuses a single link between a client and the controller.
+            let is_plausible = is_single && !(is_client(a) && is_client(b));
+            (reaches(a) || reaches(b) || is_plausible) && (a != b || a == Peer::Any)
+        };
+        let pairs = a.iter().flat_map(|&a| b.iter().map(move |&b| (a, b)));
+        let links: Vec<_> = pairs.filter(is_link).collect();
+        if links.is_empty() {
+            let message = format!("there is no link between {} and {}", ends.a, ends.b);
+            return Err(CommandProblem::new(message, self.place.of(&ends.b))
+                .hint("one endpoint must be a broker or the controller"));
+        }
+        Ok(links)
+    }
+}
+
+const fn is_client(peer: Peer) -> bool {
+    matches!(peer, Peer::Producer(_) | Peer::Group(_) | Peer::Member(..))
+}
+
+/// `*` means every principal.
+fn principal(name: &str) -> Option<String> {
+    Some(acl::principal(name)).filter(|it| it != "User:*")
+}

@@ -1,0 +1,205 @@
+//! Socket buffers and security protocols, read from client and broker configurations.
+
+use super::config::catalog::Component;
+
+/// `net.core.wmem_max` and `rmem_max` of the recorded kernel: the largest size a process can set.
+const EXPLICIT_BUFFER_MAX: u32 = 4 << 20;
+/// The smallest buffer that Linux grants.
+const EXPLICIT_BUFFER_MIN: u32 = 2_304;
+/// A write that finds room in the send buffer may exceed it by one segmentation offload unit.
+const SEND_OVERSHOOT: u32 = 64 << 10;
+/// Payload per round trip when Linux sizes a buffer itself. Calibrated with the `throughput` probe.
+const AUTOMATIC_WINDOW: u32 = 2_560_000;
+
+type Pairs = [(String, String)];
+
+/// How one end of a connection is configured.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Buffers {
+    /// Bytes that it can have sent without a TCP acknowledgement.
+    pub(crate) send_window: u32,
+    /// Bytes that it lets its peer have in flight.
+    pub(crate) receive_window: u32,
+}
+
+/// A client's sockets and security protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ClientTransport {
+    pub(crate) buffers: Buffers,
+    pub(crate) tls: Option<Tls>,
+    pub(crate) sasl: Option<Mechanism>,
+    pub(crate) is_java: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tls {
+    /// Only the broker presents a certificate.
+    OneWay,
+    Mutual,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
+#[strum(serialize_all = "UPPERCASE", ascii_case_insensitive)]
+pub(crate) enum Mechanism {
+    Plain,
+    #[strum(serialize = "SCRAM-SHA-256")]
+    ScramSha256,
+    #[strum(serialize = "SCRAM-SHA-512")]
+    ScramSha512,
+    OauthBearer,
+    Gssapi,
+    #[strum(serialize = "AWS_MSK_IAM")]
+    AwsMskIam,
+}
+
+/// One round trip of a connection's setup, after TCP's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum HandshakeStep {
+    Tls,
+    ApiVersions,
+    /// `SaslHandshake`, or a `SaslAuthenticate` before the last.
+    SaslExchange,
+    /// The `SaslAuthenticate` that proves the credentials.
+    SaslProof,
+}
+
+/// A broker's listener and replica fetchers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct BrokerTransport {
+    pub(crate) listener: Buffers,
+    /// `replica.socket.receive.buffer.bytes`, as a window.
+    pub(crate) fetcher_window: u32,
+    /// `connections.max.reauth.ms`, if sessions expire.
+    pub(crate) session_ms: Option<u64>,
+    /// `connection.failed.authentication.delay.ms`.
+    pub(crate) failure_delay_ms: u64,
+}
+
+impl Buffers {
+    /// Sizes of 0 and -1 leave the choice to the kernel.
+    fn new(send_bytes: i64, receive_bytes: i64) -> Self {
+        Self {
+            send_window: granted(send_bytes).map_or(AUTOMATIC_WINDOW, send_window),
+            receive_window: granted(receive_bytes).map_or(AUTOMATIC_WINDOW, receive_window),
+        }
+    }
+}
+
+impl ClientTransport {
+    /// Reads a validated client configuration.
+    pub(crate) fn of(client: Component, given: &Pairs) -> Self {
+        let is_java = client != Component::Librdkafka;
+        let buffers = if is_java {
+            let receive = if client == Component::Consumer {
+                65_536
+            } else {
+                32_768
+            };
+            Buffers::new(
+                number(given, "send.buffer.bytes", 131_072),
+                number(given, "receive.buffer.bytes", receive),
+            )
+        } else {
+            Buffers::new(
+                number(given, "socket.send.buffer.bytes", 0),
+                number(given, "socket.receive.buffer.bytes", 0),
+            )
+        };
+        let protocol = text(given, "security.protocol").unwrap_or_default();
+        let protocol = protocol.to_ascii_uppercase();
+        let is_identity = |(key, _): &(String, String)| {
+            key.starts_with("ssl.keystore.") || key.starts_with("ssl.certificate.")
+        };
+        let tls = if given.iter().any(is_identity) {
+            Tls::Mutual
+        } else {
+            Tls::OneWay
+        };
+        let mechanism = text(given, "sasl.mechanism").or_else(|| text(given, "sasl.mechanisms"));
+        // A custom mechanism takes one exchange, like PLAIN.
+        let mechanism = mechanism.map_or(Mechanism::Gssapi, |name| {
+            name.parse().unwrap_or(Mechanism::Plain)
+        });
+        Self {
+            buffers,
+            tls: protocol.ends_with("SSL").then_some(tls),
+            sasl: protocol.starts_with("SASL").then_some(mechanism),
+            is_java,
+        }
+    }
+
+    /// Whether brokers learn who the client is.
+    pub(crate) fn is_authenticated(self) -> bool {
+        self.sasl.is_some() || self.tls == Some(Tls::Mutual)
+    }
+
+    /// The round trips of a new connection. Java's `SaslClientAuthenticator` sends an `ApiVersions`
+    /// request of its own, before that of `NetworkClient`.
+    pub(crate) fn handshake(self) -> impl Iterator<Item = HandshakeStep> {
+        let tls = self.tls.map(|_| HandshakeStep::Tls);
+        let again = (self.is_java && self.sasl.is_some()).then_some(HandshakeStep::ApiVersions);
+        tls.into_iter()
+            .chain([HandshakeStep::ApiVersions])
+            .chain(self.authentication())
+            .chain(again)
+    }
+
+    /// The SASL round trips, which a re-authentication repeats.
+    pub(crate) fn authentication(self) -> impl Iterator<Item = HandshakeStep> {
+        let exchanges = self.sasl.map_or(0, |mechanism| match mechanism {
+            Mechanism::Plain | Mechanism::OauthBearer | Mechanism::AwsMskIam => 1,
+            Mechanism::ScramSha256 | Mechanism::ScramSha512 => 2,
+            Mechanism::Gssapi => 3,
+        });
+        std::iter::repeat_n(HandshakeStep::SaslExchange, exchanges)
+            .chain(self.sasl.map(|_| HandshakeStep::SaslProof))
+    }
+}
+
+impl BrokerTransport {
+    /// Reads a validated broker configuration.
+    pub(crate) fn of(given: &Pairs) -> Self {
+        let fetcher_bytes = number(given, "replica.socket.receive.buffer.bytes", 65_536);
+        let millis = |key, default| u64::try_from(number(given, key, default)).unwrap_or(0);
+        Self {
+            listener: Buffers::new(
+                number(given, "socket.send.buffer.bytes", 102_400),
+                number(given, "socket.receive.buffer.bytes", 102_400),
+            ),
+            fetcher_window: Buffers::new(0, fetcher_bytes).receive_window,
+            session_ms: Some(millis("connections.max.reauth.ms", 0)).filter(|&ms| ms > 0),
+            failure_delay_ms: millis("connection.failed.authentication.delay.ms", 100),
+        }
+    }
+}
+
+fn granted(configured: i64) -> Option<u32> {
+    let size = configured.clamp(EXPLICIT_BUFFER_MIN.into(), EXPLICIT_BUFFER_MAX.into());
+    (configured > 0).then_some(size as u32)
+}
+
+/// Linux doubles the size, and wakes a writer only while less than two thirds of that is in use.
+fn send_window(size: u32) -> u32 {
+    size * 4 / 3 + SEND_OVERSHOOT.min(size)
+}
+
+/// Linux doubles the size and keeps part of it for bookkeeping. Calibrated with the `throughput`
+/// probe: up to 64 KiB the window is the configured size, and above that a quarter more.
+fn receive_window(size: u32) -> u32 {
+    if size <= 64 << 10 { size } else { size * 5 / 4 }
+}
+
+/// The last value given for a key.
+pub(crate) fn text<'a>(given: &'a Pairs, key: &str) -> Option<&'a str> {
+    let found = given.iter().rev().find(|(name, _)| name == key);
+    found.map(|(_, value)| value.trim())
+}
+
+pub(crate) fn number(given: &Pairs, key: &str, default: i64) -> i64 {
+    let parse = |text: &str| match text.strip_prefix("0x") {
+        // librdkafka reads numbers as C does.
+        Some(digits) => i64::from_str_radix(digits, 16).ok(),
+        None => text.parse().ok(),
+    };
+    text(given, key).and_then(parse).unwrap_or(default)
+}

@@ -1,0 +1,281 @@
+//! Host limits, middleboxes, principals, callback times and ACLs.
+
+use std::collections::BTreeMap;
+
+use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
+use crate::kafka::transport::{self, ClientTransport};
+use crate::scenario::problem::Problem;
+use crate::scenario::read::Fields;
+use crate::sim::config::{Config, ProducerConfig};
+use crate::sim::environment::{BrokerHost, Capacity, ClientHost, ClientIndex, LoadWork};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::Step;
+use crate::sim::time::SimSpan;
+
+use super::World;
+
+/// Round trips in the life of a plaintext Java client that sends one record: TCP, ApiVersions and
+/// Metadata to a bootstrap address; TCP, ApiVersions, InitProducerId and Produce to the leader.
+const CLIENT_LIFE_ROUND_TRIPS: u64 = 7;
+
+/// Reads a broker's limits. `of` gives the table that decides a key.
+pub(super) fn broker<'a>(world: &mut World<'_>, of: impl Fn(&str) -> Fields<'a>) {
+    let host = BrokerHost {
+        bandwidth: positive_rate(world, &of("host-bandwidth"), "host-bandwidth"),
+        recovery_rate: positive_rate(world, &of("recovery-rate"), "recovery-rate"),
+        disk: capacity(world, &of, ("disk-size", "disk-used")),
+        heap: capacity(world, &of, ("heap-size", "heap-used")),
+    };
+    if host != BrokerHost::default() {
+        let index = BrokerIndex(world.brokers.len() as u16);
+        world.environment.brokers.insert(index, host);
+    }
+}
+
+fn capacity<'a>(
+    world: &mut World<'_>,
+    of: impl Fn(&str) -> Fields<'a>,
+    (size, used): (&str, &str),
+) -> Capacity {
+    let capacity = Capacity {
+        size: of(size).size(size),
+        used: of(used).size(used).unwrap_or(0),
+    };
+    if capacity.size.is_some_and(|size| size <= capacity.used) {
+        let problem = Problem::new(format!("`{size}` leaves no free space"));
+        world.problem(problem.at(
+            of(size).place_of(size),
+            format!("must be greater than `{used}`, which is 0 by default"),
+        ));
+    }
+    capacity
+}
+
+fn positive_rate(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<u64> {
+    let rate = fields.byte_rate(key);
+    if rate == Some(0) {
+        let problem = Problem::new(format!("`{key}` is zero"));
+        world.problem(problem.at(fields.place_of(key), "must be greater than 0"));
+    }
+    rate
+}
+
+/// Reads the keys that `[[producer]]` and `[[consumer]]` share.
+pub(super) fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ClientHost {
+    let principal = fields.text("principal");
+    if principal.is_some_and(|name| name.trim().is_empty() || acl::principal(name) == "User:*") {
+        let problem = Problem::new("invalid `principal`");
+        world.problem(problem.at(fields.place_of("principal"), "expected a user name"));
+    }
+    ClientHost {
+        bandwidth: positive_rate(world, fields, "host-bandwidth"),
+        principal: principal.map(str::to_owned),
+        ..ClientHost::default()
+    }
+}
+
+/// Keeps what differs from the defaults.
+pub(super) fn add_client(world: &mut World<'_>, client: ClientIndex, host: &ClientHost) {
+    if *host != ClientHost::default() {
+        world.environment.clients.insert(client, host.clone());
+    }
+}
+
+pub(super) fn producer(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    config: &ProducerConfig,
+) -> ClientHost {
+    let mut host = client(world, fields);
+    // The instances of one application share its credentials.
+    if fields.has("count")
+        && ClientTransport::of(config.client.component(), &config.given).is_authenticated()
+    {
+        host.principal = host
+            .principal
+            .or_else(|| fields.text("name").map(str::to_owned));
+    }
+    let mut callback_times = BTreeMap::new();
+    for (index, (load, table)) in config.loads.iter().zip(fields.tables("load")).enumerate() {
+        let work = LoadWork {
+            callback_time: table.duration("callback-time").unwrap_or(SimSpan::ZERO),
+            records_per_client: table.whole("records-per-client"),
+        };
+        if *callback_times
+            .entry(load.topic)
+            .or_insert(work.callback_time)
+            != work.callback_time
+        {
+            let problem = Problem::new(
+                "loads of one producer to the same topic need the same `callback-time`",
+            );
+            world.problem(problem.at(
+                table.place_of("callback-time"),
+                "their records share batches",
+            ));
+        }
+        if let Some(records) = work.records_per_client {
+            check_churn(world, &table, config, records);
+        }
+        if work != LoadWork::default() {
+            host.loads.insert(index, work);
+        }
+    }
+    host
+}
+
+fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfig, records: u32) {
+    let place = table.place_of("records-per-client");
+    let is_alone =
+        matches!(config.loads.as_slice(), [only] if only.threads == 1 && only.replay.is_none());
+    if !is_alone || !config.script.is_empty() || config.client.transactional_id().is_some() {
+        let problem = Problem::new(
+            "`records-per-client` needs a producer with one generated load and one thread",
+        );
+        let hint = "for concurrent clients, set `count` on the producer";
+        return world.problem(
+            problem
+                .at(place, "scripts and transactions are not supported")
+                .hint(hint),
+        );
+    }
+    let life = world.round_trip.times(CLIENT_LIFE_ROUND_TRIPS).as_seconds();
+    let most = f64::from(records) / life;
+    if table
+        .record_rate("rate")
+        .is_some_and(|rate| rate as f64 / 1e6 > most)
+    {
+        let note = Problem::new(format!(
+            "one instance uses one client at a time, and reaches at most {most:.0} records/s"
+        ));
+        let hint = "divide the rate among several instances with `count`";
+        world.findings.note(
+            note.at(
+                place,
+                format!("a client lives at least {CLIENT_LIFE_ROUND_TRIPS} round trips"),
+            )
+            .hint(hint),
+        );
+    }
+}
+
+/// The `[[acl]]` tables. Any of them, or `authorizer.class.name`, turns authorization on.
+pub(super) fn acls(world: &mut World<'_>, root: Fields<'_>) {
+    let tables = root.tables("acl");
+    let has_authorizer = world.brokers.iter().any(|broker| {
+        transport::text(&broker.given, "authorizer.class.name").is_some_and(|it| !it.is_empty())
+    });
+    if has_authorizer || !tables.is_empty() {
+        let acls = tables
+            .iter()
+            .flat_map(|table| acl_entries(world, table))
+            .collect();
+        world.environment.acls = Some(acls);
+    }
+}
+
+/// An authorizer without any ACL would deny everything, which is not what a team's broker
+/// configuration means. Unless the timeline adds ACLs, everybody starts with full access.
+pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
+    let by_default = config
+        .brokers
+        .first()
+        .and_then(|it| transport::text(&it.given, "allow.everyone.if.no.acl.found"));
+    if world.environment.acls.as_ref().is_some_and(Vec::is_empty)
+        && !world.adds_acls
+        && by_default != Some("true")
+    {
+        world.environment.acls = Some(Acl::allow_all());
+        let note = Problem::new(
+            "brokers have an authorizer but no ACLs are defined, so `User:*` is allowed everything",
+        );
+        world.findings.note(
+            note.at(root.place_of("cluster"), "")
+                .hint("add [[acl]] tables"),
+        );
+    }
+}
+
+/// Why a timeline step cannot work, as far as that is known before the run.
+pub(super) fn check_step(
+    world: &mut World<'_>,
+    config: &Config,
+    step: &Step,
+) -> Result<(), String> {
+    let environment = &world.environment;
+    world.adds_acls |= matches!(step, Step::AddAcls(_));
+    match step {
+        Step::Credential(credential, _) => {
+            crate::sim::simulation::health::check_credential(config, environment, credential)
+        }
+        Step::AddAcls(_) | Step::RemoveAcls(_) if environment.acls.is_none() => Err(
+            "brokers have no authorizer; add [[acl]] tables or set authorizer.class.name"
+                .to_owned(),
+        ),
+        Step::ResizeHeap(broker, _) if environment.broker(*broker).heap.size.is_none() => {
+            Err("the broker's heap is unlimited; set `heap-size`".to_owned())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn acl_entries(world: &mut World<'_>, table: &Fields<'_>) -> Vec<Acl> {
+    let named = [
+        ("topic", ResourceType::Topic),
+        ("group", ResourceType::Group),
+        ("transactional-id", ResourceType::TransactionalId),
+    ];
+    let named = named
+        .into_iter()
+        .filter_map(|(key, kind)| Some((kind, table.text(key)?)));
+    let resources: Vec<_> = named
+        .chain(
+            table
+                .flag("cluster")
+                .then_some((ResourceType::Cluster, CLUSTER)),
+        )
+        .collect();
+    let [(resource, name)] = resources[..] else {
+        let problem = Problem::new("an ACL needs exactly one resource");
+        world.problem(problem.at(
+            table.place,
+            "set one of `topic`, `group`, `transactional-id` and `cluster`",
+        ));
+        return Vec::new();
+    };
+    let kind = match table.text("pattern") {
+        Some("prefixed") => PatternType::Prefixed,
+        _ => PatternType::Literal,
+    };
+    let permission = match table.text("permission") {
+        Some("deny") => Permission::Deny,
+        _ => Permission::Allow,
+    };
+    let operations = table.texts("operations");
+    if operations.is_empty() && table.has("operations") {
+        world.problem(
+            Problem::new("`operations` is empty")
+                .at(table.place_of("operations"), "expected at least one"),
+        );
+    }
+    let mut acls = Vec::new();
+    for operation in operations {
+        match resource.operation(operation) {
+            Ok(operation) => acls.push(Acl {
+                pattern: Pattern {
+                    resource,
+                    name: name.to_owned(),
+                    kind,
+                },
+                principal: acl::principal(table.text("principal").unwrap_or_default()),
+                operation,
+                permission,
+            }),
+            Err(why) => world.problem(
+                Problem::new(format!("invalid operation `{operation}`"))
+                    .at(table.place_of("operations"), why),
+            ),
+        }
+    }
+    acls
+}

@@ -1,0 +1,198 @@
+//! A broker's only log directory: throughput, size, failure and recovery.
+//!
+//! One queue takes leader and follower writes in order. Source: `LogDirFailureChannel`,
+//! `LogManager.handleLogDirFailure`, `LogLoader.recoverLog`.
+
+use crate::kafka::transport::number;
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::broker::Process;
+use crate::sim::config::{BrokerConfig, Config};
+use crate::sim::environment::{BrokerHost, Capacity};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
+use crate::sim::symptom::SymptomKind;
+use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
+
+/// From the first failed write to the end of the process. Calibrated with the `disks` probe.
+const HALT_DELAY: SimSpan = SimSpan::from_millis(600);
+/// Bytes per second that one thread recovers. Calibrated with the `disks` probe.
+const RECOVERY_RATE: u64 = 300_000_000;
+/// Shorter recoveries are not reported.
+const RECOVERY_WORTH_REPORTING: SimSpan = SimSpan::from_millis(100);
+const NO_SPACE: &str = "java.io.IOException: No space left on device";
+
+#[derive(Clone, Debug)]
+pub struct Disk {
+    /// Bytes per second; `None` never holds anything up.
+    pub rate: Option<u64>,
+    /// When all queued writes are done.
+    pub free_at: SimTime,
+    /// Bytes written so far.
+    pub bytes: u64,
+    pub space: Space,
+    pub(crate) capacity: Capacity,
+    /// Bytes that can be written before usage has to be summed up again.
+    headroom: u64,
+    recovery_rate: u64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Space {
+    Free,
+    /// Every write fails, until `disk heal` or `disk resize`.
+    Full,
+}
+
+impl Disk {
+    pub(super) fn new(config: &BrokerConfig, host: BrokerHost) -> Self {
+        Self {
+            rate: config.append_rate,
+            free_at: SimTime::ZERO,
+            bytes: 0,
+            space: Space::Free,
+            capacity: host.disk,
+            headroom: 0,
+            recovery_rate: host.recovery_rate.unwrap_or(RECOVERY_RATE),
+        }
+    }
+
+    /// Takes `bytes`, not before `ready`; gives the moment when they are written.
+    pub(super) fn write(&mut self, ready: SimTime, bytes: u64) -> SimTime {
+        self.bytes += bytes;
+        let Some(rate) = self.rate else { return ready };
+        self.free_at = self.free_at.max(ready) + transfer_time(bytes, rate);
+        self.free_at
+    }
+}
+
+fn transfer_time(bytes: u64, rate: u64) -> SimSpan {
+    let nanos = u128::from(bytes) * u128::from(NANOS_PER_SECOND) / u128::from(rate.max(1));
+    SimSpan::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
+}
+
+impl Cluster {
+    /// The broker's replicas, and what was on its disk before the run.
+    pub(crate) fn disk_used(&self, at: BrokerIndex) -> u64 {
+        let broker = &self.brokers[at.index()];
+        let replicas = broker.replica_of.iter();
+        let logs = replicas.map(|index| self.partitions[index.index()].replica_bytes(at));
+        logs.fold(broker.disk.capacity.used, u64::saturating_add)
+    }
+
+    /// Says whether `bytes` more fit. If not, the log directory fails.
+    #[inline]
+    pub(super) fn reserve_space(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        bytes: u64,
+    ) -> bool {
+        let disk = &self.brokers[at.index()].disk;
+        let (Space::Free, Some(size)) = (disk.space, disk.capacity.size) else {
+            return disk.space == Space::Free;
+        };
+        let headroom = if bytes <= disk.headroom {
+            disk.headroom
+        } else {
+            size.saturating_sub(self.disk_used(at))
+        };
+        self.brokers[at.index()].disk.headroom = headroom.saturating_sub(bytes);
+        if headroom < bytes {
+            self.fill_disk(ctx, at);
+        }
+        bytes <= headroom
+    }
+
+    /// Writes fail from now on. The metadata log shares the directory, so even an idle broker soon
+    /// notices.
+    pub(super) fn fill_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+        let broker = &mut self.brokers[at.index()];
+        broker.disk.space = Space::Full;
+        if !matches!(broker.process, Process::Down | Process::Starting) {
+            broker.is_halting = true;
+            let event = Event::LogDirectoryFailed {
+                broker: at,
+                incarnation: broker.incarnation,
+            };
+            ctx.queue
+                .push(ctx.now + HALT_DELAY, Rank::broker(at), event);
+        }
+    }
+
+    pub(crate) fn on_log_directory_failed(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        incarnation: u32,
+    ) {
+        if self.brokers[at.index()].incarnation == incarnation {
+            let detail = format!("Shutdown broker because all log dirs have failed ({NO_SPACE})");
+            ctx.broker_symptom(SymptomKind::LogDirectoryFailed, at, detail);
+            self.kill(ctx, at, 0);
+        }
+    }
+
+    /// Ends a starting broker whose disk is still full, and says whether it did.
+    pub(super) fn fails_to_start(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) -> bool {
+        let is_full = self.brokers[at.index()].is_full();
+        if is_full {
+            ctx.broker_symptom(
+                SymptomKind::LogDirectoryFailed,
+                at,
+                format!("startup failed ({NO_SPACE})"),
+            );
+            self.kill(ctx, at, 0);
+        }
+        is_full
+    }
+
+    pub(crate) fn resize_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, size: u64) {
+        let is_full = size <= self.disk_used(at);
+        let disk = &mut self.brokers[at.index()].disk;
+        (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
+        if is_full {
+            self.fill_disk(ctx, at);
+        }
+    }
+
+    pub(crate) fn revert_disk_rate(&mut self, config: &Config, at: BrokerIndex) {
+        self.brokers[at.index()].disk.rate = config.brokers[at.index()].append_rate;
+    }
+
+    /// After an unclean shutdown every active segment is read again. One thread recovers one log.
+    /// Data from before the run counts as half a segment per replica, as far as there is any.
+    pub(super) fn recover_logs(&self, ctx: &mut Context<'_>, at: BrokerIndex) -> SimSpan {
+        let broker = &self.brokers[at.index()];
+        let replicas = broker
+            .replica_of
+            .iter()
+            .map(|index| &self.partitions[index.index()]);
+        let earlier = broker.disk.capacity.used / broker.replica_of.len().max(1) as u64;
+        let (mut total, mut largest) = (0, 0);
+        for partition in replicas {
+            let half = u64::from(partition.settings.segment_bytes / 2);
+            let bytes = partition
+                .active_segment_bytes()
+                .min(partition.replica_bytes(at))
+                + earlier.min(half);
+            (total, largest) = (total + bytes, largest.max(bytes));
+        }
+        let default = if ctx.config.kafka.at_least(4, 0) {
+            2
+        } else {
+            1
+        };
+        let given = &ctx.config.brokers[at.index()].given;
+        let threads = number(given, "num.recovery.threads.per.data.dir", default).max(1) as u64;
+        let took = transfer_time(largest.max(total / threads), broker.disk.recovery_rate);
+        if took >= RECOVERY_WORTH_REPORTING {
+            let (logs, millis) = (broker.replica_of.len(), took.as_millis());
+            let detail =
+                format!("recovering {logs} logs after an unclean shutdown takes {millis} ms");
+            ctx.broker_symptom(SymptomKind::LogRecovery, at, detail);
+        }
+        took
+    }
+}

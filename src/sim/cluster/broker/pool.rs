@@ -1,0 +1,99 @@
+//! The request queue and the `num.io.threads` handlers that serve it in order.
+//!
+//! A request's service time is known when it is queued, so the pool needs no events of its own.
+//! Source: `RequestChannel`, `KafkaRequestHandlerPool`.
+
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, VecDeque};
+
+use crate::sim::time::{SimSpan, SimTime};
+
+#[derive(Clone, Debug, Default)]
+pub struct HandlerPool {
+    /// When each busy handler is done with everything assigned to it.
+    busy_until: BinaryHeap<Reverse<SimTime>>,
+    /// When each queued request gets a handler.
+    queued_until: VecDeque<SimTime>,
+    /// The end of a garbage collection pause.
+    paused_until: SimTime,
+    /// The service time of all requests so far, including what is still to be done.
+    assigned: SimSpan,
+}
+
+impl HandlerPool {
+    /// When a request that arrives now gets one of the handlers. [`HandlerPool::occupy`] follows.
+    pub(super) fn acquire(&mut self, now: SimTime, threads: u32) -> SimTime {
+        let mut start = now.max(self.paused_until);
+        while let Some(&Reverse(free)) = self.busy_until.peek()
+            && (free <= start || self.busy_until.len() >= threads as usize)
+        {
+            start = start.max(free);
+            self.busy_until.pop();
+        }
+        while self.queued_until.front().is_some_and(|&at| at <= now) {
+            self.queued_until.pop_front();
+        }
+        if start > now {
+            self.queued_until.push_back(start);
+        }
+        start
+    }
+
+    pub(super) fn occupy(&mut self, start: SimTime, done: SimTime) {
+        self.assigned += done.since(start);
+        self.busy_until.push(Reverse(done));
+    }
+
+    pub(super) fn pause_until(&mut self, until: SimTime) {
+        self.paused_until = until;
+    }
+
+    /// The process ends, and its queue with it.
+    pub(super) fn clear(&mut self, now: SimTime) {
+        *self = Self {
+            assigned: self.busy(now),
+            ..Self::default()
+        };
+    }
+
+    /// Requests that wait for a handler.
+    pub fn queued(&self, now: SimTime) -> usize {
+        self.queued_until.iter().filter(|&&at| at > now).count()
+    }
+
+    /// How long the last request in the queue still waits.
+    pub fn queue_time(&self, now: SimTime) -> SimSpan {
+        self.queued_until
+            .back()
+            .map_or(SimSpan::ZERO, |at| at.since(now))
+    }
+
+    /// The time that all handlers together have worked so far.
+    pub fn busy(&self, now: SimTime) -> SimSpan {
+        let from = now.max(self.paused_until);
+        let left: u64 = self
+            .busy_until
+            .iter()
+            .map(|it| it.0.since(from).as_nanos())
+            .sum();
+        SimSpan::from_nanos(self.assigned.as_nanos().saturating_sub(left))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_third_request_waits_for_the_first_of_two_handlers() {
+        let mut pool = HandlerPool::default();
+        let starts = [30, 10, 10, 10].map(|millis| {
+            let start = pool.acquire(SimTime::ZERO, 2);
+            pool.occupy(start, start + SimSpan::from_millis(millis));
+            start.as_millis()
+        });
+        assert_eq!(starts, [0, 0, 10, 20]);
+        let now = SimTime::from_millis(15);
+        assert_eq!((pool.queued(now), pool.busy(now).as_millis()), (1, 2 * 15));
+    }
+}

@@ -1,0 +1,190 @@
+//! A broker's ends of client connections.
+//!
+//! Each connection is its own object, so an old one stays open beside its successor until the
+//! client's close arrives. It has one request in progress; later ones wait in the socket buffer
+//! (`KafkaChannel` muting).
+
+use std::collections::VecDeque;
+
+use crate::sim::protocol::consumer::ConnectionId;
+use crate::sim::runtime::event::Channel;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Names one connection.
+pub trait Key: Copy + PartialEq {
+    /// The index of the producer or consumer.
+    fn client(self) -> usize;
+    /// Whether the client opened `self` to replace `other`.
+    fn replaces(self, other: Self) -> bool;
+}
+
+/// The open connections of all producers or all consumers, whose requests are `R`.
+#[derive(Clone, Debug)]
+pub struct Sockets<K, R> {
+    by_client: Vec<Vec<Socket<K, R>>>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Socket<K, R> {
+    pub key: K,
+    pub pending: VecDeque<R>,
+    is_muted: bool,
+    /// Whether its responses vanish (`responses swallow`).
+    pub swallows: bool,
+    peer: PeerState,
+    last_used: SimTime,
+    /// Bytes of `acks=0` requests read since the last TCP window update.
+    pub unreported: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PeerState {
+    Open,
+    /// What it sent before closing can still be read.
+    Closed,
+    /// A response to the closed socket provoked a reset, which arrives at this time.
+    Resets(SimTime),
+}
+
+/// What became of a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Write {
+    Sent,
+    /// Nobody receives it, but the broker goes on reading.
+    Lost,
+    /// The write failed, so the broker closes the connection.
+    Failed,
+}
+
+impl Key for Channel {
+    fn client(self) -> usize {
+        self.producer.index()
+    }
+
+    fn replaces(self, other: Self) -> bool {
+        self.slot == other.slot && self.generation > other.generation
+    }
+}
+
+impl Key for ConnectionId {
+    fn client(self) -> usize {
+        self.consumer.index()
+    }
+
+    fn replaces(self, other: Self) -> bool {
+        self.lane() == other.lane() && self.generation > other.generation
+    }
+}
+
+impl<K, R> Default for Sockets<K, R> {
+    fn default() -> Self {
+        Self {
+            by_client: Vec::new(),
+        }
+    }
+}
+
+impl<K: Key, R> Sockets<K, R> {
+    pub fn open(&mut self, key: K, now: SimTime) {
+        if self.by_client.len() <= key.client() {
+            self.by_client.resize_with(key.client() + 1, Vec::new);
+        }
+        self.by_client[key.client()].push(Socket {
+            key,
+            pending: VecDeque::new(),
+            is_muted: false,
+            swallows: false,
+            peer: PeerState::Open,
+            last_used: now,
+            unreported: 0,
+        });
+    }
+
+    pub fn get_mut(&mut self, key: K) -> Option<&mut Socket<K, R>> {
+        let mut sockets = self.by_client.get_mut(key.client())?.iter_mut();
+        sockets.find(|socket| socket.key == key)
+    }
+
+    /// Whether the client has opened another connection in place of this one.
+    pub fn is_replaced(&self, key: K) -> bool {
+        let mut sockets = self.by_client.get(key.client()).into_iter().flatten();
+        sockets.any(|socket| socket.key.replaces(key))
+    }
+
+    /// Closes one connection, and returns its unread requests.
+    pub fn close(&mut self, key: K) -> VecDeque<R> {
+        let Some(sockets) = self.by_client.get_mut(key.client()) else {
+            return VecDeque::new();
+        };
+        let index = sockets.iter().position(|socket| socket.key == key);
+        index
+            .map(|index| sockets.remove(index).pending)
+            .unwrap_or_default()
+    }
+
+    /// Closes the connections that match, and returns them.
+    pub fn close_all(&mut self, matches: impl Fn(&Socket<K, R>) -> bool) -> Vec<Socket<K, R>> {
+        let mut closed = Vec::new();
+        for sockets in &mut self.by_client {
+            closed.extend(sockets.extract_if(.., |socket| matches(socket)));
+        }
+        closed
+    }
+
+    /// The client's close has arrived. The broker notices once it has read everything before it.
+    pub fn on_closed(&mut self, key: K) {
+        match self.get_mut(key) {
+            Some(socket) if socket.is_muted => socket.peer = PeerState::Closed,
+            _ => drop(self.close(key)),
+        }
+    }
+
+    /// The request in progress is done. Returns the next one to handle.
+    pub fn read_next(&mut self, key: K, now: SimTime) -> Option<R> {
+        let socket = self.get_mut(key)?;
+        let next = socket.pending.pop_front();
+        (socket.is_muted, socket.last_used) = (next.is_some(), now);
+        if next.is_none() && socket.peer != PeerState::Open {
+            self.close(key);
+        }
+        next
+    }
+
+    /// Since when the least recently used idle connection has been idle.
+    pub fn idle_since(&self) -> Option<SimTime> {
+        self.by_client
+            .iter()
+            .flatten()
+            .filter_map(Socket::idle_since)
+            .min()
+    }
+}
+
+impl<K, R> Socket<K, R> {
+    /// A request has arrived. Returns it if it can be handled now.
+    pub fn receive(&mut self, request: R) -> Option<R> {
+        if std::mem::replace(&mut self.is_muted, true) {
+            self.pending.push_back(request);
+            return None;
+        }
+        Some(request)
+    }
+
+    /// Writes a response, over a link with this round-trip time.
+    pub fn write(&mut self, now: SimTime, round_trip: SimSpan) -> Write {
+        match self.peer {
+            PeerState::Open if self.swallows => Write::Lost,
+            PeerState::Open => Write::Sent,
+            PeerState::Closed => {
+                self.peer = PeerState::Resets(now + round_trip);
+                Write::Lost
+            }
+            PeerState::Resets(at) if now < at => Write::Lost,
+            PeerState::Resets(_) => Write::Failed,
+        }
+    }
+
+    pub fn idle_since(&self) -> Option<SimTime> {
+        (!self.is_muted).then_some(self.last_used)
+    }
+}

@@ -1,0 +1,54 @@
+//! What a partition takes of a broker's disk and heap.
+
+use super::Partition;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::log::compaction::Compaction;
+use crate::sim::log::segments::Segments;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Retired producer ids whose last writes are this close expire together.
+const RETIREMENT_STEP: SimSpan = SimSpan::from_seconds(1);
+
+impl Partition {
+    /// Bytes of one replica. One that lags has the share of the log that its offsets make up.
+    pub(crate) fn replica_bytes(&self, broker: BrokerIndex) -> u64 {
+        let clean = self.compaction.as_ref().map_or(0, Compaction::clean_bytes);
+        let bytes = clean
+            + self
+                .written_segments()
+                .list()
+                .iter()
+                .map(|it| it.bytes)
+                .sum::<u64>();
+        let (start, end) = (self.log.start_offset(), self.log.end_offset());
+        let held = self.replica_end(broker).clamp(start, end) - start;
+        (u128::from(bytes) * u128::from(held) / u128::from((end - start).max(1))) as u64
+    }
+
+    pub(crate) fn active_segment_bytes(&self) -> u64 {
+        self.written_segments()
+            .list()
+            .back()
+            .map_or(0, |segment| segment.bytes)
+    }
+
+    fn written_segments(&self) -> &Segments {
+        self.compaction
+            .as_ref()
+            .map_or(&self.segments, Compaction::segments)
+    }
+
+    /// Producer ids that each replica remembers.
+    pub(crate) fn producer_id_count(&self) -> u64 {
+        let transactional = self.transactions().map_or(0, |it| it.producer_count());
+        let retired: u64 = self.retired.iter().map(|(_, count)| count).sum();
+        (self.plain_producers().count() + transactional) as u64 + retired
+    }
+
+    pub(super) fn retire(&mut self, last_write: SimTime) {
+        match self.retired.back_mut() {
+            Some((first, count)) if last_write.since(*first) < RETIREMENT_STEP => *count += 1,
+            _ => self.retired.push_back((last_write, 1)),
+        }
+    }
+}

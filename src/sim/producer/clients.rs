@@ -1,0 +1,143 @@
+//! Creates a producer's clients, and reports on their threads and logins.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::dialect::{Dialect, Library, with_client};
+use super::java::client::Client;
+use super::java::idempotence::ProducerIdState;
+use super::java::sleep::Sleep;
+use super::rdkafka::Rdkafka;
+use super::thread_time::ThreadTime;
+use super::{NextClient, Producer};
+use crate::kafka::transport::ClientTransport;
+use crate::sim::config::{ClientConfig, Config};
+use crate::sim::environment::{ClientIndex, LoadWork};
+use crate::sim::fact::Fact;
+use crate::sim::runtime::context::Context;
+use crate::sim::symptom::Logins;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ProcessState;
+use crate::sim::workload::KeyHash;
+
+impl Producer {
+    /// Sets what its loads do around `send()`.
+    pub(crate) fn with_work(self, work: BTreeMap<usize, LoadWork>) -> Self {
+        Self { work, ..self }
+    }
+
+    pub(crate) fn clients_created(&self) -> u64 {
+        self.clients_created
+    }
+
+    pub(crate) fn has_lost_producer_id_request(&self) -> bool {
+        let client = self.client.as_ref().and_then(Library::java);
+        client.is_some_and(|it| it.idempotence.state == ProducerIdState::Lost && !it.is_closing())
+    }
+
+    /// The current client's authentication counters.
+    pub(crate) fn logins(&self) -> Logins {
+        let of = |client: &Library| with_client!(client, client => client.connections().logins);
+        self.client.as_ref().map(of).unwrap_or_default()
+    }
+
+    /// The shares of recent time spent in callbacks, and in compression per thread that compresses.
+    pub(crate) fn thread_shares(&self, now: SimTime) -> (f64, f64) {
+        let (Some(client), Some(application)) = (&self.client, &self.application) else {
+            return (0.0, 0.0);
+        };
+        let threads = match client {
+            Library::Java(_) => application.threads.len(),
+            Library::Rdkafka(client) => client.threads_with_partitions(),
+        };
+        let time = with_client!(client, client => client.thread_time());
+        (
+            time.callbacks.share(now),
+            time.compression.share(now) / threads.max(1) as f64,
+        )
+    }
+
+    fn thread_time(&self, config: &Config) -> ThreadTime {
+        let loads = &config.producers[self.me.index()].loads;
+        let times = self
+            .work
+            .iter()
+            .map(|(&load, work)| (loads[load].topic, work.callback_time));
+        ThreadTime {
+            callback_times: times.filter(|(_, time)| *time > SimSpan::ZERO).collect(),
+            ..ThreadTime::default()
+        }
+    }
+
+    pub(super) fn start_client(&mut self, ctx: &mut Context<'_>) {
+        if self.settings.java().is_some()
+            && let Err(exception) = ctx.construct_java_client(ClientIndex::Producer(self.me))
+        {
+            ctx.fact(
+                self.rank,
+                Fact::ClientFailed {
+                    producer: self.me,
+                    exception,
+                },
+            );
+            return self.end_process(ctx, ProcessState::Exited);
+        }
+        let parts = (
+            ClientTransport::of(self.settings.component(), &self.given),
+            self.thread_time(ctx.config),
+        );
+        let earlier = self.client.take();
+        if let Some(earlier) = &earlier {
+            let counts = with_client!(earlier, client => client.counts());
+            self.earlier.client.add(counts);
+        }
+        let (client, client_id) = match &self.settings {
+            ClientConfig::Java(settings) => {
+                let settings = Arc::clone(settings);
+                let mut client =
+                    Client::new(ctx.config, self.me, settings, self.incarnation, parts);
+                if let Some(earlier) = earlier.as_ref().and_then(Library::java) {
+                    client.follow(earlier);
+                }
+                client.sleep = Sleep::none(ctx.now);
+                let client_id = client.client_id.clone();
+                (Library::Java(Box::new(client)), client_id)
+            }
+            ClientConfig::Rdkafka(settings) => {
+                let incarnation = (self.incarnation, ctx.now);
+                let mut client = Rdkafka::new(ctx.config, self.me, settings, incarnation, parts);
+                if let Some(earlier) = earlier.as_ref().and_then(Library::rdkafka) {
+                    client.follow(earlier);
+                }
+                let client_id = client.client_id.clone();
+                (Library::Rdkafka(Box::new(client)), client_id)
+            }
+        };
+        // Only the first client runs the script, so the number never returns to 0.
+        self.incarnation = self.incarnation.checked_add(1).unwrap_or(1);
+        self.clients_created += 1;
+        if let Some(application) = &mut self.application {
+            application.compress_with(with_client!(&client, client => client.send_codec()));
+        }
+        ctx.fact(
+            self.rank,
+            Fact::ClientStarted {
+                producer: self.me,
+                client_id,
+            },
+        );
+        self.client = Some(client);
+        self.next_client = NextClient::None;
+    }
+
+    /// What the client holds is gone; another one takes its place.
+    pub(super) fn replace_client(&mut self, ctx: &mut Context<'_>) {
+        self.abandon(ctx);
+        self.start_client(ctx);
+        let hash = KeyHash::of(&self.settings);
+        if let (Some(application), Some(client)) = (&mut self.application, &self.client) {
+            application.forget_calls(ctx);
+            with_client!(client, client => application.hash_keys_by(hash, &**client));
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Connection setup, re-authentication, and what their failure means to the application.
+//!
+//! Source: `NetworkClient.processDisconnection`, `Metadata.fatalError`, `Sender.runOnce`.
+
+use crate::kafka::wire::api_versions_request_bytes;
+use crate::sim::fact::{Disconnect, Fact};
+use crate::sim::producer::connections::Slot;
+use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::idempotence::ProducerIdState;
+use crate::sim::protocol::request::ApiKey;
+use crate::sim::runtime::access::Progress;
+use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
+use crate::sim::view::ConnectionState;
+
+impl Client {
+    /// TCP stands: the handshake follows.
+    pub fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        if self.connections.get(slot).state == ConnectionState::Connecting {
+            self.shake_hands(ctx, slot);
+        }
+    }
+
+    /// Re-authenticates if the connection's session is about to expire, and says whether it does.
+    pub(super) fn renews_session(&mut self, ctx: &mut Context<'_>, slot: Slot) -> bool {
+        let renews = self.connections.transport.sasl.is_some()
+            && self
+                .connections
+                .get_mut(slot)
+                .handshake
+                .begin_renewal(ctx.now);
+        if renews {
+            self.shake_hands(ctx, slot);
+        }
+        renews
+    }
+
+    /// Whether the step in flight counts as a request in metrics. TLS and SASL exchanges do not.
+    pub(super) fn is_measured(&self, slot: Slot) -> bool {
+        self.connections
+            .get(slot)
+            .handshake
+            .is_at_last_step(self.connections.transport)
+    }
+
+    #[cold]
+    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        match self.connections.shake_hands(ctx, slot) {
+            Progress::Exchange(delay) => {
+                let id = self
+                    .connections
+                    .open_request(ctx, slot, ApiKey::ApiVersions);
+                let bytes = api_versions_request_bytes(self.client_id.len() as u32);
+                if self.is_measured(slot) {
+                    self.metrics
+                        .request_sent(slot as usize, bytes, ctx.now.as_millis());
+                }
+                self.connections
+                    .write(ctx, (id, bytes), ctx.now + delay, SimTime::NEVER);
+            }
+            Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
+            Progress::Ready => {
+                let connection = self.connections.get_mut(slot);
+                (connection.failed_attempts, connection.setup_failures) = (0, 0);
+                let (producer, node) = (self.me, self.connections.node_of(slot));
+                ctx.fact(self.rank, Fact::Connected { producer, node });
+            }
+            Progress::Failed(exception) => {
+                self.disconnect(ctx, slot, Disconnect::Reset);
+                self.metadata.authentication_error = Some(exception);
+                self.woken.push(Woken::Metadata);
+                // The sender loses its InitProducerId request to the exception and never makes
+                // another, so this client cannot send again.
+                if self.transaction.is_none() && self.idempotence.state == ProducerIdState::Wanted {
+                    self.idempotence.state = ProducerIdState::Lost;
+                }
+            }
+        }
+    }
+}

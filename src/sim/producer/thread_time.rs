@@ -1,0 +1,46 @@
+//! Time that a client's threads spend in delivery callbacks and in compression.
+
+use crate::kafka::compression::compression_time_ns;
+use crate::kafka::settings::CompressionType;
+use crate::sim::ids::TopicIndex;
+use crate::sim::symptom::Utilization;
+use crate::sim::time::{SimSpan, SimTime};
+
+#[derive(Clone, Debug, Default)]
+pub struct ThreadTime {
+    /// Per record, for topics whose callbacks take any time.
+    pub(super) callback_times: Vec<(TopicIndex, SimSpan)>,
+    /// When the callbacks that have started are done.
+    pub(super) callbacks_until: SimTime,
+    pub(super) callbacks: Utilization,
+    pub(super) compression: Utilization,
+}
+
+impl ThreadTime {
+    /// Runs the callbacks of so many records, after any that are still running.
+    #[inline]
+    pub(super) fn run_callbacks(&mut self, now: SimTime, topic: TopicIndex, records: u32) {
+        if let Some((_, each)) = self.callback_times.iter().find(|(it, _)| *it == topic) {
+            let took = each.times(records.into());
+            self.callbacks_until = self.callbacks_until.max(now) + took;
+            self.callbacks.add(now, took);
+        }
+    }
+
+    #[inline]
+    pub(super) fn is_in_callback(&self, now: SimTime) -> bool {
+        now < self.callbacks_until
+    }
+
+    /// Accounts for compressing a batch, and returns how long that takes.
+    pub(super) fn compress(
+        &mut self,
+        now: SimTime,
+        codec: CompressionType,
+        plain_bytes: u32,
+    ) -> SimSpan {
+        let took = SimSpan::from_nanos(compression_time_ns(codec, plain_bytes.into()));
+        self.compression.add(now, took);
+        took
+    }
+}

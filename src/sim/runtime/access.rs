@@ -1,0 +1,165 @@
+//! Whether a client can reach a broker, log in and use a resource.
+//!
+//! Only commands change this state, and no producer runs past a command, so clients may read it
+//! while they run ahead.
+
+mod connect;
+mod handshake;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub use handshake::{Handshake, Progress};
+
+use crate::kafka::acl::{self, Authorizer};
+use crate::kafka::quota::ANONYMOUS;
+use crate::kafka::transport::ClientTransport;
+use crate::sim::config::{Config, Peer};
+use crate::sim::environment::{ClientIndex, Environment};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::{Address, AddressFault, Credential, Validity};
+
+#[derive(Clone, Debug)]
+pub struct Access {
+    clients: BTreeMap<ClientIndex, Identity>,
+    broker_certificates: Vec<Validity>,
+    /// In command order; the last rule that matches applies.
+    addresses: Vec<(Address, Peer, Option<AddressFault>)>,
+    pub(crate) authorizer: Option<Authorizer>,
+}
+
+#[derive(Clone, Debug)]
+struct Identity {
+    principal: Arc<str>,
+    /// At the start of the run.
+    transport: ClientTransport,
+    credentials: Validity,
+    certificate: Validity,
+}
+
+impl Access {
+    pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
+        let identity = |client| {
+            let transport = environment.transport(config, client);
+            let name = match client {
+                _ if !transport.is_authenticated() => ANONYMOUS,
+                ClientIndex::Producer(it) => &config.producers[it.index()].name,
+                ClientIndex::Consumer(it) => {
+                    &config.groups[config.consumers[it.index()].group.index()].name
+                }
+            };
+            let given = environment.client(client).principal;
+            let identity = Identity {
+                principal: acl::principal(given.as_deref().unwrap_or(name)).into(),
+                transport,
+                credentials: Validity::Valid,
+                certificate: Validity::Valid,
+            };
+            (client, identity)
+        };
+        let broker = config.brokers.first().map_or(&[][..], |first| &first.given);
+        Self {
+            clients: ClientIndex::all(config).map(identity).collect(),
+            broker_certificates: vec![Validity::Valid; config.brokers.len()],
+            addresses: Vec::new(),
+            authorizer: environment
+                .acls
+                .as_ref()
+                .map(|acls| Authorizer::new(acls, broker)),
+        }
+    }
+
+    /// A clone has the principal and credentials of its original.
+    pub(crate) fn copy_identity(&mut self, original: ClientIndex, clone: ClientIndex) {
+        self.clients.insert(clone, self.clients[&original].clone());
+    }
+
+    /// With its type: `User:app`.
+    pub(crate) fn principal(&self, client: ClientIndex) -> &Arc<str> {
+        &self.clients[&client].principal
+    }
+
+    /// A client's transport at the start of the run.
+    pub(crate) fn transport(&self, client: ClientIndex) -> ClientTransport {
+        self.clients[&client].transport
+    }
+
+    pub(crate) fn address_fault(&self, client: Peer, address: Address) -> Option<AddressFault> {
+        let mut rules = self.addresses.iter().rev();
+        rules
+            .find(|(it, clients, _)| *it == address && clients.includes(client))?
+            .2
+    }
+
+    pub(crate) fn set_address(
+        &mut self,
+        address: Address,
+        clients: Peer,
+        fault: Option<AddressFault>,
+    ) {
+        self.addresses
+            .retain(|(it, known, _)| *it != address || !clients.includes(*known));
+        self.addresses.push((address, clients, fault));
+    }
+
+    /// Fails if no client presents or checks this credential, because changing it would do nothing.
+    pub(crate) fn check(&self, credential: &Credential) -> Result<(), String> {
+        if self.clients.values().any(|it| it.depends_on(credential)) {
+            return Ok(());
+        }
+        let (method, principal) = match credential {
+            Credential::Sasl(principal) => ("SASL", principal),
+            Credential::ClientCertificate(principal) => ("TLS", principal),
+            Credential::BrokerCertificate(_) => ("TLS", &None),
+        };
+        let users = self
+            .clients
+            .values()
+            .filter(|it| &*it.principal != "User:ANONYMOUS");
+        let mut known: Vec<&str> = users.map(|it| &*it.principal).collect();
+        known.sort_unstable();
+        known.dedup();
+        known.truncate(12);
+        Err(match principal {
+            Some(name) if !known.is_empty() && !known.contains(&name.as_str()) => {
+                format!(
+                    "no client uses {method} as {name}; principals: {}",
+                    known.join(", ")
+                )
+            }
+            Some(name) => format!("no client uses {method} as {name}; set `security.protocol`"),
+            None => format!("no client uses {method}; set `security.protocol`"),
+        })
+    }
+
+    pub(crate) fn set_credential(&mut self, credential: &Credential, validity: Validity) {
+        let affected = self
+            .clients
+            .values_mut()
+            .filter(|it| it.depends_on(credential));
+        match *credential {
+            Credential::Sasl(_) => affected.for_each(|it| it.credentials = validity),
+            Credential::ClientCertificate(_) => affected.for_each(|it| it.certificate = validity),
+            Credential::BrokerCertificate(broker) => {
+                self.broker_certificates[broker.index()] = validity
+            }
+        }
+    }
+
+    fn is_broker_certificate_expired(&self, broker: BrokerIndex) -> bool {
+        self.broker_certificates[broker.index()] == Validity::Expired
+    }
+}
+
+impl Identity {
+    fn depends_on(&self, credential: &Credential) -> bool {
+        let is = |name: &Option<String>| name.as_deref().is_none_or(|it| *it == *self.principal);
+        match credential {
+            Credential::Sasl(name) => self.transport.sasl.is_some() && is(name),
+            Credential::ClientCertificate(name) => {
+                self.transport.tls.is_some() && &*self.principal != "User:ANONYMOUS" && is(name)
+            }
+            Credential::BrokerCertificate(_) => self.transport.tls.is_some(),
+        }
+    }
+}

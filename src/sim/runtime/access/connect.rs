@@ -1,0 +1,62 @@
+//! What a connection attempt meets before it reaches a broker.
+
+use crate::kafka::exception::ExceptionClass;
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::{Exception, Remedy};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::{Address, AddressFault};
+use crate::sim::runtime::context::Context;
+use crate::sim::symptom::SymptomKind;
+use std::sync::Arc;
+
+impl Context<'_> {
+    pub(crate) fn address_fault(
+        &self,
+        client: ClientIndex,
+        address: Address,
+    ) -> Option<AddressFault> {
+        self.access.address_fault(client.peer(self.config), address)
+    }
+
+    /// Like [`Context::address_fault`], and reports the fault as the client would log it.
+    pub(crate) fn try_address(
+        &mut self,
+        ends: (ClientIndex, BrokerIndex),
+        address: Address,
+    ) -> Option<AddressFault> {
+        let fault = self.address_fault(ends.0, address)?;
+        let which = match address {
+            Address::Bootstrap => "the bootstrap address",
+            Address::Advertised(_) => "the advertised address",
+        };
+        let what = match fault {
+            AddressFault::Refused => "refuses connections",
+            AddressFault::Dropped => "does not respond",
+            AddressFault::Unresolvable => "does not resolve",
+        };
+        self.symptom(SymptomKind::ConnectFailed, ends, format!("{which} {what}"));
+        Some(fault)
+    }
+
+    /// What the constructor of a Java client throws if no bootstrap name resolves.
+    pub(crate) fn construct_java_client(
+        &mut self,
+        client: ClientIndex,
+    ) -> Result<(), Arc<Exception>> {
+        if self.address_fault(client, Address::Bootstrap) != Some(AddressFault::Unresolvable) {
+            return Ok(());
+        }
+        self.try_address((client, BrokerIndex(0)), Address::Bootstrap);
+        let kind = match client {
+            ClientIndex::Producer(_) => "producer",
+            ClientIndex::Consumer(_) => "consumer",
+        };
+        Err(Arc::new(Exception {
+            class: ExceptionClass::Kafka.into(),
+            text: format!(
+                "Failed to construct kafka {kind}: No resolvable bootstrap urls given in bootstrap.servers"
+            ),
+            remedy: Remedy::None,
+        }))
+    }
+}

@@ -1,0 +1,165 @@
+//! TLS and SASL round trips, their outcome, and each client's words for a failure.
+//!
+//! Source: `SaslClientAuthenticator`, `SslTransportLayer`, `rd_kafka_broker_connect_auth`.
+
+use std::sync::Arc;
+
+use crate::kafka::exception::ExceptionClass;
+use crate::kafka::rdkafka_error::RdkafkaError;
+use crate::kafka::transport::{ClientTransport, HandshakeStep, Mechanism};
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::exception::{SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED};
+use crate::sim::fact::{ErrorClass, Exception, Remedy};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::Validity;
+use crate::sim::runtime::context::Context;
+use crate::sim::symptom::SymptomKind;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// The share of a session's lifetime after which a client re-authenticates, in percent. librdkafka
+/// uses this value; Java draws one between 85 and 95.
+const RENEWAL_PERCENT: u64 = 90;
+
+/// How far one connection's setup or re-authentication is.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Handshake {
+    steps_done: u8,
+    is_renewal: bool,
+    /// The outcome of the step in flight.
+    rejection: Option<Rejection>,
+    /// When the SASL session must be renewed before anything else is sent.
+    renew_at: Option<SimTime>,
+}
+
+/// What a connection does next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// Another round trip, whose response the broker delays by this much.
+    Exchange(SimSpan),
+    Ready,
+    /// What the application or its error callback gets.
+    Failed(Arc<Exception>),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Rejection {
+    BrokerCertificate,
+    ClientCertificate,
+    Credentials,
+}
+
+impl Handshake {
+    /// Starts a re-authentication if the session is about to expire, and says whether it did.
+    pub(crate) fn begin_renewal(&mut self, now: SimTime) -> bool {
+        let is_due = self.renew_at.is_some_and(|at| at <= now);
+        if is_due {
+            *self = Self {
+                is_renewal: true,
+                ..Self::default()
+            };
+        }
+        is_due
+    }
+
+    pub(crate) const fn is_renewal(self) -> bool {
+        self.is_renewal
+    }
+
+    /// Whether the step in flight completes the setup of a new connection.
+    pub(crate) fn is_at_last_step(self, transport: ClientTransport) -> bool {
+        !self.is_renewal && usize::from(self.steps_done) == transport.handshake().count()
+    }
+
+    /// Moves on, at the start and after each response.
+    pub(crate) fn advance(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (client, broker): (ClientIndex, BrokerIndex),
+        transport: ClientTransport,
+    ) -> Progress {
+        if let Some(rejection) = self.rejection {
+            let exception = self.exception(rejection, transport);
+            let detail = format!("{}: {}", exception.name(), exception.text);
+            ctx.symptom(SymptomKind::AuthenticationFailed, (client, broker), detail);
+            return Progress::Failed(exception);
+        }
+        let (access, listener, now) = (&*ctx.access, ctx.network.transport(broker), ctx.now);
+        let done = usize::from(self.steps_done);
+        let step = if self.is_renewal {
+            transport.authentication().nth(done)
+        } else {
+            transport.handshake().nth(done)
+        };
+        let Some(step) = step else {
+            let session = listener.session_ms.filter(|_| transport.sasl.is_some());
+            let lifetime =
+                |ms: u64| SimSpan::from_millis(ms.saturating_mul(RENEWAL_PERCENT).div_ceil(100));
+            self.renew_at = session.map(|ms| now + lifetime(ms));
+            return Progress::Ready;
+        };
+        self.steps_done += 1;
+        let identity = &access.clients[&client];
+        self.rejection = match step {
+            HandshakeStep::Tls if access.is_broker_certificate_expired(broker) => {
+                Some(Rejection::BrokerCertificate)
+            }
+            // TLS 1.3 reports a rejected client certificate with the first response.
+            HandshakeStep::ApiVersions if identity.certificate == Validity::Expired => {
+                Some(Rejection::ClientCertificate)
+            }
+            HandshakeStep::SaslProof if identity.credentials == Validity::Expired => {
+                Some(Rejection::Credentials)
+            }
+            _ => None,
+        };
+        let is_delayed = self.rejection == Some(Rejection::Credentials);
+        Progress::Exchange(SimSpan::from_millis(if is_delayed {
+            listener.failure_delay_ms
+        } else {
+            0
+        }))
+    }
+
+    fn exception(self, rejection: Rejection, transport: ClientTransport) -> Arc<Exception> {
+        let java = ErrorClass::Java(ExceptionClass::Authentication);
+        let (class, text) = match (rejection, transport.is_java) {
+            (Rejection::Credentials, true) => (java, self.invalid_credentials(transport)),
+            (Rejection::BrokerCertificate, true) => (java, SSL_HANDSHAKE_FAILED.to_owned()),
+            (Rejection::ClientCertificate, true) => (java, SSL_POST_HANDSHAKE_FAILED.to_owned()),
+            (Rejection::Credentials, false) => (
+                RdkafkaError::Authentication.into(),
+                format!(
+                    "SASL authentication error: {}",
+                    self.invalid_credentials(transport)
+                ),
+            ),
+            (Rejection::BrokerCertificate, false) => (
+                RdkafkaError::Ssl.into(),
+                "SSL handshake failed: error:0A000086:SSL routines::certificate verify failed"
+                    .to_owned(),
+            ),
+            (Rejection::ClientCertificate, false) => (
+                RdkafkaError::Transport.into(),
+                "Receive failed: error:0A000416:SSL routines::ssl/tls alert certificate unknown"
+                    .to_owned(),
+            ),
+        };
+        Arc::new(Exception {
+            class,
+            text,
+            remedy: Remedy::None,
+        })
+    }
+
+    fn invalid_credentials(self, transport: ClientTransport) -> String {
+        let again = if self.is_renewal { "re-" } else { "" };
+        match transport.sasl {
+            Some(Mechanism::Plain) | None => {
+                "Authentication failed: Invalid username or password".to_owned()
+            }
+            Some(mechanism) => format!(
+                "Authentication failed during {again}authentication due to invalid credentials with SASL mechanism {mechanism}"
+            ),
+        }
+    }
+}

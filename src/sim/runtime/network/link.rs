@@ -1,0 +1,205 @@
+//! What a link does to a message on arrival: pass it, hold it with its connection, or drop it.
+
+use super::{Lane, Socket, Way};
+use crate::sim::config::{LinkConfig, Peer};
+use crate::sim::runtime::event::Message;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// TCP's first retransmission timeout on a data-centre network (Linux `TCP_RTO_MIN`).
+pub(super) const RETRANSMISSION: SimSpan = SimSpan::from_millis(200);
+/// TCP's longest time between two retransmissions (Linux `TCP_RTO_MAX`).
+const RETRANSMISSION_MAX: SimSpan = SimSpan::from_seconds(120);
+/// How long Linux retransmits the data of a closed socket: 8 retries, 200 ms × (2⁹ − 1).
+const ORPHAN_LIFETIME: SimSpan = SimSpan::from_millis(102_200);
+
+#[derive(Clone, Debug)]
+#[repr(C, align(64))]
+pub(super) struct Link {
+    pub(super) now: LinkConfig,
+    pub(super) passing: Passing,
+    /// The host at each end, by the [`Way`] in which it sends.
+    pub(super) hosts: [u32; 2],
+    stalls: Vec<Stall>,
+    /// After how long without traffic a middlebox forgets a connection.
+    pub(super) idle_timeout: Option<SimSpan>,
+    /// By client lane: the latest connection, and when its last message passed.
+    activity: [(u32, Activity); 2],
+    pub(super) ends: (Peer, Peer),
+    pub(super) configured: LinkConfig,
+    pub(super) configured_idle_timeout: Option<SimSpan>,
+    /// When it last stopped passing everything.
+    pub(super) stopped: SimTime,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Passing {
+    Open,
+    Cut,
+    Refusing,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Activity {
+    Last(SimTime),
+    Forgotten,
+}
+
+/// What becomes of a message that is due to arrive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Arrival {
+    Passes,
+    /// It waits in a [`Stall`].
+    Held,
+    /// The link refuses connections.
+    Refused,
+    /// A middlebox has forgotten its connection, which had been idle this long; `None` for all
+    /// messages after the first.
+    Dropped(Option<SimSpan>),
+}
+
+/// One direction of one connection that makes no progress, with everything sent on it since.
+#[derive(Clone, Debug)]
+pub struct Stall {
+    pub socket: Socket,
+    pub way: Way,
+    /// When the first message should have arrived.
+    due: SimTime,
+    /// When all of them arrive; unknown while the link is cut.
+    pub until: Option<SimTime>,
+    pub messages: Vec<Message>,
+    /// Whether the sender closed the connection, and its kernel gave up before the link healed.
+    pub is_abandoned: bool,
+}
+
+impl Link {
+    pub(super) fn new(ends: (Peer, Peer), hosts: [u32; 2], config: LinkConfig) -> Self {
+        Self {
+            now: config,
+            passing: Passing::Open,
+            hosts,
+            stalls: Vec::new(),
+            idle_timeout: None,
+            activity: [(0, Activity::Forgotten); 2],
+            ends,
+            configured: config,
+            configured_idle_timeout: None,
+            stopped: SimTime::ZERO,
+        }
+    }
+
+    pub(super) fn has_client(&self) -> bool {
+        matches!(self.ends.0, Peer::Producer(_) | Peer::Member(..))
+    }
+
+    pub(super) fn arrive(
+        &mut self,
+        (socket, way): (Socket, Way),
+        now: SimTime,
+        message: Message,
+    ) -> Arrival {
+        if self.passing == Passing::Refusing {
+            // Only the news that nobody is there passes.
+            return match message {
+                Message::Refused(_)
+                | Message::Reset(_)
+                | Message::Refusal(_)
+                | Message::ConsumerReset(_) => Arrival::Passes,
+                _ => Arrival::Refused,
+            };
+        }
+        let mut stalls = self.stalls.iter_mut();
+        if let Some(stall) = stalls.find(|stall| (stall.socket, stall.way) == (socket, way)) {
+            stall.messages.push(message);
+            Arrival::Held
+        } else if self.passing == Passing::Cut {
+            self.stall((socket, way), (now, None), message);
+            Arrival::Held
+        } else if self.has_client() {
+            self.pass_middlebox(socket.lane, socket.generation, now)
+        } else {
+            Arrival::Passes
+        }
+    }
+
+    fn pass_middlebox(&mut self, lane: Lane, generation: u32, now: SimTime) -> Arrival {
+        let (latest, activity) = &mut self.activity[lane as usize];
+        match *activity {
+            _ if generation < *latest => return Arrival::Passes,
+            _ if generation > *latest => *latest = generation,
+            Activity::Forgotten => return Arrival::Dropped(None),
+            Activity::Last(last) if self.idle_timeout.is_some_and(|it| it < now.since(last)) => {
+                *activity = Activity::Forgotten;
+                return Arrival::Dropped(Some(now.since(last)));
+            }
+            Activity::Last(_) => {}
+        }
+        *activity = Activity::Last(now);
+        Arrival::Passes
+    }
+
+    pub(super) fn stall(
+        &mut self,
+        (socket, way): (Socket, Way),
+        (due, until): (SimTime, Option<SimTime>),
+        message: Message,
+    ) {
+        self.stalls.push(Stall {
+            socket,
+            way,
+            due,
+            until,
+            messages: vec![message],
+            is_abandoned: false,
+        });
+    }
+
+    /// A cut has ended. Each connection resumes at its own next retransmission, or meets the
+    /// refusal at once. Returns the direction and time of each.
+    pub(super) fn end_cut(&mut self, now: SimTime) -> Vec<(Way, SimTime)> {
+        let waiting = self.stalls.iter_mut().filter(|stall| stall.until.is_none());
+        let resume = |stall: &mut Stall| {
+            let resent = resent(stall.due, now);
+            let is_close =
+                |it: &Message| matches!(it, Message::Closed(_) | Message::ConsumerClosed(_));
+            stall.is_abandoned =
+                resent.since(stall.due) > ORPHAN_LIFETIME && stall.messages.iter().any(is_close);
+            let until = match self.passing {
+                Passing::Refusing => now,
+                Passing::Open | Passing::Cut => resent + self.now.latency,
+            };
+            stall.until = Some(until);
+            (stall.way, until)
+        };
+        waiting.map(resume).collect()
+    }
+
+    /// Removes a stall that is over.
+    pub(super) fn take_stall(&mut self, now: SimTime) -> Option<Stall> {
+        let index = self
+            .stalls
+            .iter()
+            .position(|stall| stall.until == Some(now))?;
+        Some(self.stalls.remove(index))
+    }
+}
+
+/// TCP's first retransmission at or after `healed` of a message that was due at `due`.
+fn resent(due: SimTime, healed: SimTime) -> SimTime {
+    let (mut at, mut timeout) = (due, RETRANSMISSION);
+    while at < healed {
+        at += timeout;
+        timeout = timeout.times(2).min(RETRANSMISSION_MAX);
+    }
+    at
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_resent_message_comes_at_the_next_doubling_of_the_timeout() {
+        let at = |healed_ms| resent(SimTime::ZERO, SimTime::from_millis(healed_ms)).as_millis();
+        assert_eq!([at(0), at(1), at(201), at(601)], [0, 200, 600, 1400]);
+    }
+}

@@ -1,0 +1,190 @@
+//! When a message leaves and arrives: socket window, link bandwidth, host bandwidth and latency.
+
+use super::link::RETRANSMISSION;
+use super::stream::{Path, Stream, wire_time};
+use super::{LinkIndex, Network, Socket, Way};
+use crate::sim::environment::ClientIndex;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::runtime::rng::{self, Purpose};
+use crate::sim::symptom::Utilization;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A message that is lost so often in a row is let through.
+const LOSSES_MAX: u32 = 8;
+
+/// One direction of a link.
+#[derive(Clone, Debug)]
+pub(super) struct Direction {
+    wire_free: SimTime,
+    /// By lane, as far as lanes have been used.
+    streams: Vec<Stream>,
+    window_closed: Utilization,
+    draws: rng::Stream,
+}
+
+/// A machine's network interface.
+#[derive(Clone, Debug)]
+pub(super) struct Host {
+    pub(super) bandwidth: Option<u64>,
+    egress: Queue,
+    ingress: Queue,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Queue {
+    free_at: SimTime,
+    busy: Utilization,
+}
+
+/// When a message leaves and arrives.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Transit {
+    /// The last byte is on the wire.
+    pub written: SimTime,
+    /// The last byte is at the other end.
+    pub arrives: SimTime,
+}
+
+impl Host {
+    pub(super) fn new(bandwidth: Option<u64>) -> Self {
+        Self {
+            bandwidth,
+            egress: Queue::default(),
+            ingress: Queue::default(),
+        }
+    }
+
+    fn utilization(&self, now: SimTime) -> f64 {
+        self.egress
+            .busy
+            .share(now)
+            .max(self.ingress.busy.share(now))
+    }
+}
+
+impl Direction {
+    pub(super) fn both(seed: u64, link: u32) -> [Self; 2] {
+        [Purpose::LinkForth, Purpose::LinkBack].map(|purpose| Self {
+            wire_free: SimTime::ZERO,
+            streams: Vec::new(),
+            window_closed: Utilization::default(),
+            draws: rng::Stream::new(seed, purpose, link, 0),
+        })
+    }
+
+    fn late_by(&mut self, loss_ppm: u32) -> SimSpan {
+        let (mut late, mut timeout) = (SimSpan::ZERO, RETRANSMISSION);
+        for _ in 0..LOSSES_MAX {
+            if self.draws.below(1_000_000) >= u64::from(loss_ppm) {
+                break;
+            }
+            late += timeout;
+            timeout = timeout.times(2);
+        }
+        late
+    }
+}
+
+impl Network {
+    /// Sends a message without records, which no window holds up.
+    pub fn transmit(&mut self, socket: Socket, way: Way, now: SimTime, bytes: u32) -> Transit {
+        self.transmit_within(None, (socket, way), now, bytes)
+    }
+
+    /// Sends `bytes` at `now`, at most `window` of them per round trip.
+    pub fn transmit_within(
+        &mut self,
+        window: Option<u32>,
+        (socket, way): (Socket, Way),
+        now: SimTime,
+        bytes: u32,
+    ) -> Transit {
+        let link = &self.links[socket.link.0 as usize];
+        let config = link.now;
+        let direction = &mut self.directions[socket.link.0 as usize * 2 + way as usize];
+        let mut written = now;
+        if config.bandwidth.is_some() {
+            written = now.max(direction.wire_free) + wire_time(bytes, config.bandwidth);
+            direction.wire_free = written;
+        }
+        let host = &mut self.hosts[link.hosts[way as usize] as usize];
+        if host.bandwidth.is_some() {
+            let span = wire_time(bytes, host.bandwidth);
+            host.egress.free_at = now.max(host.egress.free_at) + span;
+            host.egress.busy.add(now, span);
+            written = written.max(host.egress.free_at);
+        }
+        let mut delay = config.latency;
+        if config.jitter > SimSpan::ZERO {
+            delay += SimSpan::from_nanos(direction.draws.below(config.jitter.as_nanos() + 1));
+        }
+        if config.loss_ppm > 0 {
+            delay += direction.late_by(config.loss_ppm);
+        }
+        let lane = socket.lane as usize;
+        if direction.streams.len() <= lane {
+            direction.streams.resize_with(lane + 1, Stream::default);
+        }
+        let stream = &mut direction.streams[lane];
+        if socket.generation < stream.generation {
+            // The receiver has replaced this connection and ignores it.
+            return Transit {
+                written,
+                arrives: written + delay,
+            };
+        }
+        if socket.generation > stream.generation {
+            stream.reopen(socket.generation);
+        }
+        if let Some(window) = window {
+            let path = Path {
+                window,
+                round_trip: config.latency.times(2),
+                bandwidth: config.bandwidth,
+            };
+            let (left, waited) = stream.send(now, bytes, path);
+            direction.window_closed.add(now, waited);
+            written = written.max(left);
+        }
+        stream.written = stream.written.max(written);
+        stream.last_arrival = stream.last_arrival.max(written + delay);
+        Transit {
+            written,
+            arrives: stream.last_arrival,
+        }
+    }
+
+    /// Whether the receiver's bandwidth is limited. A producer receives too little to notice.
+    pub fn limits_ingress(&self, link: LinkIndex, way: Way) -> bool {
+        let host = self.links[link.0 as usize].hosts[1 - way as usize];
+        self.hosts[host as usize].bandwidth.is_some()
+            && self.receiving_producer(link, way).is_none()
+    }
+
+    /// When a message whose last byte is due at `now` has passed the receiver's interface.
+    pub fn receive(&mut self, (link, way): (LinkIndex, Way), now: SimTime, bytes: u32) -> SimTime {
+        let host = self.links[link.0 as usize].hosts[1 - way as usize];
+        let host = &mut self.hosts[host as usize];
+        let span = wire_time(bytes, host.bandwidth);
+        host.ingress.free_at = now.max(host.ingress.free_at + span);
+        host.ingress.busy.add(now, span);
+        host.ingress.free_at
+    }
+
+    /// The share of recent time in which a sender waited for its window to open.
+    pub fn window_closed_share(&self, link: LinkIndex, way: Way, now: SimTime) -> f64 {
+        self.directions[link.0 as usize * 2 + way as usize]
+            .window_closed
+            .share(now)
+    }
+
+    /// How busy a client's interface has been, in its busier direction.
+    pub(crate) fn client_utilization(&self, client: ClientIndex, now: SimTime) -> f64 {
+        self.hosts[self.host_of(client)].utilization(now)
+    }
+
+    /// The same for a broker.
+    pub fn broker_utilization(&self, broker: BrokerIndex, now: SimTime) -> f64 {
+        self.hosts[1 + broker.index()].utilization(now)
+    }
+}

@@ -1,0 +1,145 @@
+//! Views of sockets, hosts, threads, disks, heaps and logins.
+
+use crate::kafka::acl::Authorizer;
+use crate::sim::config::Config;
+use crate::sim::environment::{ClientIndex, Environment};
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::operation::Credential;
+use crate::sim::runtime::access::Access;
+use crate::sim::runtime::network::Way;
+use crate::sim::simulation::Simulation;
+use crate::sim::symptom::{Logins, Seen, SymptomKind};
+use crate::sim::time::SimSpan;
+
+pub(crate) use super::operations::NO_AUTHORIZER;
+
+/// Shares of recent time, from 0 to about 1.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct ThreadShares {
+    pub(crate) callbacks: f64,
+    /// Per thread that compresses.
+    pub(crate) compression: f64,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Handlers {
+    pub(crate) threads: u32,
+    pub(crate) queue_size: usize,
+    /// How long a request that arrived last waits for a handler.
+    pub(crate) queue_time: SimSpan,
+    /// Idle time per handler since the start of the run, in seconds.
+    pub(crate) idle_seconds: f64,
+}
+
+/// [`Simulation::check_credential`] before there is a simulation.
+pub(crate) fn check_credential(
+    config: &Config,
+    environment: &Environment,
+    credential: &Credential,
+) -> Result<(), String> {
+    Access::new(config, environment).check(credential)
+}
+
+impl Simulation {
+    /// The latest symptom of one kind and client, or of the brokers themselves, by broker.
+    pub(crate) fn symptoms(
+        &self,
+        kind: SymptomKind,
+        client: Option<ClientIndex>,
+    ) -> impl Iterator<Item = &Seen> {
+        self.outbox.symptoms.of(kind, client)
+    }
+
+    pub(crate) fn authorizer(&self) -> Option<&Authorizer> {
+        self.access.authorizer.as_ref()
+    }
+
+    /// Fails if no client depends on this credential.
+    pub(crate) fn check_credential(&self, credential: &Credential) -> Result<(), String> {
+        self.access.check(credential)
+    }
+
+    pub(crate) fn logins(&self, producer: ProducerIndex) -> Logins {
+        self.producers[producer.index()].logins()
+    }
+
+    /// Whether a Java producer waits for a producer id that it will never request again.
+    pub(crate) fn has_lost_producer_id_request(&self, producer: ProducerIndex) -> bool {
+        self.producers[producer.index()].has_lost_producer_id_request()
+    }
+
+    pub(crate) fn thread_shares(&self, producer: ProducerIndex) -> ThreadShares {
+        let (callbacks, compression) = self.producers[producer.index()].thread_shares(self.now);
+        ThreadShares {
+            callbacks,
+            compression,
+        }
+    }
+
+    /// The share of recent time in which the sender of records waited for the TCP window: a
+    /// producer towards a broker, or a broker towards a consumer.
+    pub(crate) fn window_closed_share(&self, client: ClientIndex, broker: BrokerIndex) -> f64 {
+        let (link, way) = match client {
+            ClientIndex::Producer(it) => (self.network.client(it, broker), Way::Forth),
+            ClientIndex::Consumer(it) => (self.network.consumer(it, broker), Way::Back),
+        };
+        self.network.window_closed_share(link, way, self.now)
+    }
+
+    /// The same for a leader towards a follower.
+    pub(crate) fn replication_window_closed_share(
+        &self,
+        leader: BrokerIndex,
+        follower: BrokerIndex,
+    ) -> f64 {
+        let link = self.network.replica(leader, follower);
+        self.network
+            .window_closed_share(link, Way::between(leader, follower), self.now)
+    }
+
+    /// The share of `host-bandwidth` in use; 0 without a limit.
+    pub(crate) fn client_utilization(&self, client: ClientIndex) -> f64 {
+        self.network.client_utilization(client, self.now)
+    }
+
+    pub(crate) fn broker_utilization(&self, broker: BrokerIndex) -> f64 {
+        self.network.broker_utilization(broker, self.now)
+    }
+
+    pub(crate) fn handlers(&self, index: BrokerIndex) -> Handlers {
+        let broker = self.cluster.broker(index);
+        Handlers {
+            threads: broker.handler_threads(),
+            queue_size: broker.request_queue_size(self.now),
+            queue_time: broker.request_queue_time(self.now),
+            idle_seconds: self.now.as_seconds()
+                - broker.handlers_busy(self.now).as_seconds() / f64::from(broker.handler_threads()),
+        }
+    }
+
+    pub(crate) fn disk_used(&self, broker: BrokerIndex) -> u64 {
+        self.cluster.disk_used(broker)
+    }
+
+    pub(crate) fn disk_size(&self, broker: BrokerIndex) -> Option<u64> {
+        self.cluster.broker(broker).disk_size()
+    }
+
+    pub(crate) fn is_disk_full(&self, broker: BrokerIndex) -> bool {
+        self.cluster.broker(broker).is_full()
+    }
+
+    pub(crate) fn producer_id_count(&self, broker: BrokerIndex) -> u64 {
+        self.cluster.producer_id_count(broker)
+    }
+
+    /// Live data as a share of `heap-size`.
+    pub(crate) fn heap_share(&self, broker: BrokerIndex) -> Option<f64> {
+        self.cluster.heap_share(broker)
+    }
+
+    /// Clients that a producer has created so far.
+    pub(crate) fn clients_created(&self, producer: ProducerIndex) -> u64 {
+        self.producers[producer.index()].clients_created()
+    }
+}

@@ -1,0 +1,136 @@
+//! Applies link faults, and resets the connections that they break.
+
+use std::sync::Arc;
+
+use crate::sim::command::LinkFault;
+use crate::sim::config::Peer;
+use crate::sim::fact::{Fact, LinkState};
+use crate::sim::ids::ConsumerIndex;
+use crate::sim::runtime::event::{Event, Message};
+use crate::sim::runtime::network::{LinkChange, LinkIndex};
+use crate::sim::runtime::queue::Rank;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// How long a fetcher waits for a response (`replica.socket.timeout.ms`).
+const REPLICA_SOCKET_TIMEOUT: SimSpan = SimSpan::from_seconds(30);
+
+impl Simulation {
+    pub(super) fn change_links(
+        &mut self,
+        at: SimTime,
+        (a, b): (Peer, Peer),
+        change: LinkChange,
+    ) -> Result<(), &'static str> {
+        let links = self.network.between(a, b);
+        let Some(&first) = links.first() else {
+            return Err("there is no link between these hosts");
+        };
+        if change == LinkChange::Apply(LinkFault::Reset) {
+            return self.reset_clients(at, &links);
+        }
+        for link in links {
+            let was_broken = self.network.has_broken(link, at, REPLICA_SOCKET_TIMEOUT);
+            let was_refusing = self.network.is_refusing(link);
+            for (way, until) in self.network.change(link, change, at) {
+                if let Some(producer) = self.network.receiving_producer(link, way) {
+                    self.network.expect(producer, until);
+                }
+                self.queue
+                    .push(until, Rank::CONTROLLER, Event::StallOver(link));
+            }
+            if change == LinkChange::Apply(LinkFault::Refuse) {
+                self.reset_link(at, link);
+            }
+            // What was sent while it refused is lost; what is sent into a cut waits for its end.
+            let is_restored = (was_broken && self.network.is_open(link))
+                || (was_refusing && !self.network.is_refusing(link));
+            if let (Peer::Broker(a), Peer::Broker(b)) = self.network.ends(link)
+                && is_restored
+                && a < b
+            {
+                let (mut ctx, cluster, _) = self.split(at);
+                cluster.on_replica_link_restored(&mut ctx, (a, b));
+            }
+        }
+        let state = self.network.state(first);
+        let (mut ctx, ..) = self.split(at);
+        ctx.fact(Rank::CONTROLLER, Fact::LinkChanged { a, b, state });
+        Ok(())
+    }
+
+    /// Something between clients and brokers forgets their connections and tells both ends, which
+    /// hear of it at once: where on the way it stands is not said.
+    fn reset_clients(&mut self, at: SimTime, links: &[LinkIndex]) -> Result<(), &'static str> {
+        let mut outcome = Err("there is no open client link between these hosts");
+        for &link in links {
+            let (end, Peer::Broker(broker)) = self.network.ends(link) else {
+                continue;
+            };
+            if !self.network.is_open(link) {
+                continue;
+            }
+            let config = Arc::clone(&self.config);
+            let (mut ctx, cluster, _) = self.split(at);
+            let resets: Vec<Message> = match end {
+                Peer::Producer(producer) => {
+                    let closed =
+                        cluster.close_connections(&mut ctx, broker, |other| other == producer);
+                    closed.into_iter().map(Message::Reset).collect()
+                }
+                Peer::Member(group, number) => {
+                    let closed = cluster.close_consumers(&mut ctx, broker, |other| {
+                        let consumer = &config.consumers[other.index()];
+                        (consumer.group, consumer.number) == (group, number)
+                    });
+                    closed.into_iter().map(Message::ConsumerReset).collect()
+                }
+                _ => continue,
+            };
+            outcome = Ok(());
+            for message in resets {
+                if let Peer::Producer(producer) = end {
+                    self.network.expect(producer, at);
+                }
+                let event = Event::Deliver(message);
+                self.queue.push(at, Rank::broker(broker), event);
+            }
+        }
+        outcome
+    }
+
+    /// A link that refuses resets what stands.
+    fn reset_link(&mut self, at: SimTime, link: LinkIndex) {
+        let (end, Peer::Broker(broker)) = self.network.ends(link) else {
+            return;
+        };
+        let config = Arc::clone(&self.config);
+        let (mut ctx, cluster, _) = self.split(at);
+        match end {
+            Peer::Producer(producer) => {
+                cluster.reset_connections(&mut ctx, broker, |other| other == producer);
+            }
+            Peer::Member(group, number) => {
+                let is_it = |other: ConsumerIndex| {
+                    let consumer = &config.consumers[other.index()];
+                    (consumer.group, consumer.number) == (group, number)
+                };
+                cluster.reset_consumers(&mut ctx, broker, is_it);
+            }
+            _ => {}
+        }
+    }
+
+    /// How the link between two ends is; the worst of several.
+    pub fn link_state(&self, a: Peer, b: Peer) -> LinkState {
+        let worst = |state: &LinkState| match state {
+            LinkState::Up => 0,
+            LinkState::Degraded => 1,
+            LinkState::Refusing => 2,
+            LinkState::Cut => 3,
+        };
+        let links = self.network.between(a, b);
+        let states = links.into_iter().map(|link| self.network.state(link));
+        states.max_by_key(worst).unwrap_or(LinkState::Up)
+    }
+}

@@ -1,0 +1,127 @@
+//! Applies the steps of an [`Operation`], and reverts them after its `--for`.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use crate::kafka::acl::Authorizer;
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::extension::{Action, Occurrence};
+use crate::sim::operation::{Operation, Step};
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::network::LinkChange;
+use crate::sim::runtime::queue::Rank;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
+
+/// What brokers say to ACL requests without an authorizer.
+pub(crate) const NO_AUTHORIZER: &str = "No Authorizer is configured on the broker";
+
+type Outcome = Result<(), Cow<'static, str>>;
+
+impl Simulation {
+    pub(super) fn apply_operation(&mut self, at: SimTime, operation: Operation) {
+        let Operation {
+            line,
+            steps,
+            duration,
+        } = operation;
+        let (mut reverse, mut occurrence) = (Vec::new(), None);
+        for step in steps {
+            // Released commands report themselves.
+            if let Step::Command(command) = step {
+                let applied = self.apply_command(at, command).map(Arc::unwrap_or_clone);
+                reverse.extend(
+                    applied
+                        .into_iter()
+                        .flat_map(|it| Step::Command(it).reverse()),
+                );
+                continue;
+            }
+            match self.apply_step(at, &step) {
+                Ok(()) => {
+                    reverse.extend(step.reverse());
+                    occurrence = Some(Occurrence::OperationApplied(line.clone()));
+                }
+                Err(reason) => {
+                    occurrence
+                        .get_or_insert(Occurrence::OperationRefused(line.clone(), reason.into()));
+                }
+            }
+        }
+        if let Some(occurrence) = occurrence {
+            self.outbox.occurrence(at, Rank::CONTROLLER, occurrence);
+        }
+        if let Some(duration) = duration.filter(|_| !reverse.is_empty()) {
+            let reverse = Operation {
+                line,
+                steps: reverse,
+                duration: None,
+            };
+            self.push_action(at + duration, Action::Operation(reverse), Event::Revert);
+        }
+    }
+
+    pub(super) fn revert(&mut self, at: SimTime, number: u32) {
+        self.barriers.pop_front();
+        let Action::Operation(operation) = Action::clone(&self.actions[number as usize]) else {
+            return;
+        };
+        for step in &operation.steps {
+            // It fails only if another command has already ended the fault.
+            let _ended = self.apply_step(at, step);
+        }
+        self.outbox.occurrence(
+            at,
+            Rank::CONTROLLER,
+            Occurrence::OperationReverted(operation.line),
+        );
+    }
+
+    fn apply_step(&mut self, at: SimTime, step: &Step) -> Outcome {
+        const NO_CLIENT_LINK: &str = "there is no client link between these hosts";
+        let (mut ctx, cluster, _) = self.split(at);
+        match *step {
+            Step::Command(ref command) => drop(self.apply_command(at, command.clone())),
+            Step::Restart(broker) => {
+                if !cluster.broker(broker).is_stopping_or_down() {
+                    self.apply_command(at, Command::Broker(broker, BrokerFault::Stop))
+                        .ok_or("the broker cannot shut down now")?;
+                }
+                self.apply_step(at, &Step::Start(broker))?;
+            }
+            Step::Start(broker) => cluster.start_when_down(&mut ctx, broker)?,
+            Step::RevertLink(a, b, fault) => {
+                self.change_links(at, (a, b), LinkChange::Revert(fault))?
+            }
+            Step::RevertDiskRate(broker) => cluster.revert_disk_rate(ctx.config, broker),
+            Step::ResizeDisk(broker, size) => cluster.resize_disk(&mut ctx, broker, size),
+            Step::ResizeHeap(broker, size) => cluster.resize_heap(broker, size)?,
+            Step::DelayRequest(delay) => self.request_delays.push(delay),
+            Step::IdleTimeout(a, b, timeout) => {
+                let is_found = self.network.set_idle_timeout((a, b), |_| timeout);
+                is_found.then_some(()).ok_or(NO_CLIENT_LINK)?;
+            }
+            Step::RevertIdleTimeout(a, b) => {
+                self.network
+                    .set_idle_timeout((a, b), |configured| configured);
+            }
+            Step::Address(address, clients, fault) => {
+                self.access.set_address(address, clients, fault)
+            }
+            Step::Credential(ref credential, validity) => {
+                self.access.check(credential)?;
+                self.access.set_credential(credential, validity);
+            }
+            Step::AddAcls(ref acls) => self.authorizer_mut()?.acls.extend(acls.iter().cloned()),
+            Step::RemoveAcls(ref filter) => self
+                .authorizer_mut()?
+                .acls
+                .retain(|acl| !filter.selects(acl)),
+        }
+        Ok(())
+    }
+
+    fn authorizer_mut(&mut self) -> Result<&mut Authorizer, &'static str> {
+        self.access.authorizer.as_mut().ok_or(NO_AUTHORIZER)
+    }
+}

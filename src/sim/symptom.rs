@@ -1,0 +1,116 @@
+//! What clients and brokers would log about connections, security, disks and memory, and how busy
+//! their threads and sockets are. None of it enters the digest or affects the run.
+
+use std::collections::BTreeMap;
+
+use crate::sim::environment::ClientIndex;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A symptom that keeps recurring becomes an event at most this often.
+const REPEAT_INTERVAL: SimSpan = SimSpan::from_seconds(10);
+/// The time constant of [`Utilization`], in seconds.
+const SMOOTHING_SECONDS: f64 = 2.0;
+
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum SymptomKind {
+    RequestDelayed,
+    LateRequest,
+    ConnectionDropped,
+    IdleConnectionClosed,
+    ConnectFailed,
+    AuthenticationFailed,
+    AuthorizationFailed,
+    LogDirectoryFailed,
+    LogRecovery,
+    OutOfMemory,
+}
+
+/// Something that went wrong at a broker, or between it and a client.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Symptom {
+    pub(crate) kind: SymptomKind,
+    pub(crate) client: Option<ClientIndex>,
+    pub(crate) broker: BrokerIndex,
+    /// The particulars, in Kafka's wording where it has one.
+    pub(crate) detail: String,
+}
+
+/// The latest symptom of one kind, client and broker.
+#[derive(Clone, Debug)]
+pub(crate) struct Seen {
+    pub(crate) symptom: Symptom,
+    pub(crate) last: SimTime,
+    pub(crate) count: u64,
+    reported: SimTime,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Symptoms(BTreeMap<(SymptomKind, Option<ClientIndex>, BrokerIndex), Seen>);
+
+impl Symptoms {
+    /// Records a symptom, and says whether it should also become an event.
+    pub(crate) fn record(&mut self, now: SimTime, symptom: &Symptom) -> bool {
+        let key = (symptom.kind, symptom.client, symptom.broker);
+        let earlier = self.0.get(&key);
+        let repeated = earlier
+            .filter(|seen| symptom.client.is_some() && now.since(seen.reported) < REPEAT_INTERVAL);
+        let is_news = repeated.is_none();
+        let seen = Seen {
+            symptom: symptom.clone(),
+            last: now,
+            count: earlier.map_or(0, |seen| seen.count) + 1,
+            reported: repeated.map_or(now, |seen| seen.reported),
+        };
+        self.0.insert(key, seen);
+        is_news
+    }
+
+    /// The symptoms of one kind and client, by broker.
+    pub(crate) fn of(
+        &self,
+        kind: SymptomKind,
+        client: Option<ClientIndex>,
+    ) -> impl Iterator<Item = &Seen> {
+        let brokers = (kind, client, BrokerIndex(0))..=(kind, client, BrokerIndex(u16::MAX));
+        self.0.range(brokers).map(|(_, seen)| seen)
+    }
+}
+
+/// A client's authentication counters.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Logins {
+    pub(crate) authentication: Outcomes,
+    pub(crate) reauthentication: Outcomes,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Outcomes {
+    pub(crate) successful: u64,
+    pub(crate) failed: u64,
+}
+
+/// The share of recent time that something was busy, as an exponential moving average.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Utilization {
+    share: f64,
+    at: SimTime,
+}
+
+impl Utilization {
+    pub(crate) fn add(&mut self, now: SimTime, busy: SimSpan) {
+        if busy > SimSpan::ZERO {
+            self.share = self.share(now) + busy.as_seconds() / SMOOTHING_SECONDS;
+            self.at = self.at.max(now);
+        }
+    }
+
+    /// Can exceed 1 right after a long piece of work, or with several threads.
+    pub(crate) fn share(self, now: SimTime) -> f64 {
+        self.share * libm::exp(-now.since(self.at).as_seconds() / SMOOTHING_SECONDS)
+    }
+}
