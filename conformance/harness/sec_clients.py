@@ -138,7 +138,9 @@ def run(
 
 def warnings(log: str, client: str) -> dict[str, int]:
     """How often a Java client logged each of its most frequent warnings and errors."""
-    found = re.findall(rf"(WARN|ERROR) \S+ - \[\w+ clientId={client}[],]\s*(.*)", log)
+    found = re.findall(
+        rf"(WARN|ERROR) \S+ - \[\w+ clientId={client}(?:,.*?)?] (.*)", log
+    )
     return dict(Counter(scrub(" ".join(line)) for line in found).most_common(8))
 
 
@@ -151,7 +153,9 @@ def summary(events: list[Json]) -> Json:
 
     calls, refused = of("call"), of("send", "send_future")
     acked = [event["at"] for event in of("callback") if not event["error"]]
-    failed = refused + [event for event in of("callback") if event["error"]]
+    # A send() that throws may also fail its callback: the record counts once.
+    errors = refused + [event for event in of("callback") if event["error"]]
+    failed = list({event["began"]: event for event in errors}.values())
     last_failure = max((event["at"] for event in failed), default=float("inf"))
     recovered = [at for at in acked if at > last_failure]
     groups: dict[tuple[str, str], list[Json]] = {}
