@@ -1,0 +1,144 @@
+"""A small KRaft cluster of any Kafka release. Node 1 is the only controller."""
+
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+from confluent_kafka import KafkaException  # type: ignore[import-not-found]
+from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import-not-found]
+
+from harness import java
+from harness.cluster import CLUSTER_ID, SMALL, ClusterFailed, free_ports
+from harness.driver import KAFKA_VERSION
+from harness.process import end, spawn
+from harness.relay import Relay
+
+POM = Path(__file__).resolve().parents[1] / "java" / "broker.xml"
+START_SECONDS_MAX = 180
+ONE_REPLICA = {
+    "offsets.topic.replication.factor": "1",
+    "transaction.state.log.replication.factor": "1",
+    "transaction.state.log.min.isr": "1",
+}
+
+
+class ReleaseCluster:
+    """Clients reach broker N through the relay link `client-N`, or directly."""
+
+    def __init__(self, release: str, folder: Path, stack: ExitStack) -> None:
+        self.jars, self.folder, self.stack = jars_of(release), folder, stack
+        self.relay = Relay()
+        stack.callback(self.relay.close)
+        self.controller_port, self.relay_port, *self.ports = free_ports(8)
+        self.bootstrap = f"127.0.0.1:{self.relay_port}"
+        self.direct_port = self.ports[-1]
+        self.direct_bootstrap = f"127.0.0.1:{self.direct_port}"
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+
+    def start(self, node: int) -> None:
+        direct, client = self.ports.pop(), self.ports.pop()
+        relayed = self.relay_port if node == 1 else self.ports.pop()
+        self.relay.link(f"client-{node}", relayed, client)
+        listeners = f"DIRECT://127.0.0.1:{direct},CLIENT://127.0.0.1:"
+        controller = f",CONTROLLER://127.0.0.1:{self.controller_port}"
+        properties = {
+            **SMALL,
+            **ONE_REPLICA,
+            "process.roles": "broker,controller" if node == 1 else "broker",
+            "node.id": node,
+            "controller.quorum.voters": f"1@127.0.0.1:{self.controller_port}",
+            "listeners": f"{listeners}{client}{controller if node == 1 else ''}",
+            "advertised.listeners": f"{listeners}{relayed}",
+            "listener.security.protocol.map": "CLIENT:PLAINTEXT,DIRECT:PLAINTEXT,"
+            "CONTROLLER:PLAINTEXT",
+            "inter.broker.listener.name": "DIRECT",
+            "controller.listener.names": "CONTROLLER",
+            "log.dirs": self.folder / f"broker-{node}",
+        }
+        path = self.folder / f"broker-{node}.properties"
+        path.write_text("".join(f"{k}={v}\n" for k, v in properties.items()))
+        self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(path))
+        log_path = path.with_suffix(".log")
+        with log_path.open("ab") as log:
+            command = self.command("kafka.Kafka", str(path))
+            self.processes[node] = process = spawn(command, stdout=log, stderr=log)
+        self.stack.callback(end, process)
+        deadline = time.monotonic() + START_SECONDS_MAX
+        while not self.is_registered(node, direct):
+            if process.poll() is not None or time.monotonic() > deadline:
+                raise ClusterFailed(log_path.read_text(errors="replace")[-3000:])
+            time.sleep(0.3)
+
+    def is_registered(self, node: int, port: int) -> bool:
+        try:
+            socket.create_connection(("127.0.0.1", port), timeout=1).close()
+            return node in self.admin().list_topics(timeout=2).brokers
+        except (KafkaException, OSError):
+            return False
+
+    def stop(self, node: int) -> None:
+        """Controlled shutdown."""
+        end(self.processes[node], START_SECONDS_MAX)
+
+    def admin(self) -> AdminClient:
+        return AdminClient({"bootstrap.servers": self.direct_bootstrap, "log_level": 0})
+
+    def create_topic(
+        self, name: str, replicas: list[list[int]], config: dict[str, str] | None = None
+    ) -> None:
+        topic = NewTopic(
+            name, len(replicas), replica_assignment=replicas, config=config or {}
+        )
+        # librdkafka fails a request if it drops that broker's connection meanwhile.
+        for attempts_left in reversed(range(10)):
+            try:
+                admin = self.admin()
+                if name not in admin.list_topics(timeout=30).topics:
+                    admin.create_topics([topic])[name].result()
+                return
+            except KafkaException:
+                if attempts_left == 0:
+                    raise
+                time.sleep(1)
+
+    def command(self, main_class: str, *arguments: str) -> list[str]:
+        options = [*java.JVM_OPTIONS, "-cp", str(self.jars / "*")]
+        return ["java", *options, main_class, *arguments]
+
+    def run(self, main_class: str, *arguments: str) -> str:
+        """The standard output of one of this release's tools."""
+        command = self.command(main_class, *arguments)
+        code, output, errors = java.finish(command, "", 180, subprocess.PIPE)
+        if code != 0:
+            raise java.JavaFailed(f"{main_class} ended with {code}:\n{errors}{output}")
+        return str(output)
+
+
+@contextmanager
+def release_cluster(release: str = KAFKA_VERSION) -> Iterator[ReleaseCluster]:
+    """Starts node 1. Afterwards no process and no file is left."""
+    with ExitStack() as stack:
+        folder = Path(tempfile.mkdtemp(prefix="kdrill-conformance-"))
+        stack.callback(shutil.rmtree, folder, ignore_errors=True)
+        cluster = ReleaseCluster(release, folder, stack)
+        cluster.start(1)
+        yield cluster
+
+
+def jars_of(release: str) -> Path:
+    if release == KAFKA_VERSION:
+        return java.CACHE / "lib"
+    jars = java.CACHE / f"broker-{release}"
+    if not (jars / "complete").exists():
+        goal = (
+            "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
+        )
+        options = [f"-Dkafka.version={release}", f"-DoutputDirectory={jars}"]
+        subprocess.run(["mvn", "-B", "-q", "-f", str(POM), goal, *options], check=True)
+        (jars / "complete").touch()
+    return jars
