@@ -116,6 +116,7 @@ fn scenario(options: &NewOptions) -> Result<String, String> {
     let mut out = Writer {
         text: HEAD.to_owned(),
     };
+    cluster::write_version(&mut out, &cluster);
     for note in &cluster.notes {
         out.note(note);
     }
@@ -203,7 +204,6 @@ format = 1
 title = "A link is cut"
 duration = "120s"
 seed = 1                                # random seed
-kafka = "4.3"                           # guessed: the version of brokers and Java clients
 "#;
 
 const TAIL: &str = r#"

@@ -20,6 +20,7 @@ mod plan;
 mod progress;
 mod rng;
 mod shrink;
+mod sources;
 #[cfg(test)]
 mod tests;
 mod transactions;

@@ -112,7 +112,8 @@ impl Resolver<'_> {
                 return self.on_brokers(&target.brokers, PERMANENT, Step::Restart);
             }
             BrokerVerb::Heap { target, size } => {
-                return self.on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeHeap(it, size));
+                return self
+                    .on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeHeap(it, size));
             }
             BrokerVerb::Config {
                 broker,
@@ -135,7 +136,8 @@ impl Resolver<'_> {
             DiskVerb::Full { target, lasting } => (target, BrokerFault::DiskFull, lasting),
             DiskVerb::Heal { target } => (target, BrokerFault::DiskHeal, PERMANENT),
             DiskVerb::Resize { target, size } => {
-                return self.on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeDisk(it, size));
+                return self
+                    .on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeDisk(it, size));
             }
         };
         self.broker_fault(&target.brokers, fault, lasting)

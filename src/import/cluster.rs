@@ -8,6 +8,7 @@ mod topics;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::kafka::config::catalog::Component;
+use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX, TOPICS_MAX};
 
 use super::config::{self, Selection};
@@ -23,6 +24,8 @@ pub(crate) struct Cluster {
     pub(crate) broker_count: usize,
     /// Each broker file's settings, with its broker id if it has one.
     pub(crate) broker_configs: Vec<(Option<u32>, Pairs)>,
+    /// The Kafka version that a manifest states.
+    pub(crate) version: Option<KafkaVersion>,
     pub(crate) topics: Vec<Topic>,
     pub(crate) groups: BTreeMap<String, Group>,
     /// How the scenario will differ from the description.

@@ -13,8 +13,10 @@ mod kind;
 mod producer;
 mod quota;
 mod rdkafka;
+pub(super) mod rebalances;
 mod replication;
 mod skew;
+mod source;
 mod transactions;
 mod waiting;
 
@@ -271,6 +273,7 @@ impl Evidence {
     pub(super) fn observe(&mut self, facts: &[Stamped]) {
         for stamped in facts {
             self.observe_fact(&stamped.fact);
+            self.rebalances.observe(stamped);
         }
     }
 

@@ -10,6 +10,7 @@ mod actions;
 mod cluster;
 mod consumers;
 mod findings;
+mod groups;
 mod producer;
 pub(crate) mod row;
 
@@ -98,6 +99,14 @@ enum Effect {
     LinkBroken(Peer, Peer),
     /// A group is behind.
     GroupBehind(GroupIndex),
+    /// A group rebalances repeatedly.
+    Rebalances(GroupIndex),
+    /// Restarts of a group's members cause rebalances.
+    Restarts(GroupIndex),
+    /// A group's source loads sent records twice.
+    SourceDuplicates(GroupIndex),
+    /// A group's source loads returned to the committed offsets.
+    SourceRewound(GroupIndex),
     /// A transaction is open in a partition, and holds readers up.
     OpenTransaction(PartitionIndex),
     /// An application process is stopped, or gone.
@@ -192,7 +201,7 @@ impl<'a> Case<'a> {
             }
             (Subject::Group(group), _) => {
                 let mut effects = self.findings(subject);
-                effects.push(Effect::GroupBehind(group));
+                effects.push(groups::of_warning(group, warning));
                 effects
             }
             (Subject::Run, _) => self.of_partitions(),
@@ -270,6 +279,10 @@ impl<'a> Case<'a> {
             Effect::DiskBehind(broker) => self.disk_behind(broker),
             Effect::LinkBroken(a, b) => self.link_broken(a, b),
             Effect::GroupBehind(group) => self.group_behind(group),
+            Effect::Rebalances(group) => self.rebalances(group),
+            Effect::Restarts(group) => self.restarts(group),
+            Effect::SourceDuplicates(group) => self.source_duplicates(group),
+            Effect::SourceRewound(group) => self.source_rewound(group),
             Effect::OpenTransaction(partition) => self.open_transaction(partition),
             Effect::ProcessStopped(producer) => self.process_stopped(producer),
             Effect::Finding(finding, subject) => self.finding(finding, subject),

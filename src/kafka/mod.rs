@@ -12,6 +12,7 @@ pub(crate) mod acl;
 pub(crate) mod api;
 pub mod backoff;
 mod behavior;
+mod broker_behavior;
 pub mod compression;
 pub mod config;
 pub mod custom_partitioner;

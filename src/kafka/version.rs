@@ -21,8 +21,8 @@ impl KafkaVersion {
     /// The oldest Java client whose behaviour is known here: the first with
     /// `delivery.timeout.ms` (KIP-91).
     pub const OLDEST_CLIENT: Self = Self::new(2, 1, 0);
-    /// The oldest broker line: the first without `ZooKeeper`.
-    pub const OLDEST_BROKER: Self = Self::new(4, 0, 0);
+    /// The oldest broker line: the first in which `KRaft` is ready for production (KIP-833).
+    pub const OLDEST_BROKER: Self = Self::new(3, 3, 0);
     /// The line that a scenario gets when it names none.
     pub const DEFAULT: Self = Self::new(4, 3, 0);
     /// The youngest line, for clients and brokers alike; any patch of it is accepted.
@@ -125,7 +125,8 @@ mod tests {
     fn clients_reach_further_back_than_brokers() {
         assert!(version("2.1").is_supported_client());
         assert!(!version("2.0.1").is_supported_client());
-        assert!(!version("3.9").is_supported_broker());
+        assert!(version("3.3").is_supported_broker());
+        assert!(!version("3.2.3").is_supported_broker());
         assert!(version("4.4.7").is_supported_broker());
         assert!(!version("4.5").is_supported_client());
     }

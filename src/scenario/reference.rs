@@ -51,7 +51,7 @@ pub fn reference() -> String {
             format_args!("\n{level} {title}\n\n{}.\n\n", spec.help),
         );
         text.push_str("| Key | Type | Default | Description |\n|---|---|---|---|\n");
-        text.extend(spec.fields.iter().filter_map(|field| row(field, &sections)));
+        text.extend(spec.fields.iter().map(|field| row(field, &sections)));
     }
     text
 }
@@ -80,7 +80,7 @@ fn path_of<'a>(spec: &TableSpec, sections: &'a [Section]) -> Option<&'a str> {
     Some(&section.path)
 }
 
-fn row(field: &Field, sections: &[Section]) -> Option<String> {
+fn row(field: &Field, sections: &[Section]) -> String {
     let default = match field.presence {
         Presence::Required => "required".to_owned(),
         Presence::Optional => "–".to_owned(),
@@ -91,14 +91,10 @@ fn row(field: &Field, sections: &[Section]) -> Option<String> {
             let quote = if is_bare { "" } else { "\"" };
             format!("`{quote}{value}{quote}`")
         }
-        Presence::Later => return None,
     };
     let kind = type_name(&field.kind, sections);
     let help = field.help.replace('|', "\\|");
-    Some(format!(
-        "| `{}` | {kind} | {default} | {help} |\n",
-        field.name
-    ))
+    format!("| `{}` | {kind} | {default} | {help} |\n", field.name)
 }
 
 fn type_name(kind: &Kind, sections: &[Section]) -> String {

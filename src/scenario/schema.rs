@@ -32,9 +32,7 @@ type Definitions = BTreeMap<String, Value>;
 fn table(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
     let mut properties = Map::new();
     for field in spec.fields {
-        if field.presence != Presence::Later {
-            properties.insert(field.name.to_owned(), property(field, definitions));
-        }
+        properties.insert(field.name.to_owned(), property(field, definitions));
     }
     let required: Vec<&str> = spec
         .fields

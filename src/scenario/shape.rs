@@ -42,9 +42,6 @@ impl Shape<'_> {
                 None => self
                     .findings
                     .problem(unknown_key(spec, &entry.key, entry.key_place)),
-                Some(field) if field.presence == Presence::Later => {
-                    self.findings.problem(not_yet(&entry.key, entry.key_place));
-                }
                 Some(field) => self.value(field, &field.kind, &entry.node),
             }
         }
@@ -182,12 +179,6 @@ fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
     } else {
         problem
     }
-}
-
-fn not_yet(key: &str, place: Place) -> Problem {
-    Problem::new(format!("`{key}` is not supported in this version"))
-        .at(place, "not simulated")
-        .hint("remove this key")
 }
 
 fn wrong_type(field: &Field, kind: &Kind, node: &Node) -> Problem {

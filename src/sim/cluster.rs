@@ -240,6 +240,8 @@ impl Cluster {
             | Event::Revert(_)
             | Event::ConsumerTurn { .. }
             | Event::Command(_)
+            | Event::SourcePolled(_)
+            | Event::SourceSignal(..)
             | Event::ReplayFetch { .. } => unreachable!("dispatched by the simulation"),
         }
     }

@@ -7,8 +7,7 @@
 //! fetch and one for each batch that its application processes, never one for a record.
 //!
 //! Source: `ClassicKafkaConsumer`, `AbstractCoordinator`, `ConsumerCoordinator`, `AbstractFetch`,
-//! `OffsetFetcher`. The classic protocol only; static members and fetching from followers are
-//! absent.
+//! `OffsetFetcher`. The classic protocol only; fetching from followers is absent.
 
 mod application;
 mod assignor;
@@ -18,6 +17,7 @@ mod membership;
 mod metadata;
 mod metrics;
 mod offsets;
+mod source;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -57,6 +57,9 @@ pub struct Consumer {
     micro_records_per_second: Option<u64>,
     start: SimTime,
     client_id: Arc<str>,
+    /// `group.instance.id`.
+    instance: Option<Arc<str>>,
+    source: Option<source::Source>,
     state: ProcessState,
     paused_at: SimTime,
     /// The one `Event::ConsumerTurn` that counts, and when it is due.
@@ -99,6 +102,8 @@ impl Consumer {
             rank: Rank::consumer(config, me),
             group: consumer.group,
             client_id: settings.client_id.as_ref().map_or_else(numbered, named),
+            instance: None,
+            source: None,
             topics: consumer.topics.clone(),
             micro_records_per_second: consumer.micro_records_per_second,
             start: consumer.start,
@@ -121,6 +126,20 @@ impl Consumer {
             totals: ConsumerTotals::default(),
             settings,
         }
+    }
+
+    /// Sets `group.instance.id`, which is also part of the default `client.id`.
+    pub fn make_static(&mut self, config: &Config, instance: Arc<str>) {
+        if self.settings.client_id.is_none() {
+            let group = &config.groups[self.group.index()].name;
+            self.client_id = format!("consumer-{group}-{instance}").into();
+        }
+        self.instance = Some(instance);
+    }
+
+    /// `group.instance.id`.
+    pub fn instance_id(&self) -> Option<&str> {
+        self.instance.as_deref()
     }
 
     /// Its first moment.
@@ -226,6 +245,7 @@ impl Consumer {
         };
         ctx.fact(self.rank, fact);
         self.close(ctx);
+        self.wake_producer(ctx, ctx.now);
     }
 
     /// `close()`: commits, leaves the group and ends.
@@ -316,6 +336,15 @@ impl Consumer {
         ctx: &mut Context<'_>,
         fault: ConsumerFault,
     ) -> Result<(), &'static str> {
+        self.check_standalone()?;
+        self.apply_fault(ctx, fault)
+    }
+
+    fn apply_fault(
+        &mut self,
+        ctx: &mut Context<'_>,
+        fault: ConsumerFault,
+    ) -> Result<(), &'static str> {
         match (fault, self.state) {
             (ConsumerFault::Pause, ProcessState::Running) => {
                 self.state = ProcessState::Paused;
@@ -361,6 +390,7 @@ impl Consumer {
         ctx: &mut Context<'_>,
         micro_records_per_second: u64,
     ) -> Result<(), &'static str> {
+        self.check_standalone()?;
         if micro_records_per_second == 0 {
             return Err("the rate must be above 0; pause the consumer instead");
         }

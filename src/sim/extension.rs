@@ -3,13 +3,15 @@
 //! Those types are exhaustive and released, so they never gain a field or variant. New engine
 //! inputs go into [`Setup`], new commands into [`Action`] and new events into [`Occurrence`].
 
+pub(crate) mod groups;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
 use crate::sim::environment::Environment;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
 use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
 
@@ -26,6 +28,7 @@ pub struct Setup {
     /// Each partition's leader at time zero, for topics that override the preferred leaders.
     pub(crate) initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
     pub(crate) environment: Environment,
+    pub(crate) groups: groups::GroupSetup,
 }
 
 impl From<Arc<Config>> for Setup {
@@ -35,6 +38,7 @@ impl From<Arc<Config>> for Setup {
             timeline: commands.map(|(at, command)| (at, command.into())).collect(),
             initial_leaders: BTreeMap::new(),
             environment: Environment::default(),
+            groups: groups::GroupSetup::default(),
             config,
         }
     }
@@ -101,4 +105,6 @@ pub enum Occurrence {
     OperationRefused(String, String),
     /// A connection, login, disk or heap failed.
     Symptom(Symptom),
+    /// A static member took its assignment back without a rebalance.
+    StaticMemberRejoined(ConsumerIndex),
 }

@@ -18,6 +18,7 @@ mod inbox;
 mod java;
 mod monitor;
 mod rdkafka;
+mod source;
 mod thread_time;
 mod view;
 mod wire;
@@ -33,6 +34,7 @@ use crate::sim::producer::api::Counts;
 use crate::sim::producer::application::{AppCounts, Application, Wish};
 use crate::sim::producer::dialect::{Dialect, Library, with_client};
 use crate::sim::producer::monitor::Looks;
+use crate::sim::protocol::source::Signal;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::runtime::network::Network;
@@ -72,6 +74,7 @@ pub struct Producer {
     clients_created: u64,
     /// By load: how far it has read the topic that it copies.
     replays: Vec<ReplayPosition>,
+    has_source: bool,
     next_client: NextClient,
     earlier: Earlier,
     looks: Looks,
@@ -124,6 +127,7 @@ impl Producer {
             work: BTreeMap::new(),
             clients_created: 0,
             replays: vec![ReplayPosition::default(); producer.loads.len()],
+            has_source: false,
             next_client: NextClient::None,
             earlier: Earlier::default(),
             looks: Looks::new(producer.monitor),
@@ -241,7 +245,7 @@ impl Producer {
         });
         let answer = question.map_or(SimTime::NEVER, |asked| asked + self.lookahead.times(2));
         let next_trip = global + self.lookahead;
-        let unasked = if is_unanswered {
+        let unasked = if is_unanswered || self.has_source {
             next_trip
         } else {
             SimTime::NEVER
@@ -311,6 +315,7 @@ impl Producer {
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
         self.application = Some(application.with_work(&self.work));
+        self.start_source(ctx);
         self.start_client(ctx);
     }
 
@@ -329,7 +334,10 @@ impl Producer {
         fault: ProducerFault,
     ) -> Result<(), &'static str> {
         match (fault, self.state) {
-            (ProducerFault::Pause, ProcessState::Running) => self.state = ProcessState::Paused,
+            (ProducerFault::Pause, ProcessState::Running) => {
+                self.state = ProcessState::Paused;
+                self.signal_source(ctx, Signal::Paused);
+            }
             (ProducerFault::Pause, _) => return Err("the producer is not running"),
             (ProducerFault::Resume, ProcessState::Paused) => self.resume(ctx),
             (ProducerFault::Resume, _) => return Err("the producer is not paused"),
@@ -351,6 +359,7 @@ impl Producer {
 
     fn resume(&mut self, ctx: &mut Context<'_>) {
         self.state = ProcessState::Running;
+        self.signal_source(ctx, Signal::Resumed);
         if let Some(application) = &mut self.application {
             application.oversleep(ctx.now);
         }
@@ -430,6 +439,7 @@ impl Producer {
     /// The process ends without `flush()` or `close()`.
     fn end_process(&mut self, ctx: &mut Context<'_>, state: ProcessState) {
         let records_lost = self.abandon(ctx);
+        self.stop_source(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));
         }

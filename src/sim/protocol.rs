@@ -3,6 +3,7 @@
 pub(super) mod consumer;
 pub(super) mod metadata;
 pub(super) mod request;
+pub mod source;
 pub mod transaction;
 
 /// A call's place in the slab, and how often that place was used.

@@ -15,6 +15,7 @@ pub(crate) mod health;
 mod links;
 mod operations;
 mod replay;
+pub(crate) mod source;
 mod views;
 mod weight;
 
@@ -69,6 +70,7 @@ pub struct Simulation {
     pub(super) records: RecordBook,
     pub(super) key_places: KeyPlaces,
     pub(super) read_order: ReadOrder,
+    sources: source::Sources,
     pub(super) actions: Vec<Arc<Action>>,
     /// Moments of commands still to come, earliest first: nobody runs past the next one.
     pub(super) barriers: VecDeque<SimTime>,
@@ -154,12 +156,14 @@ impl Simulation {
             key_places: KeyPlaces::new(&config),
             read_order: ReadOrder::new(&config, |topic| records.notes(topic)),
             records,
+            sources: source::Sources::default(),
             actions: Vec::new(),
             barriers: VecDeque::new(),
             ending: Ending::Ahead,
             handled: 0,
             config,
         };
+        simulation.apply_group_setup(&setup.groups);
         let config = Arc::clone(&simulation.config);
         for (at, action) in &setup.timeline {
             simulation.schedule(*at, action.clone());

@@ -22,6 +22,7 @@ mod known_misses;
 mod linger;
 mod lost_follower;
 mod not_yet_modelled;
+mod old_brokers;
 mod partitions_added;
 mod rdkafka_config;
 mod rdkafka_queue;
@@ -31,6 +32,7 @@ mod retries_moved;
 mod retries_reset;
 mod sizes;
 mod sizes_compressed;
+mod static_members;
 mod sticky;
 mod sticky_live;
 mod table;
@@ -49,7 +51,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 27] = [
+const COMPARED: [fn() -> Vec<Comparison>; 29] = [
     config_keys::compare,
     dead_leader::compare,
     dead_leader_live::compare,
@@ -61,6 +63,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 27] = [
     keys_rdkafka::compare,
     linger::compare,
     lost_follower::compare,
+    old_brokers::compare,
     partitions_added::compare,
     rdkafka_config::compare,
     rdkafka_queue::compare,
@@ -70,6 +73,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 27] = [
     retries_reset::compare,
     sizes::compare,
     sizes_compressed::compare,
+    static_members::compare,
     sticky::compare,
     sticky_live::compare,
     tools::compare,

@@ -26,6 +26,7 @@ mod lint;
 mod looks;
 mod metrics;
 mod narration;
+mod old_versions;
 mod openmetrics;
 mod operator;
 mod plain;
@@ -45,7 +46,9 @@ mod serve;
 mod session;
 mod settings;
 mod skew;
+mod source;
 mod stage;
+mod static_members;
 mod support;
 mod swarm;
 #[cfg(unix)]

@@ -4,6 +4,7 @@ use std::process::Command;
 use std::sync::Arc;
 
 use kdrill::insight::judge::Outcome;
+use kdrill::insight::why::{Question, why};
 use kdrill::report::{self, Format, Report};
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::{Memory, Session};
@@ -91,4 +92,35 @@ pub fn report_of(session: &Session) -> String {
         &[report::Outcome::Ran(Box::new(Report::of(session)))],
         Format::Text,
     )
+}
+
+/// Runs a scenario with keys that only `scenario::open` keeps.
+pub fn run_text(text: &str) -> Session {
+    let source = Source::Text {
+        name: "test".to_owned(),
+        text: text.to_owned(),
+    };
+    let loaded = scenario::open(source, &Overrides::default())
+        .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
+    let mut session = Session::open(loaded, Memory::ForwardsOnly);
+    let _ = session.advance_to(session.end(), u64::MAX);
+    session.finish();
+    session
+}
+
+/// Why `scenario::open` rejects a scenario.
+pub fn rejection(text: &str) -> String {
+    let source = Source::Text {
+        name: "test".to_owned(),
+        text: text.to_owned(),
+    };
+    let problems = scenario::open(source, &Overrides::default()).expect_err("it is rejected");
+    problems.render(Paint::Plain)
+}
+
+/// The chains that explain the active warnings, one link per line.
+pub fn why_warnings(session: &Session) -> String {
+    let chains = why(Question::Warnings, session.simulation(), session.insight());
+    let links = chains.iter().flatten().map(|link| link.text.as_str());
+    links.collect::<Vec<_>>().join("\n")
 }

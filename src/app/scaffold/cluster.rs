@@ -340,3 +340,25 @@ fn guess_state_log(out: &mut Writer, ids: &[u32], shared: &BTreeMap<&str, &str>)
         }
     }
 }
+
+/// `[scenario] kafka`.
+pub(super) fn write_version(out: &mut Writer, cluster: &Cluster) {
+    let Some(stated) = cluster.version else {
+        return out.guess(
+            "kafka",
+            quoted("4.3"),
+            "the version of brokers and Java clients",
+        );
+    };
+    let nearest = if stated.is_supported_broker() {
+        stated
+    } else {
+        stated.clamp(KafkaVersion::OLDEST_BROKER, KafkaVersion::NEWEST)
+    };
+    out.set("kafka", quoted(&nearest.to_string()));
+    if nearest != stated {
+        out.note(&format!(
+            "broker version {stated} is not simulated; using {nearest}"
+        ));
+    }
+}

@@ -6,7 +6,7 @@ use super::audit::{Outcome, ProducerAudit};
 use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
-use super::{consumers, delivery, transactions};
+use super::{consumers, delivery, sources, transactions};
 use crate::insight::ledger::{Audit, DuplicateCause};
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, OnFailed, Peer};
@@ -63,6 +63,9 @@ fn after_recovery(run: &Observed, coverage: &mut Coverage) -> Vec<Broken> {
     broken.extend(transactions::unfinished(run, &stuck, coverage));
     for group in &run.groups {
         broken.extend(consumers::unfinished(run, group, &stuck, coverage));
+        if stuck.is_empty() {
+            broken.extend(sources::miscopied(run, group.index, coverage));
+        }
     }
     broken
 }
@@ -187,6 +190,10 @@ fn drained(run: &Observed, producer: ProducerIndex) -> Option<Broken> {
     // An application that has closed its client cannot resend failed records.
     let mut loads = run.config(producer).loads.iter();
     if loads.any(|load| matches!(load.at_end, AtEnd::Close | AtEnd::Exit)) {
+        return None;
+    }
+    // A source waits for more records until the run ends.
+    if sources::has_source(run, producer) {
         return None;
     }
     let held: u64 = view.threads.iter().map(|t| t.spilled + t.outside).sum();

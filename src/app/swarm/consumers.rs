@@ -59,6 +59,11 @@ pub(super) fn unfinished(
                         .iter()
                         .find(|p| p.partition == view.index)?;
                     let offset = progress.committed.or(progress.position).unwrap_or(0);
+                    // A source commits the offset after its last record, before any marker.
+                    let end = match run.simulation.source_totals(group.index) {
+                        Some(_) if progress.position >= Some(end) => visible.last()? + 1,
+                        _ => end,
+                    };
                     let text = format!("{name}, {partition}: stopped at offset {offset} of {end}");
                     (offset < end).then(|| violation(Invariant::GroupsDone, text))
                 })

@@ -7,6 +7,7 @@
 
 mod cluster;
 mod faults;
+mod features;
 mod groups;
 mod load;
 mod producers;
@@ -114,7 +115,7 @@ pub fn draw(seed: u64) -> Plan {
     let producers = producers::generate(&mut rng(Stream::Producers), &mut world);
     let groups = groups::generate(&mut rng(Stream::Groups), &mut world);
     let episodes = faults::generate(&mut rng(Stream::Faults), &world);
-    Plan {
+    let mut plan = Plan {
         seed,
         seconds: match world.pace {
             Pace::Quick => 80,
@@ -125,7 +126,9 @@ pub fn draw(seed: u64) -> Plan {
         producers,
         groups,
         episodes,
-    }
+    };
+    features::add(&mut rng(Stream::Features), &world, &mut plan);
+    plan
 }
 
 /// Lines of TOML, one pushed after the other.

@@ -15,7 +15,7 @@ pub struct Plan {
     pub seed: u64,
     /// How long the run takes, in seconds of simulated time.
     pub seconds: u64,
-    /// The `[cluster]` table.
+    /// The `[cluster]` table. A first line that sets `kafka` goes into `[scenario]`.
     pub cluster: String,
     /// `[[topic]]` tables.
     pub topics: Vec<Part>,
@@ -62,7 +62,10 @@ impl Plan {
         let _written = writeln!(text, "duration = \"{}s\"", self.seconds);
         // TOML has no integers beyond 63 bits.
         let seed = self.seed & i64::MAX as u64;
-        let _written = writeln!(text, "seed = {seed}\n\n[cluster]\n{}", self.cluster);
+        let has_version = self.cluster.starts_with("kafka = ");
+        let first_line = self.cluster.find('\n').filter(|_| has_version);
+        let (version, cluster) = self.cluster.split_at(first_line.map_or(0, |end| end + 1));
+        let _written = writeln!(text, "seed = {seed}\n{version}\n[cluster]\n{cluster}");
         for part in self
             .topics
             .iter()

@@ -20,6 +20,8 @@ pub(super) enum Stream {
     Faults = 5,
     /// Where a run is cut into slices.
     Slices = 6,
+    /// Static members, `source` loads and broker versions.
+    Features = 7,
 }
 
 /// A random number generator for one stream.

@@ -2,7 +2,7 @@
 //!
 //! Simplifications: levels are those of a cluster that was formatted by its release, but for
 //! `transaction.version`, which the scenario says; features that a release only previews are left
-//! out; the columns are those of 4.3, and so are the levels of younger releases.
+//! out; from 4.0 the columns are those of 4.3, and so are the levels of younger releases.
 
 use super::query::Query;
 use crate::command::names::Names;
@@ -13,6 +13,10 @@ use crate::sim::config::Config;
 
 /// The production `metadata.version` of 4.0, 4.1 and so on.
 const METADATA_VERSIONS: [&str; 4] = ["4.0-IV3", "4.1-IV1", "4.2-IV1", "4.3-IV0"];
+/// The same for 3.3, 3.4 and so on.
+const METADATA_VERSIONS_3: [&str; 7] = [
+    "3.3-IV3", "3.4-IV0", "3.5-IV2", "3.6-IV2", "3.7-IV4", "3.8-IV0", "3.9-IV0",
+];
 
 /// Flags of `FeatureCommand`.
 #[derive(Debug, clap::Args)]
@@ -54,6 +58,9 @@ impl Query for Describe {
 
 /// The features of a cluster whose metadata log has come to this offset.
 fn describe(config: &Config, epoch: u64) -> String {
+    if !config.kafka.at_least(4, 0) {
+        return describe_3(config, epoch);
+    }
     let since = |minor| config.kafka.at_least(4, minor);
     let releases = (1..METADATA_VERSIONS.len() as u16).filter(|&minor| since(minor));
     let metadata = METADATA_VERSIONS[releases.count()];
@@ -79,4 +86,22 @@ fn describe(config: &Config, epoch: u64) -> String {
         )
     });
     lines.collect::<Vec<_>>().concat()
+}
+
+/// Before 4.0 there are fewer features, and tabs separate the columns.
+fn describe_3(config: &Config, epoch: u64) -> String {
+    let line = |name, min, max, level| {
+        format!(
+            "Feature: {name}\tSupportedMinVersion: {min}\tSupportedMaxVersion: {max}\t\
+             FinalizedVersionLevel: {level}\tEpoch: {epoch}\n"
+        )
+    };
+    let later_releases = (4..=9).filter(|&minor| config.kafka.at_least(3, minor));
+    let metadata = METADATA_VERSIONS_3[later_releases.count()];
+    let metadata = line("metadata.version", "3.0-IV1", metadata, metadata);
+    if config.kafka.at_least(3, 9) {
+        line("kraft.version", "0", "1", "0") + &metadata
+    } else {
+        metadata
+    }
 }

@@ -105,6 +105,8 @@ fn strimzi(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String>
             None
         }
         Some("Kafka") => {
+            let version = resource.get("spec.kafka.version");
+            cluster.version = version.and_then(|it| it.parse().ok()).or(cluster.version);
             cluster.broker_configs.push((
                 None,
                 Vec::from_iter(resource.settings("spec.kafka.config.")),

@@ -48,6 +48,11 @@ fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
             "A configuration key was accepted but is not simulated.",
         ],
         OccurrenceKind::FaultEnded => ["note", "none", "The `--for` of a fault is over."],
+        OccurrenceKind::StaticMemberRejoined => [
+            "note",
+            "consumer",
+            "A static member took its assignment back without a rebalance.",
+        ],
     }
 }
 

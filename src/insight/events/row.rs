@@ -1,5 +1,6 @@
 //! One view of facts and occurrences, for everything that lists events.
 
+use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
 use crate::sim::extension::Occurrence;
@@ -22,6 +23,7 @@ pub(crate) enum Event<'a> {
 pub(crate) enum OccurrenceKind {
     ConfigNotSimulated,
     FaultEnded,
+    StaticMemberRejoined,
 }
 
 /// An event and its immediate repetitions.
@@ -43,6 +45,9 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::OperationRefused(..)) => FactKind::CommandRefused.name(),
             Self::Occurrence(Occurrence::OperationReverted(_)) => OccurrenceKind::FaultEnded.into(),
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.into(),
+            Self::Occurrence(Occurrence::StaticMemberRejoined(_)) => {
+                OccurrenceKind::StaticMemberRejoined.into()
+            }
         }
     }
 
@@ -52,7 +57,8 @@ impl Event<'_> {
             Self::Occurrence(
                 Occurrence::ConfigNotSimulated(_)
                 | Occurrence::OperationApplied(_)
-                | Occurrence::OperationReverted(_),
+                | Occurrence::OperationReverted(_)
+                | Occurrence::StaticMemberRejoined(_),
             ) => Severity::Notice,
             Self::Occurrence(Occurrence::OperationRefused(..)) => Severity::Warning,
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
@@ -85,6 +91,10 @@ impl Event<'_> {
                 escaped(&format!("{line} was refused: {reason}"))
             }
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.text(config),
+            Self::Occurrence(Occurrence::StaticMemberRejoined(consumer)) => format!(
+                "static member `{}` rejoined without a rebalance",
+                names::consumer(config, *consumer)
+            ),
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 use crate::sim::view::{GroupView, ProducerView, ThreadState};
 
 use super::group_evidence::GroupEvidence;
+use super::rebalances::RebalanceEvidence;
 
 /// Seconds that are remembered.
 pub(super) const SECONDS: usize = 10;
@@ -21,6 +22,7 @@ pub(super) const SECONDS: usize = 10;
 pub(crate) struct Evidence {
     producers: Vec<ProducerEvidence>,
     groups: Vec<GroupEvidence>,
+    pub(super) rebalances: RebalanceEvidence,
     second: Option<u64>,
 }
 
@@ -57,6 +59,7 @@ impl Evidence {
         Self {
             producers: vec![ProducerEvidence::default(); producers],
             groups: Vec::new(),
+            rebalances: RebalanceEvidence::default(),
             second: None,
         }
     }

@@ -4,7 +4,7 @@ use crate::insight::finding::Finding;
 
 use super::{
     Checkup, Diagnosis, Scope, Subject, Verdict, cluster, compression, consumer, keys, producer,
-    quota, rdkafka, replication, skew, transactions, waiting,
+    quota, rdkafka, rebalances, replication, skew, source, transactions, waiting,
 };
 
 /// Every warning, in display order. Add new ones last: [`super::DIAGNOSES`] is a fixed prefix.
@@ -36,6 +36,8 @@ pub(super) enum WarningKind {
     LagGrows,
     MoreMembersThanPartitions,
     RebalanceStalls,
+    RepeatedRebalances,
+    SourceDuplicates,
 }
 
 impl WarningKind {
@@ -197,6 +199,17 @@ impl WarningKind {
                 "A group has been rebalancing for at least 10 s.",
                 "Restart or close the unresponsive member, or lower `session.timeout.ms` and \
                  `max.poll.interval.ms`.",
+            ),
+            Self::RepeatedRebalances => (
+                &rebalances::RepeatedRebalances,
+                "A group had at least 2 member restarts and 3 rebalances in the last 120 s.",
+                "Set `group.instance.id`, and a `session.timeout.ms` longer than a restart.",
+            ),
+            Self::SourceDuplicates => (
+                &source::SourceDuplicates,
+                "A `source` load sent records again, not counting aborted transactions.",
+                "Set `transactional.id` and read the output with `read_committed`, or \
+                 deduplicate downstream.",
             ),
         }
     }

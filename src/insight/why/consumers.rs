@@ -42,7 +42,7 @@ impl Case<'_> {
         let warnings = self.insight.warnings().active();
         warnings
             .filter_map(|warning| match warning.subject {
-                Subject::Group(group) => Some(Effect::GroupBehind(group)),
+                Subject::Group(group) => Some(super::groups::of_warning(group, warning.name)),
                 _ => None,
             })
             .collect()
@@ -84,7 +84,9 @@ impl Case<'_> {
                 Cause::Effect(Effect::OpenTransaction(partition)),
             );
         }
-        let cause = if view.state != GroupState::Stable {
+        let cause = if let Some(effect) = self.blocked_source(group) {
+            Cause::Effect(effect)
+        } else if view.state != GroupState::Stable {
             let text = format!(
                 "the group is in state {}: consumption is paused",
                 view.state.name()

@@ -1,7 +1,4 @@
 //! What a broker, its controller role and its coordinators run with.
-//!
-//! Simplification: the defaults of the lines 4.0 to 4.4 do not differ in anything kept here, so
-//! [`BrokerSettings::defaults`] takes the version for the caller's sake only.
 
 use super::super::version::KafkaVersion;
 use super::topic::TopicSettings;
@@ -141,8 +138,8 @@ pub struct GroupSettings {
 
 impl BrokerSettings {
     /// What a broker of this version runs with when nothing was configured.
-    pub const fn defaults(_version: KafkaVersion) -> Self {
-        Self {
+    pub const fn defaults(version: KafkaVersion) -> Self {
+        let mut settings = Self {
             num_partitions: 1,
             default_replication_factor: 1,
             auto_create_topics: true,
@@ -158,7 +155,16 @@ impl BrokerSettings {
             },
             retention_check_interval_ms: 300_000,
             topic_defaults: TopicSettings::defaults(),
+        };
+        if version.major < 4 {
+            settings.topic_defaults.timestamp_after_max_ms = i64::MAX as u64;
+            let transactions = &mut settings.transactions;
+            transactions.partition_verification = version.major == 3 && version.minor >= 6;
+            if version.major < 3 || version.minor < 4 {
+                transactions.producer_id_expiration_ms = transactions.id_expiration_ms;
+            }
         }
+        settings
     }
 }
 

@@ -29,6 +29,7 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
                 ClientIndex::Consumer(consumer) => line.consumer(consumer),
             })
         }
+        Event::Occurrence(Occurrence::StaticMemberRejoined(it)) => line.consumer(*it),
     }
 }
 

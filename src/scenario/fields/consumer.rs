@@ -30,7 +30,8 @@ pub(crate) static CONSUMER: TableSpec = TableSpec {
             "members",
             Kind::Whole(1, CONSUMERS_MAX as i128),
             "1",
-            "number of consumers, named GROUP/1, GROUP/2, …",
+            "number of consumers, named GROUP/1, GROUP/2, …; several get a `group.instance.id` \
+             with the suffix -1, -2, …",
         ),
         optional(
             "rate",

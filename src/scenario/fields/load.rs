@@ -1,7 +1,7 @@
 //! Generated load.
 
 use super::{
-    DURATION, KEY, Kind, Merge, RECORD_RATE, TableSpec, VALUE, default, later, optional, required,
+    DURATION, KEY, Kind, Merge, RECORD_RATE, TableSpec, VALUE, default, optional, required,
 };
 use crate::sim::config::{PARTITIONS_MAX, THREADS_MAX};
 
@@ -164,7 +164,12 @@ pub(crate) static LOAD: TableSpec = TableSpec {
             Kind::Table(&TRANSACTION),
             "when to commit; requires `transactional.id` and applies to all loads of the producer",
         ),
-        later("source"),
+        optional(
+            "source",
+            Kind::Table(&super::source::SOURCE),
+            "reads a topic as a consumer group and sends each record, at up to `rate`; exactly \
+             once with a `transactional.id`, otherwise at least once",
+        ),
     ],
 };
 

@@ -12,6 +12,7 @@ mod narration;
 mod producer;
 mod rehearsal;
 mod scenario;
+mod source;
 
 pub(crate) use consumer::CONSUMER;
 pub(crate) use expect::EXPECT;
@@ -37,10 +38,9 @@ impl TableSpec {
         self.fields.iter().find(|field| field.name == name)
     }
 
-    /// Names that can be used in this version.
+    /// The names of its keys.
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
-        let usable = |field: &&Field| !matches!(field.presence, Presence::Later);
-        self.fields.iter().filter(usable).map(|field| field.name)
+        self.fields.iter().map(|field| field.name)
     }
 }
 
@@ -60,8 +60,6 @@ pub(crate) enum Presence {
     Optional,
     /// What holds when it is absent, as a scenario would write it (strings without quotes).
     Default(&'static str),
-    /// Part of the format, but not of this version.
-    Later,
 }
 
 /// What a value can be.
@@ -162,15 +160,6 @@ pub(crate) const fn default(
         kind,
         presence: Presence::Default(value),
         help,
-    }
-}
-
-pub(crate) const fn later(name: &'static str) -> Field {
-    Field {
-        name,
-        kind: Kind::Text,
-        presence: Presence::Later,
-        help: "not supported in this version",
     }
 }
 

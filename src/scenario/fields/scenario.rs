@@ -198,12 +198,11 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
         CONFIG_FORMAT,
         CONFIG_SECTION,
         optional("config", Kind::Kafka, "Kafka broker properties"),
-        default(
+        optional(
             "transaction-version",
             Kind::Whole(1, 2),
-            "2",
             "finalized `transaction.version` feature, which selects the transaction protocol of \
-             clients from 4.0",
+             clients from 4.0; by default 2, or 1 for brokers before 4.0",
         ),
         default(
             "next-producer-id",
@@ -217,12 +216,11 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
             "ids of brokers with process.roles=broker,controller; the first starts as the \
              active controller. By default, controllers are dedicated nodes that never fail",
         ),
-        default(
+        optional(
             "moved-leader",
             Kind::Word(&["named", "unnamed"]),
-            "named",
-            "whether a NOT_LEADER_OR_FOLLOWER response names the current leader (KIP-951, since \
-             Kafka 3.7)",
+            "whether a NOT_LEADER_OR_FOLLOWER response names the current leader (KIP-951); by \
+             default it does from Kafka 3.7",
         ),
     ],
 };

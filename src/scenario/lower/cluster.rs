@@ -5,6 +5,7 @@ use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::BrokerSettings;
 use crate::kafka::transaction::TransactionVersion;
+use crate::kafka::version::KafkaVersion;
 use crate::scenario::fields::CLUSTER;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -157,22 +158,24 @@ pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<Broker
 }
 
 /// `[cluster] moved-leader`.
-pub(super) fn moved_leader(root: Fields<'_>) -> MovedLeader {
+pub(super) fn moved_leader(root: Fields<'_>, kafka: KafkaVersion) -> MovedLeader {
     let cluster = root.table("cluster");
     match cluster.and_then(|cluster| cluster.text("moved-leader")) {
         Some("unnamed") => MovedLeader::Unnamed,
+        _ if !kafka.sends_leader_hints() => MovedLeader::Unnamed,
         _ => MovedLeader::Named,
     }
 }
 
 /// `[cluster] transaction-version` and `next-producer-id`.
-pub(super) fn transactions(root: Fields<'_>) -> TransactionConfig {
+pub(super) fn transactions(root: Fields<'_>, kafka: KafkaVersion) -> TransactionConfig {
     let cluster = root.table("cluster");
     let version = cluster.and_then(|cluster| cluster.whole::<u8>("transaction-version"));
     let next = cluster.and_then(|cluster| cluster.whole::<i64>("next-producer-id"));
     TransactionConfig {
         version: match version {
             Some(1) => TransactionVersion::One,
+            _ if !kafka.at_least(4, 0) => TransactionVersion::One,
             _ => TransactionVersion::Two,
         },
         next_producer_id: next.unwrap_or(0),

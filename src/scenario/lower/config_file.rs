@@ -266,7 +266,7 @@ fn validate(
 ) -> Result<Option<ClientConfig>, Problem> {
     if component == Component::Librdkafka {
         let version = version.map_or(RdkafkaVersion::DEFAULT, |it| {
-            RdkafkaVersion::new(it.major, it.minor, it.patch)
+            super::version::nearest_rdkafka(it, None, findings)
         });
         super::dialect::check_rdkafka(version)?;
         let checked = settings.report(
@@ -277,6 +277,7 @@ fn validate(
         return Ok(checked.map(|it| ClientConfig::Rdkafka(Box::new(it))));
     }
     let version = version.unwrap_or(KafkaVersion::DEFAULT);
+    let version = super::version::nearest_java(version, None, findings);
     super::dialect::check_java(version)?;
     let checked = settings.report(java::validate(version, &settings.pairs()), unset, findings);
     Ok(checked.map(|it| ClientConfig::Java(Arc::new(it))))

@@ -1,6 +1,7 @@
 //! Consumer groups: the client's configuration, and the application around it.
 
-use super::environment;
+use std::ops::Range;
+
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
@@ -8,26 +9,43 @@ use crate::kafka::settings::ConsumerSettings;
 use crate::kafka::transport::ClientTransport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
+use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, ProducerConfig};
 use crate::sim::environment::{ClientHost, ClientIndex};
-use crate::sim::ids::ConsumerIndex;
-use crate::sim::ids::{GroupIndex, TopicIndex};
+use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 use super::config_file::import;
 use super::settings::{Setting, Settings};
-use super::{World, is_reserved, too_many};
+use super::version::nearest_java;
+use super::{World, environment, is_reserved, source, too_many};
 
-/// The first member of a table in its group, by the place of the table: several can share one.
+/// Kafka validates an instance id like a topic name.
+const INSTANCE_ID_CHARS_MAX: usize = 249;
+
+/// A `[[consumer]]` or `source` table. Several can share a group.
 struct Plan<'a> {
     fields: Fields<'a>,
-    group: usize,
     members: u16,
+    source: Option<source::Tables<'a>>,
+}
+
+fn plans(root: Fields<'_>) -> Vec<Plan<'_>> {
+    let consumers = root.tables("consumer").into_iter().map(|fields| Plan {
+        fields,
+        members: fields.whole("members").unwrap_or(1),
+        source: None,
+    });
+    let sources = source::tables(root).into_iter().map(|tables| Plan {
+        fields: tables.source,
+        members: tables.producer.whole("count").unwrap_or(1),
+        source: Some(tables),
+    });
+    consumers.chain(sources).collect()
 }
 
 /// Names all groups.
 pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
-    for fields in root.tables("consumer") {
+    for Plan { fields, .. } in plans(root) {
         let Some(name) = fields.text("group") else {
             continue;
         };
@@ -46,11 +64,15 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
         world.groups.push((name.to_owned(), 0));
     }
     let mut total = 0;
-    for fields in root.tables("consumer") {
-        let members = fields.whole::<u16>("members").unwrap_or(1);
+    for Plan {
+        fields,
+        members,
+        source,
+    } in plans(root)
+    {
         total += usize::from(members);
         if total > CONSUMERS_MAX {
-            let place = fields.place_of("members");
+            let place = source.map_or_else(|| fields.place_of("members"), |_| fields.place);
             return world.problem(too_many("consumers", CONSUMERS_MAX, place));
         }
         let name = fields.text("group").unwrap_or("?");
@@ -61,55 +83,108 @@ pub(super) fn groups(world: &mut World<'_>, root: Fields<'_>) {
 }
 
 /// Lowers all consumers; the members of one group stand together.
-pub(super) fn consumers(
+pub(super) fn consumers<'a>(
     world: &mut World<'_>,
-    root: Fields<'_>,
+    root: Fields<'a>,
+    producers: &mut [ProducerConfig],
 ) -> (Vec<GroupConfig>, Vec<ConsumerConfig>) {
     let named = |(name, _): &(String, u16)| GroupConfig { name: name.clone() };
     let groups: Vec<GroupConfig> = world.groups.iter().map(named).collect();
-    let mut plans: Vec<Plan<'_>> = Vec::new();
-    for fields in root.tables("consumer") {
-        let name = fields.text("group").unwrap_or("?");
-        let Some(group) = groups.iter().position(|known| known.name == name) else {
-            continue;
-        };
-        let members = fields.whole::<u16>("members").unwrap_or(1);
-        plans.push(Plan {
-            fields,
-            group,
-            members,
-        });
-    }
-    plans.sort_by_key(|plan| plan.group);
+    let in_group = |plan: Plan<'a>| {
+        let name = plan.fields.text("group")?;
+        Some((groups.iter().position(|known| known.name == name)?, plan))
+    };
+    let mut plans: Vec<_> = plans(root).into_iter().filter_map(in_group).collect();
+    plans.sort_by_key(|(group, _)| *group);
     let mut consumers: Vec<ConsumerConfig> = Vec::new();
-    for plan in &plans {
-        let mut host = environment::client(world, &plan.fields);
-        let first = members(world, plan, &mut host);
+    for (group, plan) in &plans {
+        let mut given = Settings::default();
+        let first = ConsumerConfig {
+            group: GroupIndex(*group as u16),
+            number: 1,
+            name: String::new(),
+            settings: client(world, &plan.fields, &mut given),
+            topics: topics(world, &plan.fields),
+            micro_records_per_second: None,
+            start: SimTime::ZERO,
+        };
+        let first = match plan.source {
+            Some(_) => first,
+            None => with_application(world, plan.fields, first),
+        };
         let before = consumers
             .iter()
             .filter(|consumer| consumer.group == first.group)
             .count() as u16;
-        let room = CONSUMERS_MAX - consumers.len();
-        let numbers = (before + 1..=before + plan.members).take(room);
-        for index in consumers.len()..consumers.len() + numbers.len() {
-            environment::add_client(
-                world,
-                ClientIndex::Consumer(ConsumerIndex(index as u16)),
-                &host,
-            );
-        }
+        let index = consumers.len();
+        let numbers = (before + 1..=before + plan.members).take(CONSUMERS_MAX - index);
         consumers.extend(numbers.map(|number| ConsumerConfig {
             number,
-            name: format!("{}-{number}", groups[plan.group].name),
+            name: format!("{}-{number}", groups[*group].name),
             ..first.clone()
         }));
+        let host = host(world, plan, &given);
+        for member in index..consumers.len() {
+            let client = ClientIndex::Consumer(ConsumerIndex(member as u16));
+            environment::add_client(world, client, &host);
+        }
+        if first.settings.version.at_least(2, 3) {
+            instance_ids(world, &given, index..consumers.len());
+        }
+        if let Some(tables) = plan.source {
+            let members = (index, &mut consumers[index..]);
+            source::connect(world, (tables, &given), producers, members);
+        }
     }
     (groups, consumers)
 }
 
-/// The members of one table: they differ in nothing but their number.
-fn members(world: &mut World<'_>, plan: &Plan<'_>, host: &mut ClientHost) -> ConsumerConfig {
-    let fields = plan.fields;
+fn host(world: &mut World<'_>, plan: &Plan<'_>, given: &Settings) -> ClientHost {
+    let mut host = match plan.source {
+        // The consumer of a `source` load logs in as its producer does.
+        Some(source::Tables { producer, .. }) => {
+            let name = producer.text("principal").or(producer.text("name"));
+            ClientHost {
+                principal: name.map(str::to_owned),
+                ..ClientHost::default()
+            }
+        }
+        None => environment::client(world, &plan.fields),
+    };
+    let transport = |given: &[_]| ClientTransport::of(Component::Consumer, given);
+    host.transport = Some(transport(&given.pairs())).filter(|it| *it != transport(&[]));
+    host
+}
+
+/// Gives the members of one table their `group.instance.id`, with a suffix if there are several.
+fn instance_ids(world: &mut World<'_>, given: &Settings, members: Range<usize>) {
+    let Some(setting) = given.get("group.instance.id") else {
+        return;
+    };
+    let id = setting.value.trim();
+    let is_legal = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
+    if id.len() > INSTANCE_ID_CHARS_MAX || matches!(id, "." | "..") || !id.chars().all(is_legal) {
+        let label = format!(
+            "expected at most {INSTANCE_ID_CHARS_MAX} ASCII letters, digits, '.', '_' or '-'"
+        );
+        return world.problem(Problem::new("invalid `group.instance.id`").at(setting.place, label));
+    }
+    for (number, index) in (1..).zip(members.clone()) {
+        let id = match members.len() {
+            1 => id.to_owned(),
+            _ => format!("{id}-{number}"),
+        };
+        let ids = &mut world.group_setup.instance_ids;
+        ids.insert(ConsumerIndex(index as u16), id.into());
+    }
+}
+
+/// Adds the processing rate and start time of a `[[consumer]]` table.
+fn with_application(
+    world: &mut World<'_>,
+    fields: Fields<'_>,
+    consumer: ConsumerConfig,
+) -> ConsumerConfig {
     let rate = fields.record_rate("rate").filter(|_| fields.has("rate"));
     if rate == Some(0) {
         let problem = Problem::new("`rate` is zero");
@@ -120,13 +195,9 @@ fn members(world: &mut World<'_>, plan: &Plan<'_>, host: &mut ClientHost) -> Con
         );
     }
     ConsumerConfig {
-        group: GroupIndex(plan.group as u16),
-        number: 1,
-        name: String::new(),
-        settings: client(world, &fields, host),
-        topics: topics(world, &fields),
         micro_records_per_second: rate,
         start: world.moment(&fields, "start").unwrap_or(SimTime::ZERO),
+        ..consumer
     }
 }
 
@@ -151,15 +222,10 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
 }
 
 /// The client's effective configuration, or what it says against it.
-fn client(world: &mut World<'_>, fields: &Fields<'_>, host: &mut ClientHost) -> ConsumerSettings {
-    let version = fields.version("version").unwrap_or(world.kafka);
-    let mut settings = Settings::default();
-    import(
-        world,
-        fields,
-        &Selection::of(Component::Consumer),
-        &mut settings,
-    );
+fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -> ConsumerSettings {
+    let version = fields.version("version").unwrap_or(world.java);
+    let version = nearest_java(version, Some(fields.place_of("version")), world.findings);
+    import(world, fields, &Selection::of(Component::Consumer), settings);
     // The table's `group` wins over the file's, as its `config` does.
     settings.list.retain(|setting| setting.key != "group.id");
     settings.put_table(fields);
@@ -192,8 +258,6 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>, host: &mut ClientHost) -> 
         let label = "remove it; `group` sets group.id";
         world.problem(problem.at(id.place, label));
     }
-    let transport = |given: &[_]| ClientTransport::of(Component::Consumer, given);
-    host.transport = Some(transport(&settings.pairs())).filter(|it| *it != transport(&[]));
     settings
         .report(
             config::consumer::validate(version, &settings.pairs()),

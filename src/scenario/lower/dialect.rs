@@ -7,6 +7,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 
 use super::World;
+use super::version::{nearest_java, nearest_rdkafka};
 
 /// A client library, as far as the parts of a producer differ by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,8 +39,9 @@ impl Dialect {
 /// The version of a Java client: its own, or the cluster's.
 pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaVersion {
     let Some(version) = fields.version("version") else {
-        return world.kafka;
+        return world.java;
     };
+    let version = nearest_java(version, Some(fields.place_of("version")), world.findings);
     if let Err(problem) = check_java(version) {
         world.problem(problem.at(fields.place_of("version"), "not supported"));
     }
@@ -48,15 +50,10 @@ pub(super) fn java_version(world: &mut World<'_>, fields: &Fields<'_>) -> KafkaV
 
 /// The release of librdkafka: its own, or the youngest known; clusters have other numbers.
 pub(super) fn rdkafka_version(world: &mut World<'_>, fields: &Fields<'_>) -> RdkafkaVersion {
-    let Some(KafkaVersion {
-        major,
-        minor,
-        patch,
-    }) = fields.version("version")
-    else {
+    let Some(version) = fields.version("version") else {
         return RdkafkaVersion::DEFAULT;
     };
-    let version = RdkafkaVersion::new(major, minor, patch);
+    let version = nearest_rdkafka(version, Some(fields.place_of("version")), world.findings);
     let Err(problem) = check_rdkafka(version) else {
         return version;
     };

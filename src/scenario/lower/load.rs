@@ -13,7 +13,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::dialect::Dialect;
-use super::{World, keys, rdkafka, values};
+use super::{World, keys, rdkafka, source, values};
 
 /// One `[[producer.load]]`.
 pub(super) fn load(
@@ -29,7 +29,7 @@ pub(super) fn load(
     keys.explicit_partition = fields.whole("partition");
     explicit_partition(world, fields, topic.index(), dialect);
     let polling = rdkafka::polling(world, fields, dialect);
-    let replay = replay(world, fields, topic);
+    let replay = source::topic(world, fields, topic).or_else(|| replay(world, fields, topic));
     let on_refused = match replay {
         // Order is what a copy is for.
         Some(_) if !fields.has("on-refused") => OnRefused::Retry,
@@ -63,13 +63,25 @@ pub(super) fn load(
         throttle: throttle(world, fields),
         records_max: fields.whole("records"),
         at_end: at_end(world, fields),
-        transaction: transaction(world, fields),
+        transaction: transaction(world, fields, client),
     }
 }
 
 /// When transactions are committed, and what becomes of a fenced client.
-fn transaction(world: &mut World<'_>, fields: &Fields<'_>) -> Option<LoadTransaction> {
-    let table = fields.table("transaction")?;
+fn transaction(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    client: &ClientConfig,
+) -> Option<LoadTransaction> {
+    let rebuild = fields.table("on-fenced");
+    let rebuild = rebuild.and_then(|table| table.duration("rebuild-after"));
+    let on_fenced = rebuild.map_or(OnFenced::Exit, OnFenced::Rebuild);
+    let Some(table) = fields.table("transaction") else {
+        // A source commits after each poll(), which no count of records describes.
+        let ends = TransactionEnd::Records(u32::MAX);
+        let is_needed = fields.has("source") && client.transactional_id().is_some();
+        return is_needed.then_some(LoadTransaction { ends, on_fenced });
+    };
     let every = table.duration("every").filter(|_| table.has("every"));
     let ends = match (table.whole::<u32>("records"), every) {
         (Some(records), None) => TransactionEnd::Records(records),
@@ -82,9 +94,6 @@ fn transaction(world: &mut World<'_>, fields: &Fields<'_>) -> Option<LoadTransac
             return None;
         }
     };
-    let rebuild = fields.table("on-fenced");
-    let rebuild = rebuild.and_then(|table| table.duration("rebuild-after"));
-    let on_fenced = rebuild.map_or(OnFenced::Exit, OnFenced::Rebuild);
     Some(LoadTransaction { ends, on_fenced })
 }
 

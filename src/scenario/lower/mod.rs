@@ -21,9 +21,11 @@ mod rehearsal;
 mod replicas;
 mod script;
 mod settings;
+mod source;
 mod timeline;
 mod topic;
 mod values;
+mod version;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,6 +38,7 @@ use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
 };
 use crate::sim::environment::Environment;
+use crate::sim::extension::groups::GroupSetup;
 use crate::sim::extension::{Setup, commands_of};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -72,6 +75,8 @@ struct World<'w> {
     /// The file that the scenario was loaded from: the folder for `--set`'s paths.
     main: SourceId,
     kafka: KafkaVersion,
+    /// The default version of Java clients.
+    java: KafkaVersion,
     duration: SimSpan,
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
@@ -84,6 +89,7 @@ struct World<'w> {
     producers: Vec<String>,
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
+    group_setup: GroupSetup,
     /// Keys and sampled values that may still be used, of [`LOAD_ENTRIES_MAX`].
     entries_left: usize,
     key_bytes_left: usize,
@@ -109,18 +115,19 @@ pub(crate) fn lower(
     }
     let mut world = World::new(&scenario, (sources, main), findings);
     let sample = world.times(&scenario);
-    world.broker_line(&scenario);
+    version::brokers(&mut world, &scenario);
+    version::check_features(&mut world, root);
     cluster::brokers(&mut world, root);
     let plans = producer::plan(&mut world, root);
     consumer::groups(&mut world, root);
     topic::topics(&mut world, root);
     let link = cluster::default_link(&mut world, root);
     let links = cluster::links(&mut world, root, link);
-    let producers: Vec<_> = plans
+    let mut producers: Vec<_> = plans
         .iter()
         .flat_map(|plan| producer::producers(&mut world, plan))
         .collect();
-    let (groups, consumers) = consumer::consumers(&mut world, root);
+    let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
     topic::histories(&mut world, root, &producers);
     let quotas = quota::quotas(&mut world, root);
     let mut config = Config {
@@ -138,9 +145,9 @@ pub(crate) fn lower(
         consumers,
         quotas,
         timeline: Vec::new(),
-        transactions: cluster::transactions(root),
+        transactions: cluster::transactions(root, world.kafka),
         controllers: cluster::controllers(&mut world, root),
-        moved_leader: cluster::moved_leader(root),
+        moved_leader: cluster::moved_leader(root, world.kafka),
         added: Added::default(),
     };
     environment::acls(&mut world, root);
@@ -160,6 +167,7 @@ pub(crate) fn lower(
             timeline,
             initial_leaders: world.initial_leaders,
             environment: world.environment,
+            groups: world.group_setup,
         },
         expectations,
         plan: plan.map(Arc::new),
@@ -180,6 +188,7 @@ impl<'w> World<'w> {
             sources,
             main,
             kafka: scenario.version("kafka").unwrap_or(KafkaVersion::DEFAULT),
+            java: KafkaVersion::DEFAULT,
             duration: SimSpan::ZERO,
             brokers: Vec::new(),
             topics: Vec::new(),
@@ -189,6 +198,7 @@ impl<'w> World<'w> {
             adds_acls: false,
             producers: Vec::new(),
             groups: Vec::new(),
+            group_setup: GroupSetup::default(),
             entries_left: LOAD_ENTRIES_MAX,
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
@@ -222,25 +232,6 @@ impl<'w> World<'w> {
             return SAMPLE_MIN;
         }
         sample
-    }
-
-    /// Brokers are simulated from a younger line on than clients.
-    fn broker_line(&mut self, scenario: &Fields<'_>) {
-        if !self.kafka.is_supported_broker() {
-            let title = format!("unsupported broker version {}", self.kafka);
-            let (oldest, newest) = (KafkaVersion::OLDEST_BROKER, KafkaVersion::NEWEST);
-            self.problem(
-                Problem::new(title)
-                    .at(
-                        scenario.place_of("kafka"),
-                        format!("expected {oldest} to {newest}"),
-                    )
-                    .hint("for an older client, set `version` in [[producer]]")
-                    .hint(
-                        "to mimic brokers before 3.7, set moved-leader = \"unnamed\" in [cluster]",
-                    ),
-            );
-        }
     }
 
     /// A moment of the run; `None`, with a problem, when it comes after the end.

@@ -238,7 +238,7 @@ fn check_loads(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientConfig
         );
     }
     let Some(first) = tables.first() else { return };
-    if is_transactional && !tables.iter().any(says) {
+    if is_transactional && !tables.iter().any(|load| says(load) || load.has("source")) {
         let problem = Problem::new("a load of a transactional producer needs `transaction`");
         let hint = "for example, transaction = { records = 500 }";
         let label = "no commit interval is set";

@@ -171,6 +171,7 @@ fn settings(world: &mut World<'_>, fields: &Fields<'_>, settings: &Settings) -> 
 /// that an expectation names.
 pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[ProducerConfig]) {
     let tables = root.tables("topic");
+    let sources = super::source::tables(root);
     let named: Vec<&str> = root
         .tables("expect")
         .iter()
@@ -199,6 +200,16 @@ pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[Pr
                 fields.place_of("history"),
                 "set \"records\" or remove `history`",
             ));
+        }
+        let is_source = sources
+            .iter()
+            .any(|it| it.source.text("topic") == fields.text("name"));
+        if is_source && existing.history != HistoryDetail::Records {
+            let problem = Problem::new("a `source` topic requires record history");
+            let label = "set \"records\" or remove `history`";
+            world
+                .findings
+                .problem(problem.at(fields.place_of("history"), label));
         }
         if is_named && existing.history != HistoryDetail::Records {
             let problem = Problem::new("a log expectation requires record history for this topic");

@@ -82,7 +82,7 @@ fn wrong_types_units_and_bounds() {
                 "brokers = 3",
                 "brokers = 3\nlink = { rtt = \"0s\", bandwidth = \"0B/s\" }",
             ),
-            replaced("title = \"Small\"", "title = \"Small\"\nkafka = \"3.9\""),
+            replaced("title = \"Small\"", "title = \"Small\"\nkafka = \"9.9\""),
             replaced("title = \"Small\"", "title = \"Small\"\nkafka = \"four\""),
             replaced(
                 "title = \"Small\"",

@@ -41,7 +41,7 @@ fn librdkafka_refuses_its_configuration_in_its_own_words() {
             small("config.enable.idempotence = true\nconfig.acks = 1", ""),
             small("config.linger.ms = 900000", ""),
             small("config.dr_msg_cb = \"print\"", ""),
-            small("version = \"1.9\"", ""),
+            small("version = \"9.1\"", ""),
             small("config.transactional.id = \"t\"", ""),
         ]),
     );

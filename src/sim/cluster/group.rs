@@ -4,16 +4,20 @@
 //! coordinator; what waits for a response does not.
 
 mod coordinator;
+mod static_members;
 mod tool;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::Assignor;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::ids::{
+    BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
+};
 use crate::sim::protocol::consumer::{CallId, Identity, Join, Joined, MemberId, MemberInfo};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
@@ -28,6 +32,10 @@ pub struct Group {
     /// Names that were given to members which have not used them yet (KIP-394).
     pending: Vec<MemberId>,
     last_member: MemberId,
+    /// The `group.instance.id` of every member id that was given to a static member.
+    instances: BTreeMap<MemberId, Arc<str>>,
+    /// The `ConsumerGroupMetadata` that each source passes with its transactional offsets.
+    sources: BTreeMap<ProducerIndex, Identity>,
     leader: Option<MemberId>,
     assignor: Option<Assignor>,
     /// The next offset to read of each partition.
@@ -79,6 +87,8 @@ struct Member {
     joining: Option<CallId>,
     /// Its `SyncGroup` that waits for the leader.
     syncing: Option<CallId>,
+    /// When a static member that missed the rebalance is removed.
+    sync_deadline: Option<SimTime>,
     assignment: Vec<PartitionIndex>,
 }
 
@@ -90,6 +100,8 @@ impl Group {
             members: Vec::new(),
             pending: Vec::new(),
             last_member: 0,
+            instances: BTreeMap::new(),
+            sources: BTreeMap::new(),
             leader: None,
             assignor: None,
             committed: BTreeMap::new(),
@@ -136,14 +148,25 @@ impl Group {
         }
     }
 
-    /// What a member learns of the present generation.
-    fn generation_for(&self, member: MemberId) -> Joined {
+    /// The error for transactional offsets from a source that has lost its partitions (KIP-447).
+    pub(super) fn validate_source(&self, producer: ProducerIndex) -> Option<ErrorCode> {
+        self.validate(*self.sources.get(&producer)?)
+    }
+
+    /// What the leader learns of the members.
+    fn member_infos(&self) -> Vec<MemberInfo> {
         let info = |member: &Member| MemberInfo {
             member: member.id,
+            instance: member.join.instance.clone(),
             consumer: member.consumer,
             topics: member.join.topics.clone(),
             owned: member.join.owned.clone(),
         };
+        self.members.iter().map(info).collect()
+    }
+
+    /// What a member learns of the present generation.
+    fn generation_for(&self, member: MemberId) -> Joined {
         let is_leader = self.leader == Some(member);
         let is_new = self.state == GroupState::CompletingRebalance;
         Joined {
@@ -151,7 +174,7 @@ impl Group {
             generation: self.generation,
             assignor: self.assignor.unwrap_or_else(|| self.choose_assignor()),
             members: if is_leader && is_new {
-                self.members.iter().map(info).collect()
+                self.member_infos()
             } else {
                 Vec::new()
             },
@@ -161,7 +184,7 @@ impl Group {
     /// The error for an unknown member or an outdated generation.
     fn validate(&self, identity: Identity) -> Option<ErrorCode> {
         if self.member(identity.member).is_none() {
-            Some(ErrorCode::UnknownMemberId)
+            Some(self.absence_error(identity.member))
         } else if identity.generation != self.generation {
             Some(ErrorCode::IllegalGeneration)
         } else {
@@ -218,6 +241,16 @@ impl Group {
 }
 
 impl Cluster {
+    /// Sets the member and generation of a source's next `TxnOffsetCommit`.
+    pub(in crate::sim) fn set_group_metadata(
+        &mut self,
+        producer: ProducerIndex,
+        identity: Identity,
+    ) {
+        let group = &mut self.groups[identity.group.index()];
+        group.sources.insert(producer, identity);
+    }
+
     /// The members of a group, in the order in which they came.
     pub fn group_members(
         &self,

@@ -58,6 +58,9 @@ impl Cluster {
         }
         let of_topics = partitions.len();
         partitions.extend(lay_out_state_log(config));
+        for partition in &mut partitions {
+            partition.has_strict_min_isr = config.kafka.has_strict_min_isr();
+        }
         let state_log = partitions.len() - of_topics;
         let transactions = Transactions::new(of_topics, state_log);
         let image = Arc::new(Image {

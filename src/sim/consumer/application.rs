@@ -14,6 +14,7 @@ use crate::sim::consumer::Consumer;
 use crate::sim::consumer::fetcher::Content;
 use crate::sim::fact::{Consumed, Fact, Flow};
 use crate::sim::ids::PartitionIndex;
+use crate::sim::protocol::source::Polled;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
@@ -64,6 +65,7 @@ impl Consumer {
     pub(super) fn run_application(&mut self, ctx: &mut Context<'_>) {
         loop {
             match self.application.stage {
+                Stage::Processing { .. } if self.is_producing() => return,
                 Stage::Processing { until } if until > ctx.now => {
                     self.wake_by(until);
                     return;
@@ -95,7 +97,10 @@ impl Consumer {
 
     /// One look inside `poll()`; says whether it returned records.
     fn poll(&mut self, ctx: &mut Context<'_>) -> bool {
-        if self.is_held_up() {
+        if self.commit_if_due(ctx) {
+            return true;
+        }
+        if self.throw_if_fenced(ctx) || self.is_held_up() {
             return false;
         }
         self.auto_commit(ctx);
@@ -110,7 +115,7 @@ impl Consumer {
 
     /// Hands over up to `max.poll.records` of what is buffered; says how many.
     fn return_records(&mut self, ctx: &mut Context<'_>) -> u64 {
-        let mut left = u64::from(self.settings.max_poll_records);
+        let mut left = self.poll_limit();
         let from_before = left;
         let mut ranges = Vec::new();
         let mut decompression = SimSpan::ZERO;
@@ -146,13 +151,19 @@ impl Consumer {
             self.metrics.consumed(taken, bytes, lag, ctx.now);
             self.totals.records += taken;
             self.totals.bytes += bytes;
-            ranges.push((partition, from, from + taken));
+            ranges.push(Polled {
+                partition,
+                from,
+                to: from + taken,
+                bytes,
+            });
         }
         let records = from_before - left;
         if records > 0 {
             let processed = ctx.now + decompression + self.processing_time(records);
             self.application.stage = Stage::Processing { until: processed };
-            for (partition, from_offset, to_offset) in ranges {
+            for range in &ranges {
+                let (partition, from_offset, to_offset) = (range.partition, range.from, range.to);
                 let flow = Flow::Consumed(Consumed {
                     consumer: self.me,
                     group: self.group,
@@ -165,6 +176,7 @@ impl Consumer {
                 ctx.flow(self.rank, flow);
                 self.judge_order(ctx, partition, (from_offset, to_offset));
             }
+            self.hand_over(ctx, processed, ranges);
         }
         records
     }

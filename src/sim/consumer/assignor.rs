@@ -1,8 +1,8 @@
 //! Who reads which partitions: the four assignors of Kafka.
 //!
 //! Source: `RangeAssignor`, `RoundRobinAssignor`, `AbstractStickyAssignor`,
-//! `CooperativeStickyAssignor`. Members are taken in the order of their consumers, where Kafka
-//! takes them by member id, whose random part decides among consumers of one name.
+//! `CooperativeStickyAssignor`. Static members are taken first, by instance id. The others are
+//! taken in the order of their consumers, where Kafka uses the partly random member id.
 //!
 //! Simplifications: racks are not looked at (KIP-881); where members subscribe to different topics,
 //! a sticky assignor gives each partition to the least loaded subscriber and moves nothing else.
@@ -20,7 +20,7 @@ type Assignments = Vec<(MemberId, Vec<PartitionIndex>)>;
 /// Spreads all partitions of all subscribed topics over the members.
 pub(super) fn assign(assignor: Assignor, members: &[MemberInfo], image: &Image) -> Assignments {
     let mut members: Vec<&MemberInfo> = members.iter().collect();
-    members.sort_by_key(|member| (member.consumer, member.member));
+    members.sort_by_key(|&it| (it.instance.is_none(), &it.instance, it.consumer, it.member));
     let mut assignments = match assignor {
         Assignor::Range => range(&members, image),
         Assignor::RoundRobin => round_robin(&members, image),
@@ -249,6 +249,7 @@ mod tests {
         (1..=count)
             .map(|member| MemberInfo {
                 member,
+                instance: None,
                 consumer: ConsumerIndex(member as u16 - 1),
                 topics: (0..topics).map(TopicIndex).collect(),
                 owned: Vec::new(),

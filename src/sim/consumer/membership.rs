@@ -4,6 +4,8 @@
 //! happens inside `poll()`; heartbeats come from a thread of their own, which also notices that
 //! `poll()` has not been called for `max.poll.interval.ms` and leaves the group.
 
+use std::sync::Arc;
+
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
@@ -11,6 +13,7 @@ use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
 use crate::sim::consumer::connections::{About, Sent};
 use crate::sim::consumer::fetcher::Assigned;
+use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::consumer::{
     ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
@@ -47,6 +50,8 @@ pub(super) struct Membership {
     pub(super) offsets_not_before: SimTime,
     rebalance_since: Option<SimTime>,
     eagerness: Eagerness,
+    /// Whether another process has taken over its `group.instance.id`.
+    is_fenced: bool,
 }
 
 /// Whether the member has to join again.
@@ -88,6 +93,7 @@ impl Membership {
             failed_attempts: 0,
             offsets_not_before: SimTime::ZERO,
             rebalance_since: None,
+            is_fenced: false,
             eagerness: if settings.is_eager() {
                 Eagerness::Eager
             } else {
@@ -123,16 +129,36 @@ impl Consumer {
     pub(super) fn is_held_up(&self) -> bool {
         let is_joining = self.membership.stage != MemberStage::Stable
             || self.membership.rejoin == Rejoin::Wanted;
-        is_joining && self.membership.eagerness == Eagerness::Eager
+        let is_eager = self.membership.eagerness == Eagerness::Eager;
+        is_joining && (is_eager || self.is_transactional_source())
+    }
+
+    /// `poll()` throws `FencedInstanceIdException` once the member is fenced.
+    pub(super) fn throw_if_fenced(&mut self, ctx: &mut Context<'_>) -> bool {
+        if self.membership.is_fenced {
+            let error = ErrorCode::FencedInstanceId;
+            let exception = Exception {
+                class: error.exception().into(),
+                text: error.default_message().to_owned(),
+                remedy: Remedy::None,
+            };
+            self.membership.forget();
+            self.fail(ctx, Arc::new(exception));
+        }
+        self.membership.is_fenced
     }
 
     /// Does what keeps the consumer in its group.
     pub(super) fn keep_membership(&mut self, ctx: &mut Context<'_>) {
+        if self.membership.is_fenced {
+            return;
+        }
         self.watch_poll_interval(ctx);
         let Some(coordinator) = self.membership.coordinator else {
             return self.find_coordinator(ctx);
         };
-        let is_polling = self.application.stage == Loop::Polling;
+        // A source ends its transaction before it gives up partitions.
+        let is_polling = self.application.stage == Loop::Polling && !self.has_open_transaction();
         if is_polling {
             self.drop_lost();
         }
@@ -226,6 +252,7 @@ impl Consumer {
         let join = Join {
             group: self.group,
             member: self.membership.member,
+            instance: self.instance.clone(),
             topics: self.topics.clone(),
             assignors,
             owned,
@@ -279,12 +306,13 @@ impl Consumer {
         self.membership.forget();
     }
 
-    /// Tells the coordinator, if it can be told.
+    /// Sends `LeaveGroup` if possible. A static member sends none, and lets its session expire.
     pub(super) fn leave(&mut self, ctx: &mut Context<'_>, why: Leaving) {
         let Some(coordinator) = self.membership.coordinator else {
             return;
         };
-        if self.membership.member != 0 && self.approach(ctx, coordinator, Lane::Bootstrap) {
+        let is_dynamic = self.membership.member != 0 && self.instance.is_none();
+        if is_dynamic && self.approach(ctx, coordinator, Lane::Bootstrap) {
             let ask = (About::Leave, ConsumerRequest::Leave(self.identity(), why));
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
         }
@@ -351,7 +379,11 @@ impl Consumer {
                     self.membership.rejoin = Rejoin::Wanted;
                 }
             }
-            ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration if !is_current => {}
+            ErrorCode::UnknownMemberId
+            | ErrorCode::IllegalGeneration
+            | ErrorCode::FencedInstanceId
+                if !is_current => {}
+            ErrorCode::FencedInstanceId => self.membership.is_fenced = true,
             ErrorCode::UnknownMemberId => {
                 self.membership.member = 0;
                 self.membership.forget();

@@ -129,6 +129,7 @@ impl Consumer {
     /// The group's committed offsets.
     pub(super) fn on_committed(&mut self, ctx: &mut Context<'_>, offsets: &Offsets) {
         for &(partition, offset) in offsets {
+            let first = self.first_offset(partition);
             let Some(assigned) = self.assigned_mut(partition) else {
                 continue;
             };
@@ -140,7 +141,7 @@ impl Consumer {
                     assigned.position = Position::At(offset);
                     assigned.committed = Some(offset);
                 }
-                Ok(None) => assigned.position = Position::Reset,
+                Ok(None) => assigned.position = first.map_or(Position::Reset, Position::At),
                 Err(_) => self.back_off_offsets(ctx),
             }
         }
@@ -199,11 +200,16 @@ impl Consumer {
     /// Commits what `poll()` returned so far, if that is wanted and possible; says whether it was
     /// sent.
     pub(super) fn commit_positions(&mut self, ctx: &mut Context<'_>) -> bool {
+        self.settings.auto_commit_interval_ms.is_some() && self.send_commit(ctx)
+    }
+
+    /// Sends `OffsetCommit` with the current positions, if possible.
+    pub(super) fn send_commit(&mut self, ctx: &mut Context<'_>) -> bool {
         let Some(coordinator) = self.membership.coordinator else {
             return false;
         };
         let identity = self.identity();
-        if self.settings.auto_commit_interval_ms.is_none() || identity.generation < 0 {
+        if identity.generation < 0 {
             return false;
         }
         let offsets: Vec<(PartitionIndex, u64)> = self

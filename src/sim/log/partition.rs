@@ -43,6 +43,9 @@ pub struct Partition {
     pub number: u32,
     /// Topic configuration.
     pub settings: TopicSettings,
+    /// Whether `min.insync.replicas` is capped at the replica count and also holds back the high
+    /// watermark, as from 3.7 (KIP-966).
+    pub has_strict_min_isr: bool,
     /// All replicas, in assignment order.
     pub replicas: Vec<Replica>,
     /// The log.
@@ -129,6 +132,7 @@ impl Partition {
             topic,
             number,
             settings: settings.clone(),
+            has_strict_min_isr: true,
             replicas: replicas.iter().map(replica).collect(),
             log: Log::new(start_offset, detail),
             epochs: LeaderEpochs::new(start_offset),
@@ -199,8 +203,11 @@ impl Partition {
             .map(|replica| replica.broker)
     }
 
-    /// `min(min.insync.replicas, replicas)`.
+    /// `min.insync.replicas`, from 3.7 at most the number of replicas.
     pub fn effective_min_isr(&self) -> usize {
+        if !self.has_strict_min_isr {
+            return self.settings.min_insync_replicas as usize;
+        }
         let replicas = self.replicas.len() - self.leaving.len();
         (self.settings.min_insync_replicas as usize).min(replicas)
     }
@@ -385,9 +392,9 @@ impl Partition {
 
     /// Raises the high watermark as far as the in-sync replicas allow, those among them that the
     /// controller has still to confirm; says whether it moved. Below `min.insync.replicas` it does
-    /// not move (strict min ISR, 4.x).
+    /// not move (strict min ISR).
     pub fn advance_high_watermark(&mut self) -> bool {
-        if self.isr.len() < self.effective_min_isr() {
+        if self.has_strict_min_isr && self.isr.len() < self.effective_min_isr() {
             return false;
         }
         match self.committed_end() {

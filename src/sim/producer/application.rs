@@ -11,6 +11,7 @@ mod note;
 mod plain;
 mod polling;
 mod replay;
+pub(super) mod source;
 mod thread;
 mod transaction;
 mod work;
@@ -55,6 +56,7 @@ pub struct Application {
     pub(super) memory_wait_ended: SimTime,
     /// The transactions of its loads, where they are in any.
     pub(super) transactions: Option<TransactionLoop>,
+    pub(super) source: Option<source::Source>,
 }
 
 /// A thread that calls `rd_kafka_poll()` every so often.
@@ -186,6 +188,7 @@ impl Application {
             wish: Wish::None,
             memory_wait_ended: SimTime::ZERO,
             transactions: TransactionLoop::of(&producer.loads),
+            source: None,
         };
         application.begin(producer, start);
         application

@@ -154,6 +154,8 @@ pub struct Join {
     pub group: GroupIndex,
     /// Who, 0 for a new member.
     pub member: MemberId,
+    /// `group.instance.id`.
+    pub instance: Option<Arc<str>>,
     /// Topics that it subscribes to.
     pub topics: Vec<TopicIndex>,
     /// Assignors that it supports, in order of preference.
@@ -243,7 +245,9 @@ pub struct Joined {
 pub struct MemberInfo {
     /// Who.
     pub member: MemberId,
-    /// The consumer's place: members are taken in this order.
+    /// `group.instance.id`: assignors take static members first, in this order.
+    pub instance: Option<Arc<str>>,
+    /// The consumer's place: other members are taken in this order.
     pub consumer: ConsumerIndex,
     /// Topics that it subscribes to.
     pub topics: Vec<TopicIndex>,

@@ -4,6 +4,7 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, Top
 use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::consumer::{CallId, ConnectionId};
 use crate::sim::protocol::request::RequestId;
+use crate::sim::protocol::source::Signal;
 use crate::sim::runtime::network::{Lane, LinkIndex};
 
 /// Something that will happen at its moment.
@@ -66,6 +67,10 @@ pub enum Event {
         /// Which of its loads.
         load: u16,
     },
+    /// The consumer of a `source` load returns from `poll()`.
+    SourcePolled(ProducerIndex),
+    /// The producer of a `source` load signals its consumer.
+    SourceSignal(ProducerIndex, Signal),
     /// Brokers look for compacted logs that are dirty enough.
     LogCleaner,
     /// A starting broker is ready to register.

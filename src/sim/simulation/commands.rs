@@ -149,6 +149,9 @@ impl Simulation {
             Command::Producer(producer, fault) => {
                 producers[producer.index()].on_fault(ctx, *fault)?;
             }
+            Command::CloneProducer { original, .. } if producers[original.index()].has_source() => {
+                return Err("a producer with a `source` cannot be cloned; use `count`".into());
+            }
             Command::CloneProducer { original, clone } => self.start_clone(at, *original, *clone),
             Command::SetClient {
                 producer,

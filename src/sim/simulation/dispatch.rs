@@ -24,6 +24,8 @@ impl Simulation {
             }
             Event::Command(number) => self.run_action(at, number),
             Event::ReplayFetch { producer, load } => self.replay(at, producer, load),
+            Event::SourcePolled(producer) => self.on_source_polled(at, producer),
+            Event::SourceSignal(producer, signal) => self.on_source_signal(at, producer, signal),
             timer => {
                 let (mut ctx, cluster, _) = self.split(at);
                 cluster.on_timer(&mut ctx, timer);

@@ -21,6 +21,11 @@ impl Simulation {
         self.cluster.group_view(&self.config, index, &owners)
     }
 
+    /// The `group.instance.id` of a static member.
+    pub(crate) fn instance_id(&self, consumer: ConsumerIndex) -> Option<&str> {
+        self.consumers[consumer.index()].instance_id()
+    }
+
     /// The members of a consumer group, in the order in which they joined.
     pub fn group_members(&self, index: GroupIndex) -> Vec<GroupMemberView> {
         self.cluster.group_members(index, |member| {

@@ -16,7 +16,7 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::tracking::records::{NotedValue, RecordBook};
+use crate::sim::tracking::records::RecordBook;
 use crate::sim::workload::replay::{ReplayPosition, Replayed};
 
 /// Time between two fetches.
@@ -29,7 +29,7 @@ impl Simulation {
     pub(super) fn begin_replays(&mut self, now: SimTime, producer: ProducerIndex) {
         let config = Arc::clone(&self.config);
         for (load, number) in config.producers[producer.index()].loads.iter().zip(0..) {
-            if load.replay.is_some() {
+            if load.replay.is_some() && !self.producers[producer.index()].has_source() {
                 self.schedule_replay(now + FETCH_INTERVAL, producer, number);
             }
         }
@@ -91,14 +91,7 @@ fn fetch_partition(
         }
         *next = offset + 1;
         if let Some(noted) = book.find(producer, index, ordinal) {
-            fetched.push(Replayed {
-                key: noted.key.map(|key| Arc::clone(book.key(key))),
-                value: match noted.value {
-                    // The script is not that of whoever copies.
-                    NotedValue::Scripted(bytes, _) => NotedValue::Payload(bytes),
-                    value => value,
-                },
-            });
+            fetched.push(Replayed::of(book, noted));
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::sim::tracking::records::NotedValue;
+use crate::sim::tracking::records::{Noted, NotedValue, RecordBook};
 
 /// Fetching pauses while this many records wait in the application's inbox.
 pub const INBOX_RECORDS_MAX: usize = 10_000;
@@ -14,6 +14,20 @@ pub struct Replayed {
     pub key: Option<Arc<[u8]>>,
     /// Its value.
     pub value: NotedValue,
+}
+
+impl Replayed {
+    /// The copy of a tracked record.
+    pub fn of(book: &RecordBook, noted: Noted) -> Self {
+        Self {
+            key: noted.key.map(|key| Arc::clone(book.key(key))),
+            value: match noted.value {
+                // The call number refers to another producer's script.
+                NotedValue::Scripted(bytes, _) => NotedValue::Payload(bytes),
+                value => value,
+            },
+        }
+    }
 }
 
 /// How far a load has read.

@@ -18,6 +18,8 @@ const NO_ACTION: &str = "WARN: No action will be performed as the --execute opti
                          without prompting.\n";
 /// Cells of names and addresses at least.
 const NAME_CELLS: usize = 15;
+/// The column that `--members` adds if any member is static.
+const INSTANCE_HEADER: &str = "GROUP-INSTANCE-ID";
 /// Cells of assignments at least.
 const ASSIGNMENT_CELLS: usize = 20;
 /// The port of the first broker.
@@ -160,7 +162,14 @@ fn describe(
         GroupDetail::State => state(simulation, (name, &view), &mut text),
         GroupDetail::Members | GroupDetail::MembersVerbose if members.is_empty() => {}
         GroupDetail::Members => {
-            members_table(name, &members, &mut text, |_| " ".to_owned(), " ");
+            members_table(
+                simulation,
+                name,
+                &members,
+                &mut text,
+                |_| " ".to_owned(),
+                " ",
+            );
         }
         GroupDetail::MembersVerbose => {
             let header = format!(
@@ -174,19 +183,19 @@ fn describe(
                     "-", "-", "-"
                 )
             };
-            members_table(name, &members, &mut text, verbose, &header);
+            members_table(simulation, name, &members, &mut text, verbose, &header);
         }
     }
     text.push('\n');
     Ok(text)
 }
 
-/// `CLIENT_ID-UUID`
-fn member_id(member: &GroupMemberView) -> String {
-    format!(
-        "{}-00000000-0000-0000-0000-{:012}",
-        member.client_id, member.id
-    )
+/// `CLIENT_ID-UUID`, or `INSTANCE_ID-UUID` for a static member.
+fn member_id(simulation: &Simulation, member: &GroupMemberView) -> String {
+    let prefix = simulation
+        .instance_id(member.consumer)
+        .unwrap_or(&member.client_id);
+    format!("{prefix}-00000000-0000-0000-0000-{:012}", member.id)
 }
 
 fn offsets(
@@ -200,7 +209,9 @@ fn offsets(
             .iter()
             .find(|member| member.assigned.contains(&partition))
     };
-    let ids = members.iter().map(|member| member_id(member).len());
+    let ids = members
+        .iter()
+        .map(|member| member_id(simulation, member).len());
     let id_cells = ids.max().unwrap_or(0).max(NAME_CELLS);
     let topics = view
         .partitions
@@ -243,7 +254,7 @@ fn offsets(
                 number(read.committed),
                 read.high_watermark,
                 number(lag),
-                owner.map_or("-".to_owned(), member_id),
+                owner.map_or("-".to_owned(), |it| member_id(simulation, it)),
                 owner.map_or("-", |_| "/127.0.0.1"),
                 owner.map_or("-", |owner| owner.client_id.as_str()),
             ),
@@ -276,27 +287,44 @@ fn state(simulation: &Simulation, (name, view): (&str, &GroupView), text: &mut S
 }
 
 fn members_table(
+    simulation: &Simulation,
     name: &str,
     members: &[GroupMemberView],
     text: &mut String,
     rest: impl Fn(&GroupMemberView) -> String,
     rest_header: &str,
 ) {
-    let ids = members.iter().map(|member| member_id(member).len());
+    let ids = members
+        .iter()
+        .map(|member| member_id(simulation, member).len());
     let id_cells = ids.max().unwrap_or(0).max(NAME_CELLS);
+    let instance = |member: &GroupMemberView| simulation.instance_id(member.consumer);
+    let longest = members.iter().filter_map(instance).map(str::len).max();
+    let instance_cell = |text: &str| {
+        let cells = longest.map(|it| it.max(INSTANCE_HEADER.len()));
+        cells.map_or(String::new(), |cells| format!("{text:<cells$} "))
+    };
+    let clients = members.iter().map(|member| member.client_id.len());
+    let client_cells = clients.max().unwrap_or(0).max(NAME_CELLS);
     append(
         text,
         format_args!(
-            "\n{:<15} {:<id_cells$} {:<15} {:<15} {:<15}{rest_header}",
-            "GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS"
+            "\n{:<15} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{rest_header}",
+            "GROUP",
+            "CONSUMER-ID",
+            instance_cell(INSTANCE_HEADER),
+            "HOST",
+            "CLIENT-ID",
+            "#PARTITIONS"
         ),
     );
     for member in members {
         append(
             text,
             format_args!(
-                "\n{name:<15} {:<id_cells$} {:<15} {:<15} {:<15}{}",
-                member_id(member),
+                "\n{name:<15} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{}",
+                member_id(simulation, member),
+                instance_cell(instance(member).unwrap_or("")),
                 "/127.0.0.1",
                 member.client_id,
                 member.assigned.len(),

@@ -50,7 +50,14 @@ table! {
             "Keys consumed out of order (needs record history)."
             => value(|run, it| Some(run.simulation.reads_out_of_order(it.index)?.keys as f64));
     }
-    added {}
+    added {
+        "kdrill-source-reprocessed" Records
+            "Records that poll() returned to the group's `source` loads more than once."
+            => value(|run, it| Some(run.simulation.source_totals(it.index)?.reprocessed as f64));
+        "kdrill-source-duplicates" Records
+            "Records that the group's `source` loads sent again, outside aborted transactions."
+            => value(|run, it| Some(run.simulation.source_totals(it.index)?.duplicates as f64));
+    }
 }
 
 fn sum(run: &Reading<'_>, group: &GroupView, count: impl Fn(&ConsumerView) -> u64) -> f64 {

@@ -56,6 +56,7 @@ pub fn validate(
     pairs: &[(String, String)],
 ) -> Result<(BrokerSettings, Vec<Note>), Vec<ConfigProblem>> {
     let mut notes = all_but_modelled(pairs, find);
+    notes.extend(pairs.iter().filter_map(|(key, _)| too_new(version, key)));
     let mut pairs = pairs.to_vec();
     for (key, value) in &mut pairs {
         if value.trim() == "0" && POSITIVE_TIMERS.contains(&key.as_str()) {
@@ -84,6 +85,13 @@ pub fn validate(
     } else {
         Err(problems)
     }
+}
+
+/// The note about a key that this version does not have yet.
+fn too_new(version: KafkaVersion, name: &str) -> Option<Note> {
+    let (major, minor) = find(name).filter(|key| !key.is_known_to(version))?.since;
+    let text = format!("ignored by a {version} broker; added in {major}.{minor}");
+    Some(Note::new(name, NoteKind::Unknown, text))
 }
 
 fn settings(values: &Values) -> BrokerSettings {
@@ -164,7 +172,9 @@ fn transactions(values: &Values) -> TransactionSettings {
         add_partitions_retry_backoff_ms: values.or_zero("add.partitions.to.txn.retry.backoff.ms"),
         add_partitions_retry_backoff_max_ms: values
             .or_zero("add.partitions.to.txn.retry.backoff.max.ms"),
-        producer_id_expiration_ms: values.or_zero("producer.id.expiration.ms"),
+        producer_id_expiration_ms: values
+            .unsigned("producer.id.expiration.ms")
+            .unwrap_or_else(|| values.or_zero("transactional.id.expiration.ms")),
         producer_id_expiration_check_interval_ms: values
             .or_zero("producer.id.expiration.check.interval.ms"),
     }
@@ -223,8 +233,9 @@ mod tests {
 
     #[test]
     fn an_empty_configuration_yields_the_defaults_of_every_line() {
-        for minor in 0..=4 {
-            let version = KafkaVersion::new(4, minor, 0);
+        let lines = (3..=9).map(|it| (3, it)).chain((0..=4).map(|it| (4, it)));
+        for (major, minor) in lines {
+            let version = KafkaVersion::new(major, minor, 0);
             let (settings, notes) = validate(version, &[]).unwrap();
             assert_eq!(settings, BrokerSettings::defaults(version));
             assert_eq!(notes, []);

@@ -1,7 +1,7 @@
 //! The table of a broker's configuration keys, those of its controller and coordinators
 //! included.
 
-use super::super::definition::{ConfigKey, Valid, ValueKind};
+use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
 
 use ValueKind::{Boolean, Double, Int, List, Long, Short, String};
 
@@ -329,7 +329,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Boolean,
         "true",
         "Verify that a partition is in the transaction before appending.",
-    ),
+    )
+    .since(3, 6),
     int_ms(
         "add.partitions.to.txn.retry.backoff.ms",
         "20",
@@ -346,7 +347,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "producer.id.expiration.ms",
         "86400000",
         "Time before an idle producer id expires.",
-    ),
+    )
+    .since(3, 4),
     int_ms(
         "producer.id.expiration.check.interval.ms",
         "600000",
@@ -481,6 +483,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "3600000",
         "Maximum time a record timestamp may be ahead of the broker clock.",
     )
+    .before(4, 0, DefaultValue::Text(FOREVER_MS))
     .ignored(),
     key(
         "log.cleaner.min.cleanable.ratio",
@@ -533,6 +536,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "2",
         "Log recovery threads per data directory.",
     )
+    .before(4, 0, DefaultValue::Text("1"))
     .valid(AT_LEAST_1)
     .high(),
     key(

@@ -24,7 +24,7 @@ pub(super) const CONSUMER: &[ConfigKey] = &[
     key("bootstrap.servers", List, "", "Bootstrap brokers, as host:port.").valid(Valid::DistinctItemsNotEmpty).required().high().checked(),
     key("client.dns.lookup", String, "use_all_dns_ips", "DNS lookup mode for broker hostnames.").valid(Valid::OneOf(&["use_all_dns_ips","resolve_canonical_bootstrap_servers_only"])).medium().ignored(),
     key("group.id", String, "", "Consumer group id.").null().high(),
-    key("group.instance.id", String, "", "Instance id for static group membership.").null().valid(Valid::NonEmpty).medium().since(2, 3).ignored(),
+    key("group.instance.id", String, "", "Instance id for static group membership.").null().valid(Valid::NonEmpty).medium().since(2, 3),
     key("session.timeout.ms", Int, "45000", "Time without a heartbeat before a member is removed.").high().before(3, 0, DefaultValue::Text("10000")),
     key("heartbeat.interval.ms", Int, "3000", "Interval between group heartbeats.").high(),
     key("partition.assignment.strategy", List, "org.apache.kafka.clients.consumer.RangeAssignor,org.apache.kafka.clients.consumer.CooperativeStickyAssignor", "Partition assignors, in order of preference.").valid(Valid::DistinctItems).medium().before(3, 0, DefaultValue::Text("org.apache.kafka.clients.consumer.RangeAssignor")),

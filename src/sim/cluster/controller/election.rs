@@ -213,7 +213,8 @@ impl Cluster {
     /// Partitions without a leader whose topics allow it get one that may lack records
     /// (`unclean.leader.election.interval.ms`).
     pub(crate) fn on_unclean_election(&mut self, ctx: &mut Context<'_>) {
-        let Some(first) = self.brokers.first() else {
+        let is_periodic = ctx.config.kafka.elects_uncleanly_on_a_timer();
+        let Some(first) = self.brokers.first().filter(|_| is_periodic) else {
             return;
         };
         let interval = first

@@ -159,6 +159,7 @@ impl Cluster {
         for (number, replicas) in (from..).zip(placed) {
             let name = TopicPartition { topic, number };
             let mut partition = Partition::new((topic, number), settings, &replicas, 0, detail);
+            partition.has_strict_min_isr = ctx.config.kafka.has_strict_min_isr();
             // Nobody serves it before its leader has heard of it.
             partition.serving = None;
             for replica in &mut partition.replicas {

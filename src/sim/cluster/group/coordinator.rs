@@ -88,7 +88,7 @@ impl Cluster {
         }
     }
 
-    fn refuse(&mut self, ctx: &mut Context<'_>, id: CallId, error: ErrorCode) {
+    pub(super) fn refuse(&mut self, ctx: &mut Context<'_>, id: CallId, error: ErrorCode) {
         self.respond_to_consumer(
             ctx,
             id,
@@ -127,6 +127,9 @@ impl Cluster {
         let index = join.group;
         let group = &mut self.groups[index.index()];
         if join.member == 0 {
+            if let Some(instance) = join.instance.clone() {
+                return self.on_static_join(ctx, at, (id, join), instance);
+            }
             group.last_member += 1;
             group.pending.push(group.last_member);
             let answer = ConsumerResponse::MemberIdRequired(group.last_member);
@@ -140,7 +143,8 @@ impl Cluster {
         let state = group.state;
         let is_leader = group.leader == Some(member);
         let Some(known) = group.member_mut(member) else {
-            return self.refuse(ctx, id, ErrorCode::UnknownMemberId);
+            let error = group.absence_error(member);
+            return self.refuse(ctx, id, error);
         };
         known.last_seen = ctx.now;
         let is_changed = known.join.owned != join.owned || known.join.topics != join.topics;
@@ -161,7 +165,12 @@ impl Cluster {
         self.prepare_rebalance(ctx, at, index);
     }
 
-    fn add_member(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, (id, join): (CallId, Join)) {
+    pub(super) fn add_member(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        (id, join): (CallId, Join),
+    ) {
         let Some(consumer) = ctx.calls.get(id).map(|call| call.wire.consumer) else {
             return;
         };
@@ -175,6 +184,7 @@ impl Cluster {
             last_seen: ctx.now,
             joining: Some(id),
             syncing: None,
+            sync_deadline: None,
             assignment: Vec::new(),
         });
         if let FirstJoin::Waiting { came, .. } = &mut group.first_join {
@@ -189,7 +199,12 @@ impl Cluster {
     }
 
     /// Everybody has to join again; members notice by their heartbeats.
-    fn prepare_rebalance(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, index: GroupIndex) {
+    pub(super) fn prepare_rebalance(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        index: GroupIndex,
+    ) {
         let initial_ms = self.brokers[at.index()]
             .settings
             .groups
@@ -201,6 +216,7 @@ impl Cluster {
         }
         let mut syncing = Vec::new();
         for member in &mut group.members {
+            member.sync_deadline = None;
             syncing.extend(member.syncing.take());
         }
         let timeout = group.rebalance_timeout();
@@ -240,7 +256,7 @@ impl Cluster {
     }
 
     /// A rebalance has waited long enough: for more members of a new group, or for members that
-    /// have not come back, which are removed.
+    /// have not come back, which are removed unless they are static.
     pub(crate) fn on_group_rebalance(
         &mut self,
         ctx: &mut Context<'_>,
@@ -276,15 +292,19 @@ impl Cluster {
         }
         let mut late = Vec::new();
         group.members.retain(|member| {
-            if member.joining.is_none() {
+            let stays = member.joining.is_some() || member.join.instance.is_some();
+            if !stays {
                 late.push(member.consumer);
             }
-            member.joining.is_some()
+            stays
         });
         for consumer in late {
             let why = MemberLoss::RebalanceTimeout;
             let fact = Fact::MemberLeft { consumer, why };
             ctx.fact(Rank::broker(at), fact);
+        }
+        if self.wait_for_static_members(ctx, at, index) {
+            return;
         }
         self.complete_join(ctx, index);
     }
@@ -302,10 +322,10 @@ impl Cluster {
             return;
         }
         group.assignor = Some(group.choose_assignor());
-        let leader = group
-            .leader
-            .filter(|&leader| group.member(leader).is_some());
-        group.leader = leader.or(group.members.first().map(|member| member.id));
+        let present = group.members.iter().filter(|it| it.joining.is_some());
+        let mut present = present.map(|member| member.id);
+        let leader = present.clone().find(|&id| group.leader == Some(id));
+        group.leader = leader.or_else(|| present.next());
         group.state = GroupState::CompletingRebalance;
         let mut joined = Vec::new();
         for member in &mut group.members {
@@ -320,7 +340,7 @@ impl Cluster {
         }
     }
 
-    fn respond_to_join(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
+    pub(super) fn respond_to_join(&mut self, ctx: &mut Context<'_>, id: CallId, joined: Joined) {
         let bytes = GROUP_RESPONSE_BYTES + MEMBER_BYTES * joined.members.len() as u32;
         self.respond_to_consumer(ctx, id, ConsumerResponse::Joined(Box::new(joined)), bytes);
     }
@@ -342,7 +362,7 @@ impl Cluster {
         let Some(member) = group.member_mut(identity.member) else {
             return;
         };
-        member.last_seen = ctx.now;
+        (member.last_seen, member.sync_deadline) = (ctx.now, None);
         match state {
             GroupState::Empty | GroupState::PreparingRebalance => {
                 self.refuse(ctx, id, ErrorCode::RebalanceInProgress);
@@ -501,7 +521,8 @@ impl Cluster {
         let is_waiting = member.joining.is_some() || member.syncing.is_some();
         let session = member.join.session;
         let expires = member.last_seen + session;
-        if is_waiting || expires > ctx.now {
+        let is_late = member.sync_deadline.is_some_and(|at| at <= ctx.now);
+        if is_waiting || (expires > ctx.now && !is_late) {
             let next = if is_waiting {
                 ctx.now + session
             } else {
@@ -514,7 +535,12 @@ impl Cluster {
             member: id,
             generation: group.generation,
         };
-        self.remove_member(ctx, at, identity, MemberLoss::SessionTimeout);
+        let why = if is_late {
+            MemberLoss::RebalanceTimeout
+        } else {
+            MemberLoss::SessionTimeout
+        };
+        self.remove_member(ctx, at, identity, why);
     }
 
     /// The broker that coordinates a group, if its process can do so.

@@ -111,6 +111,7 @@ impl Cluster {
             last_member: group.last_member,
             turn: group.turn + 1,
             pending: std::mem::take(&mut group.pending),
+            sources: std::mem::take(&mut group.sources),
             host: group.host,
             ..Group::new()
         };

@@ -4,7 +4,7 @@
 //! (`pendingTransactionalOffsets`).
 //!
 //! Simplification: `__consumer_offsets` has no log here, so its markers take effect at once and
-//! take no offset. Commits without generation are taken whatever the group does.
+//! take no offset. A script's commits carry no generation, and are always accepted.
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
@@ -67,6 +67,7 @@ impl Cluster {
         if let Some(error) = error {
             return self.reply(ctx, (at, id), TxnAnswer::Error(error));
         }
+        let producer = ctx.requests.get(id).channel.producer;
         let transaction = ctx.requests.get(id).transaction.as_ref();
         if let Some(TxnAsk::CommitOffsets {
             owner,
@@ -75,6 +76,9 @@ impl Cluster {
             ..
         }) = transaction.map(|transact| &transact.ask)
         {
+            if let Some(error) = self.groups[group.index()].validate_source(producer) {
+                return self.reply(ctx, (at, id), TxnAnswer::Error(error));
+            }
             let offsets = offsets.iter();
             let known = offsets.filter_map(|&(name, offset)| Some((self.find(name)?, offset)));
             let known: Vec<_> = known.collect();

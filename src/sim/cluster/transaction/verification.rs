@@ -9,6 +9,7 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
+use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::{AddPartitionsRequest, PeerRequest};
@@ -178,7 +179,7 @@ impl Cluster {
         let verification = verifications.remove(place);
         if verification.parts.is_empty() {
             let error = answers.first().copied().flatten();
-            let error = error.map(|error| as_told(error, ask.version));
+            let error = error.map(|error| as_told(error, ask.version, ctx.config.kafka));
             return self.offsets_verified(ctx, (at, ask.request), error);
         }
         self.produce_verified(ctx, at, &verification, answers);
@@ -196,7 +197,7 @@ impl Cluster {
         for (&(place, guard), answer) in verification.parts.iter().zip(answers) {
             let part = &mut ctx.requests.get_mut(id).parts[place as usize];
             if let Some(error) = answer {
-                part.error = Some(as_told(*error, version));
+                part.error = Some(as_told(*error, version, ctx.config.kafka));
             } else {
                 let partition = &mut self.partitions[part.partition.index()];
                 partition.end_verification(part.producer_id, guard);
@@ -233,8 +234,11 @@ impl Cluster {
 
 /// A coordinator's error as the producer is told (`AddPartitionsToTxnManager`,
 /// `ReplicaManager.handleProduceAppend`).
-fn as_told(error: ErrorCode, version: TransactionVersion) -> ErrorCode {
+fn as_told(error: ErrorCode, version: TransactionVersion, kafka: KafkaVersion) -> ErrorCode {
     match error {
+        ErrorCode::TransactionAbortable if !kafka.reports_transaction_abortable() => {
+            ErrorCode::InvalidTxnState
+        }
         ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
         ErrorCode::CoordinatorLoadInProgress
         | ErrorCode::CoordinatorNotAvailable

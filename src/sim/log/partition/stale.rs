@@ -205,7 +205,7 @@ impl Partition {
         let Some(leader) = self.stale.iter_mut().find(|leader| leader.broker == broker) else {
             return false;
         };
-        if !leader.has_enough(min_isr) {
+        if self.has_strict_min_isr && !leader.has_enough(min_isr) {
             return false;
         }
         let ends = leader.known_ends.iter();

@@ -33,7 +33,7 @@ impl Application {
                 thread.waiting = Waiting::Working;
                 if thread.call.is_some() {
                     self.send(ctx, client, place);
-                } else if thread.load.is_some() && !self.is_in_transaction(ctx, client, place) {
+                } else if thread.load.is_some() && !self.may_send(ctx, client, place) {
                     // Something else comes first.
                 } else if self.threads[place].in_hand.is_some() {
                     self.send(ctx, client, place);
@@ -43,6 +43,18 @@ impl Application {
                     self.next_call(ctx, client, place);
                 }
             }
+        }
+    }
+
+    fn may_send<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        place: usize,
+    ) -> bool {
+        match self.source {
+            Some(_) => self.may_forward(ctx, client),
+            None => self.is_in_transaction(ctx, client, place),
         }
     }
 
@@ -394,7 +406,12 @@ impl Application {
         }
     }
 
-    fn flush<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, place: usize) {
+    pub(super) fn flush<C: Dialect>(
+        &mut self,
+        ctx: &mut Context<'_>,
+        client: &mut C,
+        place: usize,
+    ) {
         let Some(upto) = client.begin_flush(ctx.now) else {
             self.after_flush(ctx, place);
             return;
@@ -406,6 +423,9 @@ impl Application {
     pub(super) fn after_flush(&mut self, ctx: &mut Context<'_>, place: usize) {
         // What it waited for is no receipt of a record.
         self.threads[place].awaited.clear();
+        if self.source_flushed(ctx.now) {
+            return;
+        }
         if let Some(load) = self.threads[place].load {
             if self.loads[load].note_client_closed() {
                 self.threads[place].waiting = Waiting::Working;

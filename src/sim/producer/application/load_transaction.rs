@@ -23,12 +23,12 @@ use crate::sim::time::SimTime;
 #[derive(Clone, Copy, Debug)]
 pub struct TransactionLoop {
     config: LoadTransaction,
-    phase: Phase,
+    pub(super) phase: Phase,
 }
 
 /// How far the loop is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
+pub(super) enum Phase {
     /// The client is new: `initTransactions()` comes first.
     New,
     /// A thread is in one of these calls.
@@ -49,7 +49,7 @@ enum Phase {
 
 /// Whether an open transaction can be committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Open {
+pub(super) enum Open {
     Whole,
     /// A record of it failed.
     Spoiled,
@@ -152,7 +152,7 @@ impl Application {
             && thread.in_hand.is_none()
     }
 
-    fn call_of_loads<C: Dialect>(
+    pub(super) fn call_of_loads<C: Dialect>(
         &mut self,
         ctx: &mut Context<'_>,
         client: &mut C,
@@ -162,6 +162,7 @@ impl Application {
         let operation = match call {
             Call::InitTransactions => AwaitedOperation::InitProducerId,
             Call::CommitTransaction => AwaitedOperation::Commit,
+            Call::SendOffsets(..) => AwaitedOperation::AddOffsetsToTxn,
             _ => AwaitedOperation::Abort,
         };
         match (client.transact(ctx, call), call) {
@@ -195,6 +196,12 @@ impl Application {
         operation: AwaitedOperation,
         outcome: Outcome,
     ) {
+        if sends_offsets(operation) {
+            if let Err(thrown) = &outcome {
+                self.say_thrown(ctx, operation, thrown);
+            }
+            return self.offsets_sent(ctx, &outcome);
+        }
         match (outcome, operation) {
             (Ok(()), _) => self.enter_phase(ctx, Phase::Ready),
             (Err(thrown), operation) if thrown.remedy == Remedy::Retry => {
@@ -232,6 +239,10 @@ impl Application {
     ) {
         let thrown = client.transaction_timed_out(operation);
         self.say_thrown(ctx, operation, &thrown);
+        if sends_offsets(operation) {
+            // The call cannot be resumed, so the application gives up the client.
+            return self.broken(ctx);
+        }
         let call = call_of(operation);
         self.call_of_loads(ctx, client, place, &call);
     }
@@ -252,6 +263,7 @@ impl Application {
 
     /// Nothing more can be done with this client.
     fn broken(&mut self, ctx: &Context<'_>) {
+        self.fail_source();
         let Some(of_loads) = &self.transactions else {
             return;
         };
@@ -267,7 +279,7 @@ impl Application {
     }
 
     /// Another phase: everybody who waited for it looks again. Who pauses goes on pausing.
-    fn enter_phase(&mut self, ctx: &Context<'_>, phase: Phase) {
+    pub(super) fn enter_phase(&mut self, ctx: &Context<'_>, phase: Phase) {
         if let Some(of_loads) = &mut self.transactions {
             of_loads.phase = phase;
         }
@@ -280,6 +292,9 @@ impl Application {
 
     /// A record of a load was taken.
     pub(super) fn count_in_transaction(&mut self) {
+        if let Some(source) = &mut self.source {
+            source.sent += 1;
+        }
         if let Some(of_loads) = &mut self.transactions
             && let Phase::Open { records, .. } = &mut of_loads.phase
         {
@@ -290,7 +305,7 @@ impl Application {
     /// A record failed, or was not taken: its transaction can only be aborted.
     pub(super) fn spoil_transaction(&mut self, ctx: &Context<'_>) {
         let Some(of_loads) = &mut self.transactions else {
-            return;
+            return self.fail_source();
         };
         if let Phase::Open { state, .. } = &mut of_loads.phase
             && *state == Open::Whole
@@ -319,10 +334,18 @@ impl Application {
 
     /// The client was replaced: its transactions begin anew.
     pub(in crate::sim::producer) fn renew_transactions(&mut self) {
+        self.fail_source();
         if let Some(of_loads) = &mut self.transactions {
             of_loads.phase = Phase::New;
         }
     }
+}
+
+const fn sends_offsets(operation: AwaitedOperation) -> bool {
+    matches!(
+        operation,
+        AwaitedOperation::AddOffsetsToTxn | AwaitedOperation::TxnOffsetCommit
+    )
 }
 
 /// The call that waits for an operation.

@@ -20,6 +20,7 @@ use crate::sim::workload::{HashedKey, Target};
 /// records.
 pub fn takes(load: &Load) -> bool {
     load.detail != HistoryDetail::Records
+        && load.config.replay.is_none()
         && load.config.pacing == Pacing::Closed
         && load.config.arrival == Arrival::Constant
         && load.config.await_acks == AwaitAcks::None

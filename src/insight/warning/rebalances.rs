@@ -1,0 +1,110 @@
+//! Rebalances that restarts cause, as in a rolling deploy.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use crate::insight::names;
+use crate::sim::Simulation;
+use crate::sim::fact::{Fact, Stamped};
+use crate::sim::ids::{ConsumerIndex, GroupIndex};
+use crate::sim::time::{SimSpan, SimTime};
+
+const WINDOW: SimSpan = SimSpan::from_seconds(120);
+const RESTARTS_MIN: usize = 2;
+const REBALANCES_MIN: usize = 3;
+
+/// The restarts and completed rebalances of the last [`WINDOW`].
+#[derive(Clone, Debug, Default)]
+pub(super) struct RebalanceEvidence {
+    started: BTreeSet<ConsumerIndex>,
+    restarts: VecDeque<(SimTime, ConsumerIndex)>,
+    formed: BTreeSet<GroupIndex>,
+    rebalances: VecDeque<(SimTime, GroupIndex)>,
+}
+
+impl RebalanceEvidence {
+    pub(super) fn observe(&mut self, stamped: &Stamped) {
+        match stamped.fact {
+            Fact::ConsumerStarted { consumer } if !self.started.insert(consumer) => {
+                push(&mut self.restarts, stamped.at, consumer);
+            }
+            Fact::GroupStable { group, .. } if !self.formed.insert(group) => {
+                push(&mut self.rebalances, stamped.at, group);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn push<T>(recent: &mut VecDeque<(SimTime, T)>, at: SimTime, item: T) {
+    while recent
+        .front()
+        .is_some_and(|(first, _)| *first + WINDOW < at)
+    {
+        recent.pop_front();
+    }
+    recent.push_back((at, item));
+}
+
+fn within<T: Copy>(recent: &VecDeque<(SimTime, T)>, now: SimTime) -> impl Iterator<Item = T> {
+    let items = recent.iter().filter(move |(at, _)| now <= *at + WINDOW);
+    items.map(|(_, item)| *item)
+}
+
+/// Why restarts rebalance a group: one of its members is dynamic, or returns too late.
+pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> String {
+    let consumers = (0..u16::MAX)
+        .map(ConsumerIndex)
+        .zip(&simulation.config().consumers);
+    let mut members = consumers.filter(|(_, it)| it.group == group);
+    let timeouts = members
+        .clone()
+        .map(|(_, it)| it.settings.session_timeout_ms);
+    if members.any(|(index, _)| simulation.instance_id(index).is_none()) {
+        return "a member without group.instance.id rebalances the group when it leaves and when \
+                it returns"
+            .to_owned();
+    }
+    format!(
+        "a static member must return within session.timeout.ms ({})",
+        timeouts.min().unwrap_or(0)
+    )
+}
+
+pub(super) struct RepeatedRebalances;
+
+impl Diagnosis for RepeatedRebalances {
+    fn name(&self) -> &'static str {
+        "repeated-rebalances"
+    }
+
+    fn summary(&self) -> &'static str {
+        "consumer groups rebalance repeatedly"
+    }
+
+    fn scope(&self) -> Scope {
+        Scope::Groups
+    }
+
+    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+        let Subject::Group(group) = subject else {
+            return Verdict::Quiet;
+        };
+        let (evidence, config) = (&checkup.evidence.rebalances, checkup.config());
+        let restarts = within(&evidence.restarts, checkup.now())
+            .filter(|it| config.consumers[it.index()].group == group)
+            .count();
+        let rebalances = within(&evidence.rebalances, checkup.now())
+            .filter(|it| *it == group)
+            .count();
+        if restarts < RESTARTS_MIN || rebalances < REBALANCES_MIN {
+            return Verdict::Quiet;
+        }
+        Verdict::Raised(format!(
+            "group {} rebalanced {rebalances} times for {restarts} restarts within {} s: {}",
+            names::group(config, group),
+            WINDOW.as_seconds(),
+            reason(checkup.simulation, group),
+        ))
+    }
+}

@@ -1,0 +1,118 @@
+//! Why a group rebalances repeatedly, and why a `source` load lags or duplicates records.
+
+use super::{Case, Cause, Effect, Link};
+use crate::insight::events::action;
+use crate::insight::events::message::count;
+use crate::insight::names;
+use crate::insight::warning::rebalances;
+use crate::sim::command::{Command, ConsumerFault, ProducerFault};
+use crate::sim::fact::Fact;
+use crate::sim::ids::GroupIndex;
+use crate::sim::simulation::source::{Interruption, InterruptionKind};
+
+/// Where the chain of a warning about a group begins.
+pub(super) fn of_warning(group: GroupIndex, warning: &str) -> Effect {
+    match warning {
+        "repeated-rebalances" => Effect::Rebalances(group),
+        "source-duplicates" => Effect::SourceDuplicates(group),
+        _ => Effect::GroupBehind(group),
+    }
+}
+
+impl Case<'_> {
+    pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
+        let name = names::group(self.config(), group);
+        let generation = self.simulation.group(group).generation;
+        let link = Link {
+            at: self.last(|it| matches!(it, Fact::GroupStable { group: of, .. } if *of == group)),
+            text: format!("group {name} keeps rebalancing, and is in generation {generation}"),
+        };
+        (link, Cause::Effect(Effect::Restarts(group)))
+    }
+
+    pub(super) fn restarts(self, group: GroupIndex) -> (Link, Cause) {
+        let stops = |fault| !matches!(fault, ConsumerFault::Pause | ConsumerFault::Resume);
+        let cause = self.caused_by(|command| match *command {
+            Command::Consumer(consumer, fault) => {
+                self.config().consumers[consumer.index()].group == group && stops(fault)
+            }
+            Command::Group(other, fault) => other == group && stops(fault),
+            Command::Producer(producer, ProducerFault::Crash | ProducerFault::Restart) => {
+                let mut sources = self.simulation.sources_of(group);
+                sources.any(|it| it.producer == producer)
+            }
+            _ => false,
+        });
+        (Link::now(rebalances::reason(self.simulation, group)), cause)
+    }
+
+    /// What holds up a producer that `group` feeds, and therefore its `poll()`.
+    pub(super) fn blocked_source(self, group: GroupIndex) -> Option<Effect> {
+        let mut sources = self.simulation.sources_of(group);
+        sources.find_map(|it| self.of_producer(it.producer).first().copied())
+    }
+
+    pub(super) fn source_duplicates(self, group: GroupIndex) -> (Link, Cause) {
+        let totals = self.simulation.source_totals(group);
+        let link = Link {
+            at: totals.and_then(|it| it.last_duplicate),
+            text: format!(
+                "group {} sent {} again",
+                names::group(self.config(), group),
+                count(totals.map_or(0, |it| it.duplicates), "source record"),
+            ),
+        };
+        (link, Cause::Effect(Effect::SourceRewound(group)))
+    }
+
+    pub(super) fn source_rewound(self, group: GroupIndex) -> (Link, Cause) {
+        let totals = self.simulation.source_totals(group);
+        let interruption = totals.and_then(|it| it.duplicate_cause);
+        let reset = self.caused_by(|command| match command {
+            Command::ResetOffsets(reset) => reset.group == group,
+            Command::DeleteOffsets { group: other, .. } | Command::DeleteGroup(other) => {
+                *other == group
+            }
+            _ => false,
+        });
+        if matches!(&reset, Cause::Root(link) if link.at >= interruption.map(|it| it.at)) {
+            return (Link::now("its committed offsets moved back".into()), reset);
+        }
+        let Some(interruption) = interruption else {
+            let text = "its partitions moved before their offsets were committed";
+            return (Link::now(text.into()), Cause::Unknown);
+        };
+        let producer = interruption.producer;
+        let (what, cause) = match interruption.kind {
+            InterruptionKind::Exit => ("exited", self.stopped_at(interruption)),
+            InterruptionKind::Pause => ("paused", self.stopped_at(interruption)),
+            InterruptionKind::FailedSend => {
+                let effect = self.of_producer(producer).first().copied();
+                (
+                    "had a failed send",
+                    effect.map_or(Cause::Unknown, Cause::Effect),
+                )
+            }
+        };
+        let name = names::producer(self.config(), producer);
+        let text = format!("{name} {what} after sending records whose offsets were not committed");
+        (Link::since(interruption.at, text), cause)
+    }
+
+    /// The last command that stopped the producer before the interruption.
+    fn stopped_at(self, interruption: Interruption) -> Cause {
+        let mut markers = self.insight.log().markers().iter().rev();
+        let found = markers.find_map(|marker| {
+            let Fact::CommandApplied(command) = &marker.fact else {
+                return None;
+            };
+            let is_it =
+                matches!(**command, Command::Producer(it, _) if it == interruption.producer);
+            (is_it && marker.at <= interruption.at).then(|| {
+                let at = marker.last_at.min(interruption.at);
+                Link::since(at, action::words(command, self.config()))
+            })
+        });
+        found.map_or(Cause::Unknown, Cause::Root)
+    }
+}

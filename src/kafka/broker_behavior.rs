@@ -1,0 +1,26 @@
+//! What a `KRaft` broker of a given release does differently, beyond its defaults.
+
+use super::version::KafkaVersion;
+
+impl KafkaVersion {
+    /// Whether `min.insync.replicas` is capped at the replica count, and the high watermark stops
+    /// while the ISR is smaller (KIP-966).
+    pub(crate) fn has_strict_min_isr(self) -> bool {
+        self.at_least(3, 7)
+    }
+
+    /// Whether `NOT_LEADER_OR_FOLLOWER` names the current leader (KIP-951).
+    pub(crate) fn sends_leader_hints(self) -> bool {
+        self.at_least(3, 7)
+    }
+
+    /// Whether a failed verification is `TRANSACTION_ABORTABLE` instead of `INVALID_TXN_STATE`.
+    pub(crate) fn reports_transaction_abortable(self) -> bool {
+        self.at_least(3, 8)
+    }
+
+    /// Whether the controller regularly looks for partitions that allow an unclean election.
+    pub(crate) fn elects_uncleanly_on_a_timer(self) -> bool {
+        self.at_least(3, 9)
+    }
+}

@@ -1,0 +1,91 @@
+//! Broker and client versions. One that is older than the models runs as the oldest, with a note.
+
+use crate::kafka::rdkafka_version::RdkafkaVersion;
+use crate::kafka::version::KafkaVersion;
+use crate::scenario::problem::{Findings, Problem};
+use crate::scenario::read::Fields;
+use crate::scenario::tree::Place;
+
+use super::World;
+
+/// Sets the brokers' version and the default version of Java clients.
+pub(super) fn brokers(world: &mut World<'_>, scenario: &Fields<'_>) {
+    let (asked, place) = (world.kafka, scenario.place_of("kafka"));
+    let (oldest, newest) = (KafkaVersion::OLDEST_BROKER, KafkaVersion::NEWEST);
+    world.java = asked.max(KafkaVersion::OLDEST_CLIENT);
+    if asked < oldest {
+        world.kafka = oldest;
+        let note = Problem::new(format!(
+            "broker version {asked} is not simulated; using {oldest} in KRaft mode"
+        ));
+        let label = format!("Java clients default to {}", world.java);
+        world.findings.note(note.at(place, label));
+    } else if !asked.is_supported_broker() {
+        let problem = Problem::new(format!("unsupported broker version {asked}"));
+        world.problem(problem.at(place, format!("expected at most {newest}")));
+    }
+}
+
+/// Rejects `[cluster]` keys that ask for a feature of newer brokers.
+pub(super) fn check_features(world: &mut World<'_>, root: Fields<'_>) {
+    let Some(cluster) = root.table("cluster") else {
+        return;
+    };
+    let version_2 = cluster.whole::<u8>("transaction-version") == Some(2);
+    let hints = cluster.text("moved-leader") == Some("named");
+    for (key, is_asked, what, (major, minor)) in [
+        (
+            "transaction-version",
+            version_2,
+            "transaction version 2",
+            (4, 0),
+        ),
+        ("moved-leader", hints, "leader hints", (3, 7)),
+    ] {
+        if is_asked && !world.kafka.at_least(major, minor) {
+            let problem = Problem::new(format!("Kafka {} has no {what}", world.kafka));
+            let label = format!("requires {major}.{minor} or later");
+            let hint = "remove this key, or raise `kafka` in [scenario]";
+            world.problem(problem.at(cluster.place_of(key), label).hint(hint));
+        }
+    }
+}
+
+pub(super) fn nearest_java(
+    asked: KafkaVersion,
+    place: Option<Place>,
+    findings: &mut Findings,
+) -> KafkaVersion {
+    let oldest = KafkaVersion::OLDEST_CLIENT;
+    nearest("Java client", (asked, oldest), place, findings)
+}
+
+pub(super) fn nearest_rdkafka(
+    asked: KafkaVersion,
+    place: Option<Place>,
+    findings: &mut Findings,
+) -> RdkafkaVersion {
+    let asked = RdkafkaVersion::new(asked.major, asked.minor, asked.patch);
+    nearest(
+        "librdkafka",
+        (asked, RdkafkaVersion::OLDEST),
+        place,
+        findings,
+    )
+}
+
+fn nearest<V: Ord + std::fmt::Display>(
+    what: &str,
+    (asked, oldest): (V, V),
+    place: Option<Place>,
+    findings: &mut Findings,
+) -> V {
+    if asked < oldest {
+        let note = Problem::new(format!("{what} {asked} is not simulated; using {oldest}"));
+        findings.note(match place {
+            Some(place) => note.at(place, "defaults and behaviour may differ"),
+            None => note,
+        });
+    }
+    asked.max(oldest)
+}

@@ -1,0 +1,134 @@
+//! Static membership (KIP-345): a `group.instance.id` keeps its place in the group across restarts.
+//!
+//! Source: `GroupMetadataManager.classicGroupJoinNewStaticMember`,
+//! `updateStaticMemberThenRebalanceOrCompleteJoin` and `ClassicGroup.replaceStaticMember`.
+
+use std::sync::Arc;
+
+use crate::kafka::error::ErrorCode;
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::group::{Group, Member};
+use crate::sim::extension::Occurrence;
+use crate::sim::ids::{BrokerIndex, GroupIndex};
+use crate::sim::protocol::consumer::{CallId, Join, MemberId};
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::Event;
+use crate::sim::runtime::queue::Rank;
+use crate::sim::view::GroupState;
+
+impl Group {
+    fn place_of_instance(&self, instance: &Arc<str>) -> Option<usize> {
+        let holds = |member: &Member| member.join.instance.as_ref() == Some(instance);
+        self.members.iter().position(holds)
+    }
+
+    /// The error for a member id that is not in the group.
+    pub(super) fn absence_error(&self, member: MemberId) -> ErrorCode {
+        let instance = self.instances.get(&member);
+        match instance.and_then(|instance| self.place_of_instance(instance)) {
+            Some(_) => ErrorCode::FencedInstanceId,
+            None => ErrorCode::UnknownMemberId,
+        }
+    }
+}
+
+impl Cluster {
+    /// `JoinGroup` with an instance id and no member id. It needs no `MEMBER_ID_REQUIRED` round.
+    pub(super) fn on_static_join(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        (id, mut join): (CallId, Join),
+        instance: Arc<str>,
+    ) {
+        let group = &mut self.groups[join.group.index()];
+        group.last_member += 1;
+        join.member = group.last_member;
+        let place = group.place_of_instance(&instance);
+        group.instances.insert(join.member, instance);
+        match place {
+            Some(place) => self.replace_member(ctx, at, (id, join), place),
+            None => self.add_member(ctx, at, (id, join)),
+        }
+    }
+
+    /// The rebalance timeout has passed. Absent static members get partitions, and one more
+    /// timeout to claim them. Returns true if all members are absent, so that nobody can lead.
+    pub(super) fn wait_for_static_members(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        index: GroupIndex,
+    ) -> bool {
+        let group = &mut self.groups[index.index()];
+        let deadline = ctx.now + group.rebalance_timeout();
+        if !group.members.is_empty() && group.members.iter().all(|it| it.joining.is_none()) {
+            let turn = group.turn;
+            let event = Event::GroupRebalance { group: index, turn };
+            ctx.queue.push(deadline, Rank::broker(at), event);
+            return true;
+        }
+        for absent in group.members.iter_mut().filter(|it| it.joining.is_none()) {
+            absent.sync_deadline = Some(deadline);
+            let event = Event::GroupSession {
+                group: index,
+                member: absent.id,
+            };
+            ctx.queue.push(deadline, Rank::broker(at), event);
+        }
+        false
+    }
+
+    /// Gives a member's place and assignment to a new member id, which fences the old one.
+    fn replace_member(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        (id, join): (CallId, Join),
+        place: usize,
+    ) {
+        let Some(consumer) = ctx.calls.get(id).map(|call| call.wire.consumer) else {
+            return;
+        };
+        let (index, member) = (join.group, join.member);
+        let event = Event::GroupSession {
+            group: index,
+            member,
+        };
+        ctx.queue
+            .push(ctx.now + join.session, Rank::broker(at), event);
+        let group = &mut self.groups[index.index()];
+        let new = Member {
+            id: member,
+            consumer,
+            join,
+            last_seen: ctx.now,
+            joining: None,
+            syncing: None,
+            sync_deadline: None,
+            assignment: group.members[place].assignment.clone(),
+        };
+        let old = std::mem::replace(&mut group.members[place], new);
+        if group.leader == Some(old.id) {
+            group.leader = Some(member);
+        }
+        if group.state == GroupState::Stable && group.assignor == Some(group.choose_assignor()) {
+            let mut joined = group.generation_for(member);
+            // From 3.2 a returning leader gets the subscriptions, so that it notices new
+            // partitions (KIP-814). A stable group ignores its assignment.
+            let version = ctx.config.consumers[consumer.index()].settings.version;
+            if group.leader == Some(member) && version.at_least(3, 2) {
+                joined.members = group.member_infos();
+            }
+            let occurrence = Occurrence::StaticMemberRejoined(consumer);
+            ctx.outbox.occurrence(ctx.now, Rank::broker(at), occurrence);
+            self.respond_to_join(ctx, id, joined);
+        } else {
+            group.members[place].joining = Some(id);
+            self.prepare_rebalance(ctx, at, index);
+        }
+        for waiting in old.joining.into_iter().chain(old.syncing) {
+            self.refuse(ctx, waiting, ErrorCode::FencedInstanceId);
+        }
+    }
+}
