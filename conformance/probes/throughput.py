@@ -13,12 +13,14 @@ from pathlib import Path
 from typing import Any
 
 from harness import net_client, net_link
+from harness.golden import timed
 from harness.net_broker import Broker
 from harness.net_client import CLICKS, Json
 
 NAME = "throughput"
-TIME_LIMIT_SECONDS = 1200
+TIME_LIMIT_SECONDS = 2400
 
+REPETITIONS = 3
 WARM_UP_SECONDS = 5
 SECONDS = 12
 KIB = 1024
@@ -59,12 +61,12 @@ def case(
 
 def consumer(config: Json) -> Json:
     """Reads what the case `both-auto` wrote."""
-    topic = "calibration-both-auto"
+    source = "calibration/both-auto"
     return {
         **case(JAVA, 80, receive=-1),
         "client": "java-consumer",
         "config": config,
-        "of": topic,
+        "of": source,
     }
 
 
@@ -110,7 +112,7 @@ CASES = {
 
 
 def run(lab: Any) -> None:
-    cases = {}
+    runs: dict[str, list[Json]] = {name: [] for name in CASES}
     with net_link.Link() as link, link.at("broker"):
         sysctls = {
             f"net.{name.replace('/', '.')}": [
@@ -122,13 +124,23 @@ def run(lab: Any) -> None:
             CASES.items(), lambda item: item[1]["broker"]
         ):
             with Broker(config, net_link.ADDRESSES["broker"]) as broker:
-                for name, settings in group:
-                    result = measure(link, broker, name.replace("/", "-"), settings)
+                for number, (name, settings) in itertools.product(
+                    range(REPETITIONS), group
+                ):
+                    result = measure(link, broker, name, number, settings)
                     print(
                         f"  {name}: {result['wire_bytes_per_second']} bytes/s",
                         flush=True,
                     )
-                    cases[name] = {**settings, **result}
+                    runs[name].append(result)
+    cases = {
+        name: {
+            **CASES[name],
+            **max(results, key=lambda result: result["records_per_second"]),
+            "repetitions": timed([result["records_per_second"] for result in results]),
+        }
+        for name, results in runs.items()
+    }
     inputs = {
         "topic": "one partition, one replica, no keys; `values` are a file's lines, repeated",
         "load": "one thread, as fast as possible; settings not in a case have their defaults",
@@ -140,13 +152,18 @@ def run(lab: Any) -> None:
         "seconds": SECONDS,
         "records_per_second": "least-squares slope of the acknowledged count after the warm-up",
         "wire_bytes_per_second": "TCP payload in the direction of the records, after the warm-up",
+        "repetitions": "records_per_second of every run; the other figures are from the fastest "
+        "run, because a busy machine can only slow a run down",
         "tcp": "the sending socket as ss reports it; medians after the warm-up",
     }
     linux = re.findall(r"\d+\.\d+", Path("/proc/sys/kernel/osrelease").read_text())[0]
     lab.golden(inputs, cases, {"linux": linux})
 
 
-def measure(link: net_link.Link, broker: Broker, topic: str, settings: Json) -> Json:
+def measure(
+    link: net_link.Link, broker: Broker, name: str, number: int, settings: Json
+) -> Json:
+    topic = f"{settings.get('of', name).replace('/', '-')}-{number}"
     if "of" not in settings:
         broker.create_topic(topic, [[1]])
     link.configure(settings["round_trip_ms"], settings["offload"])
@@ -154,7 +171,7 @@ def measure(link: net_link.Link, broker: Broker, topic: str, settings: Json) -> 
         app = net_client.start(
             settings["client"],
             broker.bootstrap,
-            settings.get("of", topic),
+            topic,
             settings["config"],
         )
     with app, link.at("broker" if "of" in settings else "client"):
@@ -217,6 +234,7 @@ def busiest_socket() -> Json:
         "min_rtt_ms": number(line, "minrtt:"),
         "rtt_ms": number(line, "rtt:"),
         "sndbuf": int(number(line, "tb")),
+        "wmem_queued": int(number(line, ",w")),
         **{name: int(number(line, f"{name}:")) for name in names},
     }
 
