@@ -48,7 +48,7 @@ class App:
         self.topic = plan["topic"]
         self.events: list[Json] = []
         self.outcomes: list[Json] = []
-        self.statistics = "{}"
+        self.statistics: list[Json] = []
         self.acked = self.failed = 0
         logger = logging.getLogger("librdkafka")
         logger.setLevel(logging.DEBUG)
@@ -57,7 +57,7 @@ class App:
             plan["config"],
             logger=logger,
             error_cb=lambda error: self.note(f"error_cb {error.name()}", error.str()),
-            stats_cb=lambda text: setattr(self, "statistics", text),
+            stats_cb=lambda text: self.statistics.append(json.loads(text)),
         )
 
     def log(self, record: logging.LogRecord) -> bool:
@@ -85,7 +85,7 @@ class App:
         return {"outcomes": self.outcomes}
 
     def metrics(self, _: Json) -> Json:
-        return {"metrics": json.loads(self.statistics), "events": self.events}
+        return {"metrics": self.statistics, "events": self.events}
 
     def load(self, command: Json) -> Json:
         values = [b"." * command.get("value_bytes", 0)]
@@ -97,6 +97,8 @@ class App:
 
         def delivered(error: Any, _: Any) -> None:
             if callback_seconds:
+                # One poll() serves every pending callback, which can take seconds.
+                samples.append((time.monotonic() - started, sent, self.acked))
                 time.sleep(callback_seconds)
             if error:
                 self.failed += 1
