@@ -34,6 +34,8 @@ PROBES = [
     "failover",
     "connections",
     "throughput",
+    "throughput_holdout",
+    "send_buffers",
     "threads",
     "addresses",
     "security",

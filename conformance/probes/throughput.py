@@ -112,7 +112,11 @@ CASES = {
 
 
 def run(lab: Any) -> None:
-    runs: dict[str, list[Json]] = {name: [] for name in CASES}
+    record(lab, CASES)
+
+
+def record(lab: Any, planned: dict[str, Json]) -> None:
+    runs: dict[str, list[Json]] = {name: [] for name in planned}
     with net_link.Link() as link, link.at("broker"):
         sysctls = {
             f"net.{name.replace('/', '.')}": [
@@ -121,7 +125,7 @@ def run(lab: Any) -> None:
             for name in SYSCTLS
         }
         for config, group in itertools.groupby(
-            CASES.items(), lambda item: item[1]["broker"]
+            planned.items(), lambda item: item[1]["broker"]
         ):
             with Broker(config, net_link.ADDRESSES["broker"]) as broker:
                 for number, (name, settings) in itertools.product(
@@ -135,7 +139,7 @@ def run(lab: Any) -> None:
                     runs[name].append(result)
     cases = {
         name: {
-            **CASES[name],
+            **planned[name],
             **max(results, key=lambda result: result["records_per_second"]),
             "repetitions": timed([result["records_per_second"] for result in results]),
         }

@@ -8,6 +8,7 @@ use super::events::symptom::client_name;
 use super::names;
 use super::warning::{Scope, Subject};
 use crate::sim::Simulation;
+use crate::sim::config::DURATION_MAX;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::symptom::{Seen, SymptomKind};
@@ -21,7 +22,7 @@ const TIMEOUT: SimSpan = SimSpan::from_seconds(30);
 /// The share of time from which a closed TCP window is the limit.
 const WINDOW_BOUND: f64 = 0.5;
 /// The share from which a thread or an interface is saturated, or a disk or heap nearly full.
-const SATURATED: f64 = 0.85;
+pub(crate) const SATURATED: f64 = 0.85;
 /// A wait for a request handler that is worth a warning.
 const QUEUE_TIME_LONG: SimSpan = SimSpan::from_millis(20);
 /// Clients of one application from which it churns.
@@ -111,11 +112,21 @@ impl Finding {
                 return symptom(SymptomKind::AuthenticationFailed, RECENT).or(stuck);
             }
             Self::AuthorizationFailing => return symptom(SymptomKind::AuthorizationFailed, RECENT),
-            Self::AddressUnreachable => return symptom(SymptomKind::ConnectFailed, RECENT),
+            Self::AddressUnreachable => {
+                // A client whose constructor failed makes no further attempt.
+                let has_no_client = simulation.has_failed_to_construct(producer);
+                let within = if has_no_client { DURATION_MAX } else { RECENT };
+                return symptom(SymptomKind::ConnectFailed, within);
+            }
             Self::IdleConnectionsDropped => {
                 return symptom(SymptomKind::ConnectionDropped, TIMEOUT);
             }
-            Self::LateRequests => return symptom(SymptomKind::LateRequest, RECENT),
+            Self::LateRequests => {
+                // Sequence numbers make a late batch harmless, but not a late transactional request.
+                let config = &simulation.config().producers[producer.index()].client;
+                let is_safe = config.is_idempotent() && config.transactional_id().is_none();
+                return symptom(SymptomKind::LateRequest, RECENT).filter(|_| !is_safe);
+            }
             Self::SlowCallbacks => {
                 let share = saturated(simulation.thread_shares(producer).callbacks)?;
                 format!(
@@ -124,7 +135,7 @@ impl Finding {
             }
             Self::CompressionBound => {
                 let share = saturated(simulation.thread_shares(producer).compression)?;
-                format!("the threads of {name} spend {share} of their time compressing")
+                format!("{name} spends {share} of its sending time on compression")
             }
             Self::HostBandwidthBound => {
                 let share = saturated(simulation.client_utilization(client))?;
@@ -227,6 +238,7 @@ fn recent(
 ) -> Option<Observed> {
     let seen: &Seen = simulation
         .symptoms(kind, Some(client))
+        .filter(|seen| !seen.is_resolved)
         .max_by_key(|seen| seen.last)?;
     let times = if seen.count > 1 {
         format!(" ({} times)", count(seen.count))

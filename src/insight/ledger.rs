@@ -86,7 +86,7 @@ impl Ledger {
             identities: config
                 .producers
                 .iter()
-                .map(|p| Identity::new(is_idempotent(&p.client)))
+                .map(|p| Identity::new(p.client.is_idempotent()))
                 .collect(),
             resent: Resent::default(),
             tallies: vec![Tally::default(); producers],
@@ -98,7 +98,7 @@ impl Ledger {
     pub fn add_producer(&mut self, client: &ClientConfig) {
         self.places.push(Vec::new());
         self.confirmation.push(confirmation(client));
-        self.identities.push(Identity::new(is_idempotent(client)));
+        self.identities.push(Identity::new(client.is_idempotent()));
         self.tallies.push(Tally::default());
     }
 
@@ -377,13 +377,6 @@ fn appends(flows: &[Flow]) -> impl Iterator<Item = &Appended> {
         Flow::Appended(appended) => Some(appended),
         _ => None,
     })
-}
-
-fn is_idempotent(client: &ClientConfig) -> bool {
-    match client {
-        ClientConfig::Java(settings) => settings.idempotence,
-        ClientConfig::Rdkafka(settings) => settings.idempotence.is_on(),
-    }
 }
 
 fn confirmation(client: &ClientConfig) -> Confirmation {

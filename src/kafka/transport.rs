@@ -183,10 +183,15 @@ fn send_window(size: u32) -> u32 {
     size * 4 / 3 + SEND_OVERSHOOT.min(size)
 }
 
-/// Linux doubles the size and keeps part of it for bookkeeping. Calibrated with the `throughput`
-/// probe: up to 64 KiB the window is the configured size, and above that a quarter more.
+/// Linux doubles the size and keeps part of it for bookkeeping. Calibrated with the windows that
+/// the `throughput` probe saw advertised: about the configured size up to 64 KiB, and 131,070
+/// bytes, or 1.28 times the size, for the broker's default.
 fn receive_window(size: u32) -> u32 {
-    if size <= 64 << 10 { size } else { size * 5 / 4 }
+    if size <= 64 << 10 {
+        size
+    } else {
+        size * 32 / 25
+    }
 }
 
 /// The last value given for a key.

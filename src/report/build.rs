@@ -14,6 +14,7 @@ use super::model::{
 };
 use crate::insight::events::kind::kind_name;
 use crate::insight::events::message::sentence;
+use crate::insight::events::row::Row;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
 use crate::insight::metrics::latency::Stage;
@@ -299,24 +300,27 @@ fn warnings(session: &Session) -> Vec<Warned> {
 fn happenings(session: &Session) -> Vec<Happening> {
     let config = session.simulation().config();
     let log = session.insight().log();
-    let occurrences = log.occurrences(0).map(|row| Happening {
+    let happening = |row: Row<'_>| Happening {
         seconds: rounded(row.at.as_seconds()),
         kind: row.event.kind().to_owned(),
         text: row.event.text(config),
         count: row.count,
         last_seconds: rounded(row.at.as_seconds()),
+    };
+    let (causes, others): (Vec<_>, Vec<_>) =
+        log.occurrences(0).partition(|row| row.event.phase() == 0);
+    let markers = log.markers().iter().map(|marker| Happening {
+        seconds: rounded(marker.at.as_seconds()),
+        kind: kind_name(&marker.fact).to_owned(),
+        text: sentence(&marker.fact, config),
+        count: marker.count,
+        last_seconds: rounded(marker.last_at.as_seconds()),
     });
-    let mut all: Vec<_> = log
-        .markers()
-        .iter()
-        .map(|marker| Happening {
-            seconds: rounded(marker.at.as_seconds()),
-            kind: kind_name(&marker.fact).to_owned(),
-            text: sentence(&marker.fact, config),
-            count: marker.count,
-            last_seconds: rounded(marker.last_at.as_seconds()),
-        })
-        .chain(occurrences)
+    let mut all: Vec<_> = causes
+        .into_iter()
+        .map(happening)
+        .chain(markers)
+        .chain(others.into_iter().map(happening))
         .collect();
     all.sort_by(|a, b| a.seconds.total_cmp(&b.seconds));
     all

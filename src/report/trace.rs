@@ -73,7 +73,7 @@ impl<W: Write> Trace<W> {
             .collect();
         let occurrences = session.simulation().occurrences().iter();
         events.extend(occurrences.map(|(at, it)| (*at, Event::Occurrence(it))));
-        events.sort_by_key(|(at, _)| *at);
+        events.sort_by_key(|(at, event)| (*at, event.phase()));
         events
             .into_iter()
             .try_for_each(|(at, event)| self.write(at, event, session.scenario(), session.names()))

@@ -262,6 +262,13 @@ impl ClientConfig {
         }
     }
 
+    pub(crate) fn is_idempotent(&self) -> bool {
+        match self {
+            Self::Java(settings) => settings.idempotence,
+            Self::Rdkafka(settings) => settings.idempotence.is_on(),
+        }
+    }
+
     /// `transactional.id`, if there is one.
     pub fn transactional_id(&self) -> Option<&str> {
         match self {

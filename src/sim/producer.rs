@@ -87,6 +87,8 @@ pub struct Producer {
 enum NextClient {
     None,
     AfterClose,
+    /// Its constructor threw an exception.
+    Unconstructible,
 }
 
 /// Whether a producer waits for an answer.
@@ -439,6 +441,10 @@ impl Producer {
     /// The process ends without `flush()` or `close()`.
     fn end_process(&mut self, ctx: &mut Context<'_>, state: ProcessState) {
         let records_lost = self.abandon(ctx);
+        self.exit(ctx, state, records_lost);
+    }
+
+    fn exit(&mut self, ctx: &mut Context<'_>, state: ProcessState, records_lost: u64) {
         self.stop_source(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));

@@ -7,6 +7,8 @@ use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
+/// How the detail of a failed bootstrap connection starts.
+pub(crate) const BOOTSTRAP_ADDRESS: &str = "the bootstrap address";
 /// A symptom that keeps recurring becomes an event at most this often.
 const REPEAT_INTERVAL: SimSpan = SimSpan::from_seconds(10);
 /// The time constant of [`Utilization`], in seconds.
@@ -46,6 +48,8 @@ pub(crate) struct Seen {
     pub(crate) symptom: Symptom,
     pub(crate) last: SimTime,
     pub(crate) count: u64,
+    /// Whether the same attempt has succeeded since.
+    pub(crate) is_resolved: bool,
     reported: SimTime,
 }
 
@@ -64,10 +68,23 @@ impl Symptoms {
             symptom: symptom.clone(),
             last: now,
             count: earlier.map_or(0, |seen| seen.count) + 1,
+            is_resolved: false,
             reported: repeated.map_or(now, |seen| seen.reported),
         };
         self.0.insert(key, seen);
         is_news
+    }
+
+    /// Marks a symptom whose detail starts with `about` as resolved.
+    pub(crate) fn resolve(
+        &mut self,
+        kind: SymptomKind,
+        (client, broker): (ClientIndex, BrokerIndex),
+        about: &str,
+    ) {
+        if let Some(seen) = self.0.get_mut(&(kind, Some(client), broker)) {
+            seen.is_resolved |= seen.symptom.detail.starts_with(about);
+        }
     }
 
     /// The symptoms of one kind and client, by broker.
@@ -94,23 +111,51 @@ pub(crate) struct Outcomes {
     pub(crate) failed: u64,
 }
 
-/// The share of recent time that something was busy, as an exponential moving average.
+/// The share of recent time that a resource was busy, as an exponential moving average.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Utilization {
+    /// The share at `at`.
     share: f64,
     at: SimTime,
+    busy_until: SimTime,
 }
 
 impl Utilization {
+    /// Adds work that starts now, or after earlier work.
     pub(crate) fn add(&mut self, now: SimTime, busy: SimSpan) {
         if busy > SimSpan::ZERO {
-            self.share = self.share(now) + busy.as_seconds() / SMOOTHING_SECONDS;
+            let at = self.at.max(now);
+            *self = Self {
+                share: self.share(at),
+                at,
+                busy_until: self.busy_until.max(at) + busy,
+            };
+        }
+    }
+
+    pub(crate) fn share(self, now: SimTime) -> f64 {
+        let decay = |span: SimSpan| libm::exp(-span.as_seconds() / SMOOTHING_SECONDS);
+        let busy = self.busy_until.min(now).since(self.at);
+        (1.0 - (1.0 - self.share) * decay(busy)) * decay(now.since(self.busy_until))
+    }
+}
+
+/// Like [`Utilization`], for work that several threads share. 2.0 means two busy threads.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct BusyThreads {
+    threads: f64,
+    at: SimTime,
+}
+
+impl BusyThreads {
+    pub(crate) fn add(&mut self, now: SimTime, busy: SimSpan) {
+        if busy > SimSpan::ZERO {
+            self.threads = self.count(now) + busy.as_seconds() / SMOOTHING_SECONDS;
             self.at = self.at.max(now);
         }
     }
 
-    /// Can exceed 1 right after a long piece of work, or with several threads.
-    pub(crate) fn share(self, now: SimTime) -> f64 {
-        self.share * libm::exp(-now.since(self.at).as_seconds() / SMOOTHING_SECONDS)
+    pub(crate) fn count(self, now: SimTime) -> f64 {
+        self.threads * libm::exp(-now.since(self.at).as_seconds() / SMOOTHING_SECONDS)
     }
 }

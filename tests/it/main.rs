@@ -19,6 +19,7 @@ mod habits;
 mod import_clients;
 mod import_clusters;
 mod import_data;
+mod infrastructure;
 mod keys;
 mod ledger;
 mod limits;

@@ -4,9 +4,12 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use clap::Args;
+use strum::VariantArray;
 
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
+use crate::insight::events::row::OccurrenceKind;
+use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 
@@ -52,6 +55,11 @@ fn address(text: &str) -> Result<SocketAddr, &'static str> {
 fn kind(text: &str) -> Result<FactKind, String> {
     FactKind::from_name(text).ok_or_else(|| {
         let known: Vec<&str> = FactKind::ALL.iter().map(|kind| kind.name()).collect();
+        if SymptomKind::VARIANTS.iter().any(|&it| <&str>::from(it) == text)
+            || OccurrenceKind::VARIANTS.iter().any(|&it| <&str>::from(it) == text)
+        {
+            return "--trace-kind cannot select this kind; filter the whole trace by its `kind` field".to_owned();
+        }
         match nearest(text, known.iter().copied()) {
             Some(near) => format!("unknown event kind; did you mean `{near}`?"),
             None => format!("unknown event kind; expected one of {}", known.join(", ")),

@@ -63,7 +63,7 @@ impl Delivery<'_> {
         let is_durable = is_durable(run, self.partition);
         let is_transactional = self.client.transactional_id().is_some();
         let acks_implicitly =
-            matches!(self.client, ClientConfig::Rdkafka(_)) && is_idempotent(self.client);
+            matches!(self.client, ClientConfig::Rdkafka(_)) && self.client.is_idempotent();
         // When a batch fails during a commit, the client reuses its sequence numbers without an
         // epoch bump (`TransactionManager.handleFailedBatch`). If the batch was written after all,
         // the leader treats the next one as its duplicate.
@@ -121,7 +121,7 @@ impl Delivery<'_> {
     /// Sequence numbers prevent duplicates and reordering within one producer epoch only.
     fn duplicates_and_order(&self, coverage: &mut Coverage) -> Vec<Broken> {
         let watch = &self.run.watch.producers[self.producer.index()];
-        let is_idempotent = is_idempotent(self.client);
+        let is_idempotent = self.client.is_idempotent();
         // With one request in flight, the Java client mutes a partition until its batch completes.
         // librdkafka limits each connection, so a leader change can still reorder its records.
         let is_serial = match self.client {
@@ -211,11 +211,4 @@ pub(super) fn is_java_transaction_v1(run: &Observed, producer: ProducerIndex) ->
     let version = run.simulation.config().transactions.version;
     client.transactional_id().is_some()
         && version.of_client(java.version) == TransactionVersion::One
-}
-
-fn is_idempotent(client: &ClientConfig) -> bool {
-    match client {
-        ClientConfig::Java(settings) => settings.idempotence,
-        ClientConfig::Rdkafka(settings) => settings.idempotence.is_on(),
-    }
 }

@@ -6,6 +6,7 @@
 //! [`HEALED_MS`]: super::plan::HEALED_MS
 
 mod cluster;
+mod environment;
 mod faults;
 mod features;
 mod groups;
@@ -128,6 +129,7 @@ pub fn draw(seed: u64) -> Plan {
         episodes,
     };
     features::add(&mut rng(Stream::Features), &world, &mut plan);
+    environment::add(&mut rng(Stream::Environment), &world, &mut plan);
     plan
 }
 

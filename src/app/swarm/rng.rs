@@ -22,6 +22,8 @@ pub(super) enum Stream {
     Slices = 6,
     /// Static members, `source` loads and broker versions.
     Features = 7,
+    /// Host limits, security, racks and their faults.
+    Environment = 8,
 }
 
 /// A random number generator for one stream.

@@ -122,7 +122,7 @@ impl EventLog {
         })
     }
 
-    /// Facts and occurrences, merged lazily. At equal times an occurrence counts as newer.
+    /// Facts and occurrences, merged lazily.
     pub(crate) fn rows_newest_first(&self) -> impl Iterator<Item = Row<'_>> {
         let facts = self.entries().map(|entry| Row {
             at: entry.first.at,
@@ -133,7 +133,7 @@ impl EventLog {
         let mut occurrences = self.occurrences(0).rev().peekable();
         std::iter::from_fn(move || {
             occurrences
-                .next_if(|row| facts.peek().is_none_or(|fact| fact.at <= row.at))
+                .next_if(|row| facts.peek().is_none_or(|fact| fact.order() < row.order()))
                 .or_else(|| facts.next())
         })
     }

@@ -65,6 +65,19 @@ impl Event<'_> {
         }
     }
 
+    /// Orders simultaneous events: causes, then facts, then other occurrences.
+    pub(crate) const fn phase(self) -> u8 {
+        match self {
+            Self::Occurrence(
+                Occurrence::OperationApplied(_)
+                | Occurrence::OperationReverted(_)
+                | Occurrence::Symptom(_),
+            ) => 0,
+            Self::Fact(_) => 1,
+            Self::Occurrence(_) => 2,
+        }
+    }
+
     /// The producer that it is about.
     pub(crate) fn producer(self) -> Option<ProducerIndex> {
         match self {
@@ -96,5 +109,11 @@ impl Event<'_> {
                 names::consumer(config, *consumer)
             ),
         }
+    }
+}
+
+impl Row<'_> {
+    pub(crate) const fn order(&self) -> (SimTime, u8) {
+        (self.at, self.event.phase())
     }
 }

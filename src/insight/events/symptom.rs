@@ -4,7 +4,7 @@ use super::kind::Severity;
 use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
-use crate::sim::symptom::{Symptom, SymptomKind};
+use crate::sim::symptom::{BOOTSTRAP_ADDRESS, Symptom, SymptomKind};
 use crate::text::strings::escaped;
 
 impl SymptomKind {
@@ -76,6 +76,9 @@ impl Symptom {
         match self.kind {
             SymptomKind::IdleConnectionClosed => {
                 format!("broker {broker} closed an idle connection of {client} ({detail})")
+            }
+            SymptomKind::ConnectFailed if detail.starts_with(BOOTSTRAP_ADDRESS) => {
+                format!("{client} cannot connect: {detail}")
             }
             SymptomKind::ConnectFailed => {
                 format!("{client} cannot connect to broker {broker}: {detail}")

@@ -46,7 +46,8 @@ impl Finding {
             Self::LateRequests => About {
                 scope: Scope::Producers,
                 summary: "producers have requests that outlived their connection",
-                trigger: "A request arrived on a replaced connection in the last 10 s.",
+                trigger: "A request of a non-idempotent or transactional producer arrived on a \
+                    replaced connection in the last 10 s.",
                 fix: "Set `enable.idempotence=true`, so that the broker rejects duplicate and \
                     reordered batches.",
                 commands: &["request delay"],

@@ -111,8 +111,9 @@ impl Case<'_> {
         let view = self.simulation.partition(partition);
         let name = names::broker(self.config(), follower);
         let behind = view.log_end_offset.saturating_sub(view.high_watermark);
+        let plural = if behind == 1 { "" } else { "s" };
         let text = format!(
-            "acks=all waits for broker {name}, which is in the ISR but {behind} records behind \
+            "acks=all waits for broker {name}, which is in the ISR but {behind} record{plural} behind \
              on {}",
             names::partition(self.config(), partition),
         );

@@ -109,10 +109,15 @@ impl Case<'_> {
         let mut rows = self.insight.log().occurrences(0).rev();
         let found = rows.find(|row| {
             matches!(row.event, Event::Occurrence(Occurrence::OperationApplied(line))
-                if beginnings.iter().any(|it| line.starts_with(it)))
+                if beginnings.iter().any(|it| line.starts_with(it)) && !grants_access(line))
         });
         found.map_or(Cause::Unknown, |row| {
             Cause::Root(Link::since(row.at, row.event.text(self.config())))
         })
     }
+}
+
+/// Whether a `kafka-acls.sh` line adds an allow rule or removes a deny rule.
+fn grants_access(line: &str) -> bool {
+    line.starts_with("kafka-acls") && line.contains("--add") != line.contains("--deny-")
 }

@@ -348,7 +348,12 @@ impl Case<'_> {
             ProcessState::Exited => "has exited",
         };
         let link = Link::now(format!("producer {name} {state}"));
-        let cause = match self.deed_to_process(producer) {
+        let command = if self.simulation.has_failed_to_construct(producer) {
+            Cause::Unknown
+        } else {
+            self.deed_to_process(producer)
+        };
+        let cause = match command {
             Cause::Unknown => self
                 .first_finding(Subject::Producer(producer))
                 .unwrap_or(Cause::Unknown),

@@ -187,7 +187,7 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Con
     {
         world.environment.acls = Some(Acl::allow_all());
         let note = Problem::new(
-            "brokers have an authorizer but no ACLs are defined, so `User:*` is allowed everything",
+            "brokers have an authorizer but no ACL allows anything, so `User:*` is allowed everything",
         );
         world.findings.note(
             note.at(root.place_of("cluster"), "")
@@ -203,7 +203,7 @@ pub(super) fn check_step(
     step: &Step,
 ) -> Result<(), String> {
     let environment = &world.environment;
-    world.adds_acls |= matches!(step, Step::AddAcls(_));
+    world.adds_acls |= matches!(step, Step::AddAcls(acls) if acls.iter().any(|it| it.permission == Permission::Allow));
     match step {
         Step::Credential(credential, _) => {
             crate::sim::simulation::health::check_credential(config, environment, credential)

@@ -217,7 +217,7 @@ impl Broker {
         self.settings.requests.num_io_threads
     }
 
-    /// The time that all handlers together have worked so far.
+    /// The time that the average handler has worked so far.
     pub(crate) fn handlers_busy(&self, now: SimTime) -> SimSpan {
         self.handlers.busy(now)
     }

@@ -53,8 +53,12 @@ impl Producer {
         let time = with_client!(client, client => client.thread_time());
         (
             time.callbacks.share(now),
-            time.compression.share(now) / threads.max(1) as f64,
+            time.compression.count(now) / threads.max(1) as f64,
         )
+    }
+
+    pub(crate) fn has_failed_to_construct(&self) -> bool {
+        matches!(self.next_client, NextClient::Unconstructible)
     }
 
     fn thread_time(&self, config: &Config) -> ThreadTime {
@@ -80,7 +84,9 @@ impl Producer {
                     exception,
                 },
             );
-            return self.end_process(ctx, ProcessState::Exited);
+            // The caller has already abandoned the records of any earlier client.
+            self.next_client = NextClient::Unconstructible;
+            return self.exit(ctx, ProcessState::Exited, 0);
         }
         let parts = (
             ClientTransport::of(self.settings.component(), &self.given),

@@ -3,7 +3,7 @@
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::TopicIndex;
-use crate::sim::symptom::Utilization;
+use crate::sim::symptom::{BusyThreads, Utilization};
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
@@ -13,7 +13,7 @@ pub struct ThreadTime {
     /// When the callbacks that have started are done.
     pub(super) callbacks_until: SimTime,
     pub(super) callbacks: Utilization,
-    pub(super) compression: Utilization,
+    pub(super) compression: BusyThreads,
 }
 
 impl ThreadTime {

@@ -173,10 +173,9 @@ impl Simulation {
         let is_request = matches!(message, Message::Request(_) | Message::Call(_));
         if let (Some(ends), true) = (route.client, is_request) {
             let idle = idle.map_or(String::new(), |it| {
-                format!(" after {} s", it.as_millis() / 1_000)
+                format!(" for {} s", it.as_millis() / 1_000)
             });
-            let detail =
-                format!("a middlebox forgot the idle connection{idle} and drops its requests");
+            let detail = format!("a middlebox drops requests on a connection that was idle{idle}");
             self.split(at)
                 .0
                 .symptom(SymptomKind::ConnectionDropped, ends, detail);

@@ -68,6 +68,10 @@ impl Simulation {
         self.producers[producer.index()].has_lost_producer_id_request()
     }
 
+    pub(crate) fn has_failed_to_construct(&self, producer: ProducerIndex) -> bool {
+        self.producers[producer.index()].has_failed_to_construct()
+    }
+
     pub(crate) fn thread_shares(&self, producer: ProducerIndex) -> ThreadShares {
         let (callbacks, compression) = self.producers[producer.index()].thread_shares(self.now);
         ThreadShares {
@@ -112,8 +116,7 @@ impl Simulation {
             threads: broker.handler_threads(),
             queue_size: broker.request_queue_size(self.now),
             queue_time: broker.request_queue_time(self.now),
-            idle_seconds: self.now.as_seconds()
-                - broker.handlers_busy(self.now).as_seconds() / f64::from(broker.handler_threads()),
+            idle_seconds: self.now.as_seconds() - broker.handlers_busy(self.now).as_seconds(),
         }
     }
 

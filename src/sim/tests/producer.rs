@@ -134,7 +134,7 @@ fn a_full_pool_slows_the_loop_to_what_the_cluster_drains() {
 }
 
 #[test]
-fn a_full_disk_takes_nothing_until_it_is_healed() {
+fn a_broker_with_a_full_disk_takes_nothing_until_it_is_healed_and_started() {
     const AT: BrokerIndex = BrokerIndex(0);
     let mut run = Run::new(loaded(load(1_000)));
     let end = |run: &Run| {
@@ -149,7 +149,10 @@ fn a_full_disk_takes_nothing_until_it_is_healed() {
     run.to(4_000);
     assert_eq!(end(&run), when_full);
     run.command(Command::Broker(AT, BrokerFault::DiskHeal))
-        .to(6_000);
+        .to(20_000);
+    assert_eq!(end(&run), when_full, "the broker has halted");
+    run.command(Command::Broker(AT, BrokerFault::Start))
+        .to(30_000);
     assert!(when_full + 100 < end(&run), "{when_full} {}", end(&run));
 }
 

@@ -169,14 +169,14 @@ fn in_the_middle() -> Run {
 }
 
 #[test]
-fn a_coordinator_whose_disk_is_full_completes_a_commit_when_there_is_room_again() {
+fn a_coordinator_whose_disk_is_full_halts_and_its_successor_completes_the_commit() {
     let mut run = in_the_middle();
     run.command(Command::Broker(COORDINATOR, BrokerFault::DiskFull));
     run.to(6_000);
     let state = |run: &Run| run.simulation.transactions()[0].state;
     assert_eq!(state(&run), TransactionState::PrepareCommit);
-    run.command(Command::Broker(COORDINATOR, BrokerFault::DiskHeal));
-    run.to(7_000);
+    // The halt, a session timeout of 9 s, and time to load and write markers.
+    run.to(16_000);
     assert_eq!(state(&run), TransactionState::CompleteCommit);
 }
 

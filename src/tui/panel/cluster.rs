@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::insight::finding::SATURATED;
 use crate::insight::metrics::latency::{Percentiles, Stage};
 use crate::insight::metrics::metric::{BrokerFigure, Metric};
 use crate::insight::metrics::sampler::pressure::Load;
@@ -39,6 +40,8 @@ const BROKER_CELLS: usize = 12;
 const LINK_CELLS: u16 = 13;
 /// Its words alone take this many.
 const LINK_WORDS_CELLS: u16 = 10;
+/// Disk and heap usage come after this many columns.
+const USAGE_PLACE: usize = 3;
 /// Cells of the table of latencies.
 const LATENCY_CELLS: u16 = 49;
 
@@ -109,6 +112,8 @@ pub struct Cluster<'a> {
     pub control: Control,
     /// The places of the brokers that are shown, in order.
     places: Vec<usize>,
+    /// The share in use of each broker's disk and heap, where the scenario gives them a size.
+    usage: Vec<(&'static str, Vec<Option<f64>>)>,
     links_down: usize,
     first: u16,
 }
@@ -150,6 +155,7 @@ impl<'a> Cluster<'a> {
             theme: scene.theme(),
             places,
             brokers,
+            usage: usage(scene),
             links_down: links_down(scene, &producers),
             producers,
             latencies,
@@ -160,8 +166,8 @@ impl<'a> Cluster<'a> {
         (pane, keys)
     }
 
-    fn broker_cells(&self, row: &BrokerRow) -> Vec<Span<'static>> {
-        let styles = self.theme.styles;
+    fn broker_cells(&self, place: usize) -> Vec<Span<'static>> {
+        let (row, styles) = (&self.brokers[place], self.theme.styles);
         let (word, tone) = state(self.theme, row.state);
         let backlog = match row.backlog {
             SimSpan::ZERO => styles.text.dim,
@@ -175,14 +181,23 @@ impl<'a> Cluster<'a> {
             Some(rack) => format!("{} {}", row.id, text::visible(rack)),
             None => row.id.clone(),
         };
-        vec![
+        let mut cells = vec![
             Span::styled(id, styles.text.strong),
             Span::styled(word, tone),
             Span::styled(row.leaders.to_string(), styles.text.plain),
             Span::styled(row.requests.to_string(), styles.text.plain),
             Span::styled(number::span(row.backlog), backlog),
             Span::styled(appended, styles.text.plain),
-        ]
+        ];
+        let usage = self.usage.iter().map(|(_, shares)| match shares[place] {
+            Some(share) if share >= SATURATED => {
+                Span::styled(whole_percent(share), styles.tone.bad)
+            }
+            Some(share) => Span::styled(whole_percent(share), styles.text.plain),
+            None => Span::styled(self.theme.glyphs.none, styles.text.dim),
+        });
+        cells.splice(USAGE_PLACE..USAGE_PLACE, usage);
+        cells
     }
 
     fn link(&self, cell: LinkCell) -> [Span<'static>; 2] {
@@ -298,6 +313,29 @@ fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
     }
 }
 
+fn usage(scene: &Scene<'_>) -> Vec<(&'static str, Vec<Option<f64>>)> {
+    let simulation = scene.session.simulation();
+    let brokers = (0..scene.config().brokers.len() as u16).map(BrokerIndex);
+    let disk = |it| {
+        simulation
+            .disk_size(it)
+            .map(|size| simulation.disk_used(it) as f64 / size as f64)
+    };
+    let mut columns: Vec<(_, Vec<_>)> = vec![
+        ("disk", brokers.clone().map(disk).collect()),
+        (
+            "heap",
+            brokers.map(|it| simulation.heap_share(it)).collect(),
+        ),
+    ];
+    columns.retain(|(_, shares)| shares.iter().any(Option::is_some));
+    columns
+}
+
+fn whole_percent(share: f64) -> String {
+    format!("{:.0}%", share.min(1.0) * 100.0)
+}
+
 fn control(scene: &Scene<'_>) -> Control {
     let config = scene.config();
     if config.controllers.is_empty() {
@@ -406,7 +444,7 @@ impl Panel for Cluster<'_> {
 }
 
 /// Columns of the brokers' table that fit into a width, with so many cells for a broker's name.
-fn broker_columns(width: u16, name_cells: u16) -> Vec<Column> {
+fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column> {
     let mut columns = vec![
         Column::words("broker", name_cells),
         Column::words("state", 8),
@@ -420,6 +458,8 @@ fn broker_columns(width: u16, name_cells: u16) -> Vec<Column> {
         columns[0] = Column::words("id", name_cells.saturating_sub(4));
         columns[2] = Column::numbers("ldrs", 4);
     }
+    let usage = pane.usage.iter().map(|(name, _)| Column::numbers(name, 4));
+    columns.splice(USAGE_PLACE..USAGE_PLACE, usage);
     columns
 }
 
@@ -429,16 +469,15 @@ impl Widget for &Cluster<'_> {
         let rows: Vec<Vec<Span<'_>>> = self
             .places
             .iter()
-            .map(|&place| &self.brokers[place])
             .skip(first)
             .take(usize::from(area.height))
-            .map(|row| self.broker_cells(row))
+            .map(|&place| self.broker_cells(place))
             .collect();
         let longest = rows.iter().map(|cells| cells[0].width()).max();
         let name_cells = longest.map_or(6, |cells| cells.clamp(6, BROKER_CELLS) as u16);
         (&Table {
             theme: self.theme,
-            columns: &broker_columns(area.width, name_cells),
+            columns: &broker_columns(area.width, name_cells, self),
             rows: &rows,
         })
             .render(area, buffer);
@@ -473,6 +512,7 @@ impl Cluster<'_> {
             .max(total_cells(&broker_columns(
                 area.width,
                 BROKER_CELLS as u16,
+                self,
             )))
             .saturating_add(4);
         match area.width.saturating_sub(left) {

@@ -119,7 +119,7 @@ fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
             },
             burst: Some(burst),
         }));
-        items.sort_by_key(|it| std::cmp::Reverse(it.row.at));
+        items.sort_by_key(|it| std::cmp::Reverse(it.row.order()));
     }
     items.retain(|Item { row, .. }| {
         let words = || {

@@ -76,7 +76,7 @@ fn episode(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
     }
 }
 
-fn steps(about: &[&str], steps: &[(u64, String)]) -> Episode {
+pub(super) fn steps(about: &[&str], steps: &[(u64, String)]) -> Episode {
     let steps = steps.iter().map(|(at_ms, line)| Step {
         at_ms: *at_ms,
         line: line.clone(),
@@ -87,7 +87,7 @@ fn steps(about: &[&str], steps: &[(u64, String)]) -> Episode {
     }
 }
 
-fn any_broker(rng: &mut Random, world: &World) -> u64 {
+pub(super) fn any_broker(rng: &mut Random, world: &World) -> u64 {
     rng.between(1, world.brokers)
 }
 
@@ -136,13 +136,14 @@ fn slow(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
 
 fn disk(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
     let broker = any_broker(rng, world);
-    let fault = if rng.chance(50) {
-        format!("disk full {broker}")
-    } else {
-        let rate = rng.pick(&["16KiB/s", "100KiB/s"]);
-        format!("disk slow {broker} {rate}")
-    };
-    steps(&[], &[(from, fault), (to, format!("disk heal {broker}"))])
+    let heal = (to, format!("disk heal {broker}"));
+    if rng.chance(50) {
+        // The broker halts within a second of a failed write.
+        let start = (to + 1_000, format!("broker start {broker}"));
+        return steps(&[], &[(from, format!("disk full {broker}")), heal, start]);
+    }
+    let rate = rng.pick(&["16KiB/s", "100KiB/s"]);
+    steps(&[], &[(from, format!("disk slow {broker} {rate}")), heal])
 }
 
 /// A link endpoint, and its part of the plan if it has one.

@@ -165,7 +165,9 @@ impl Cluster {
         broker
             .replication_quota
             .limit(throttles.filter_map(|(_, rate)| rate.parse().ok()).min());
-        broker.settings.transactions = settings(config, pairs).transactions;
+        let changed = settings(config, pairs);
+        broker.settings.transactions = changed.transactions;
+        broker.settings.requests.num_io_threads = changed.requests.num_io_threads;
         let defaults = self.log_defaults(config, Some(at));
         for (topic, partitions) in (0..).map(TopicIndex).zip(&self.topics) {
             let settings = self.settings_over(config, topic, &defaults);

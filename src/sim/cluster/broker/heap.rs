@@ -13,7 +13,7 @@ use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 
 /// Heap that one `ProducerStateEntry` retains. Calibrated with the `threads` probe.
-const PRODUCER_ID_BYTES: u64 = 280;
+const PRODUCER_ID_BYTES: u64 = 270;
 const PRESSURE_FROM: f64 = 0.9;
 /// The share of each second spent in pauses just before the heap runs out.
 const PAUSE_SHARE_MAX: f64 = 0.9;

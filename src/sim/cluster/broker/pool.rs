@@ -16,13 +16,15 @@ pub struct HandlerPool {
     queued_until: VecDeque<SimTime>,
     /// The end of a garbage collection pause.
     paused_until: SimTime,
-    /// The service time of all requests so far, including what is still to be done.
+    threads: u32,
+    /// The service time per handler so far, including what is still to be done.
     assigned: SimSpan,
 }
 
 impl HandlerPool {
     /// When a request that arrives now gets one of the handlers. [`HandlerPool::occupy`] follows.
     pub(super) fn acquire(&mut self, now: SimTime, threads: u32) -> SimTime {
+        self.threads = threads;
         let mut start = now.max(self.paused_until);
         while let Some(&Reverse(free)) = self.busy_until.peek()
             && (free <= start || self.busy_until.len() >= threads as usize)
@@ -40,7 +42,7 @@ impl HandlerPool {
     }
 
     pub(super) fn occupy(&mut self, start: SimTime, done: SimTime) {
-        self.assigned += done.since(start);
+        self.assigned += self.per_handler(done.since(start).as_nanos());
         self.busy_until.push(Reverse(done));
     }
 
@@ -68,7 +70,7 @@ impl HandlerPool {
             .map_or(SimSpan::ZERO, |at| at.since(now))
     }
 
-    /// The time that all handlers together have worked so far.
+    /// The time that the average handler has worked so far.
     pub fn busy(&self, now: SimTime) -> SimSpan {
         let from = now.max(self.paused_until);
         let left: u64 = self
@@ -76,7 +78,12 @@ impl HandlerPool {
             .iter()
             .map(|it| it.0.since(from).as_nanos())
             .sum();
+        let left = self.per_handler(left).as_nanos();
         SimSpan::from_nanos(self.assigned.as_nanos().saturating_sub(left))
+    }
+
+    fn per_handler(&self, nanos: u64) -> SimSpan {
+        SimSpan::from_nanos(nanos / u64::from(self.threads.max(1)))
     }
 }
 
@@ -94,6 +101,6 @@ mod tests {
         });
         assert_eq!(starts, [0, 0, 10, 20]);
         let now = SimTime::from_millis(15);
-        assert_eq!((pool.queued(now), pool.busy(now).as_millis()), (1, 2 * 15));
+        assert_eq!((pool.queued(now), pool.busy(now).as_millis()), (1, 15));
     }
 }

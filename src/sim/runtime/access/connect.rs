@@ -6,7 +6,7 @@ use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Address, AddressFault};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::{BOOTSTRAP_ADDRESS, SymptomKind};
 use std::sync::Arc;
 
 impl Context<'_> {
@@ -24,10 +24,14 @@ impl Context<'_> {
         ends: (ClientIndex, BrokerIndex),
         address: Address,
     ) -> Option<AddressFault> {
-        let fault = self.address_fault(ends.0, address)?;
         let which = match address {
-            Address::Bootstrap => "the bootstrap address",
+            Address::Bootstrap => BOOTSTRAP_ADDRESS,
             Address::Advertised(_) => "the advertised address",
+        };
+        let Some(fault) = self.address_fault(ends.0, address) else {
+            let symptoms = &mut self.outbox.symptoms;
+            symptoms.resolve(SymptomKind::ConnectFailed, ends, which);
+            return None;
         };
         let what = match fault {
             AddressFault::Refused => "refuses connections",

@@ -95,6 +95,8 @@ impl Handshake {
             let lifetime =
                 |ms: u64| SimSpan::from_millis(ms.saturating_mul(RENEWAL_PERCENT).div_ceil(100));
             self.renew_at = session.map(|ms| now + lifetime(ms));
+            let symptoms = &mut ctx.outbox.symptoms;
+            symptoms.resolve(SymptomKind::AuthenticationFailed, (client, broker), "");
             return Progress::Ready;
         };
         self.steps_done += 1;
