@@ -34,7 +34,8 @@ fn run(release: &str, rest: &str) -> Session {
     let text = format!(
         "[scenario]\ntitle = \"old\"\nduration = \"20s\"\nkafka = \"{release}\"\n\
          [cluster]\nbrokers = 2\nconfig.transaction.state.log.replication.factor = 1\n\
-         config.transaction.state.log.min.isr = 1\n{rest}"
+         config.transaction.state.log.min.isr = 1\n\
+         config.transaction.state.log.num.partitions = 1\n{rest}"
     );
     let name = release.to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default())
@@ -107,14 +108,15 @@ fn features(comparison: Comparison, release: &str, real: &Value) -> Comparison {
         )
 }
 
-/// The probe holds the request in a relay; here the link delays it.
+/// The probe holds the request in a relay; here the link to the leader delays it, and the
+/// coordinator is on the other broker.
 fn late_write(comparison: Comparison, release: &str, real: &Value) -> Comparison {
     let session = run(
         release,
         r#"
         [[topic]]
         name = "late"
-        replicas = [[1]]
+        replicas = [[2]]
         [[producer]]
         name = "late"
         version = "4.3"
@@ -131,10 +133,10 @@ fn late_write(comparison: Comparison, release: &str, real: &Value) -> Comparison
         ]
         [[timeline]]
         at = "4.9s"
-        do = "link delay late 1 8s"
+        do = "link delay late 2 8s"
         [[timeline]]
         at = "10s"
-        do = "link heal late 1"
+        do = "link heal late 2"
         "#,
     );
     offsets(comparison, ("late write", real), &session)

@@ -1,10 +1,9 @@
 //! Consume-transform-produce loads.
 
-use kdrill::scenario::{self, Overrides, Source};
-use kdrill::session::{Memory, Session};
+use kdrill::session::Memory;
 use kdrill::sim::time::SimSpan;
 
-use crate::support::{assert_kept, rejection, run_text, why_warnings};
+use crate::support::{assert_kept, open_text, rejection, run_text, seconds, why_warnings};
 
 const CLIENTS: [&str; 2] = ["client = \"java\"", "client = \"librdkafka\""];
 const TRANSACTIONAL: &str = "config.transactional.id = \"etl\"";
@@ -171,7 +170,9 @@ fn records_keep_their_keys() {
 fn the_lag_of_a_blocked_source_is_explained_by_its_producer() {
     let text = pipeline("", "", &[(2.0, "link cut etl *")], &[])
         .replace("records = 1000", "records = 9000");
-    let why = why_warnings(&run_text(&text));
+    let mut session = open_text(&text, Memory::ForwardsOnly);
+    let _ = session.advance_to(seconds(20.0), u64::MAX);
+    let why = why_warnings(&session);
     assert!(why.contains("group copy has a lag of"), "{why}");
     assert!(why.contains("blocked in flush()"), "{why}");
 }
@@ -197,17 +198,29 @@ fn slicing_and_rewinding_change_nothing() {
         for mode in ["", TRANSACTIONAL] {
             let text = pipeline(&format!("{client}\n{mode}"), "", &CRASH, &[]);
             let whole = run_text(&text).digest();
-            let name = "sliced".to_owned();
-            let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
-            let mut sliced = Session::open(loaded.unwrap(), Memory::Snapshots);
+            let mut sliced = open_text(&text, Memory::Snapshots);
             while sliced.now().as_millis() < 12_000 {
                 let _ = sliced.advance_to(sliced.now() + SimSpan::from_nanos(7_654_321), 13);
             }
-            sliced.rewind_to(crate::support::seconds(7.0));
+            sliced.rewind_to(seconds(7.0));
             let _ = sliced.advance_to(sliced.end(), u64::MAX);
             assert_eq!(sliced.digest(), whole, "{client} {mode}");
         }
     }
+}
+
+#[test]
+fn a_saved_run_keeps_its_source() {
+    let text = pipeline(TRANSACTIONAL, "", &[], &ONCE);
+    let mut session = open_text(&text, Memory::ForwardsOnly);
+    let _ = session.advance_to(seconds(8.0), u64::MAX);
+    session.command("producer restart etl").unwrap();
+    let _ = session.advance_to(session.end(), u64::MAX);
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("saved.toml");
+    session.save(Some(&path)).unwrap();
+    let saved = run_text(&std::fs::read_to_string(path).unwrap());
+    assert_eq!(saved.digest(), session.digest());
 }
 
 #[test]

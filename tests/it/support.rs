@@ -94,15 +94,20 @@ pub fn report_of(session: &Session) -> String {
     )
 }
 
-/// Runs a scenario with keys that only `scenario::open` keeps.
-pub fn run_text(text: &str) -> Session {
+/// A scenario at its start, with the keys that only `scenario::open` keeps.
+pub fn open_text(text: &str, memory: Memory) -> Session {
     let source = Source::Text {
         name: "test".to_owned(),
         text: text.to_owned(),
     };
     let loaded = scenario::open(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    let mut session = Session::open(loaded, Memory::ForwardsOnly);
+    Session::open(loaded, memory)
+}
+
+/// Runs [`open_text`] to its end.
+pub fn run_text(text: &str) -> Session {
+    let mut session = open_text(text, Memory::ForwardsOnly);
     let _ = session.advance_to(session.end(), u64::MAX);
     session.finish();
     session

@@ -261,6 +261,8 @@ impl Consumer {
         };
         self.membership.stage = MemberStage::Joining;
         self.membership.rejoin = Rejoin::No;
+        // Metadata that arrives during the join is used by it, and needs no second rebalance.
+        self.membership.snapshot = None;
         let bytes = GROUP_BYTES + partitions * GROUP_PARTITION_BYTES;
         let ask = (About::Join, ConsumerRequest::Join(Box::new(join)));
         self.call(ctx, (coordinator, Lane::Bootstrap), ask, bytes);

@@ -59,6 +59,7 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) {
     } else {
         lines.text("client", "librdkafka");
         lines.set("config.reconnect.backoff.max.ms", 500);
+        lines.set("config.socket.timeout.ms", 2_000);
     }
     if is_transactional {
         lines.text("config.transactional.id", PIPELINE);

@@ -164,8 +164,7 @@ fn describe(
         GroupDetail::Members => {
             members_table(
                 simulation,
-                name,
-                &members,
+                (name, &members),
                 &mut text,
                 |_| " ".to_owned(),
                 " ",
@@ -183,7 +182,7 @@ fn describe(
                     "-", "-", "-"
                 )
             };
-            members_table(simulation, name, &members, &mut text, verbose, &header);
+            members_table(simulation, (name, &members), &mut text, verbose, &header);
         }
     }
     text.push('\n');
@@ -288,8 +287,7 @@ fn state(simulation: &Simulation, (name, view): (&str, &GroupView), text: &mut S
 
 fn members_table(
     simulation: &Simulation,
-    name: &str,
-    members: &[GroupMemberView],
+    (name, members): (&str, &[GroupMemberView]),
     text: &mut String,
     rest: impl Fn(&GroupMemberView) -> String,
     rest_header: &str,
