@@ -211,7 +211,7 @@ fn slicing_and_rewinding_change_nothing() {
 
 #[test]
 fn a_saved_run_keeps_its_source() {
-    let text = pipeline(TRANSACTIONAL, "", &[], &ONCE);
+    let text = pipeline(TRANSACTIONAL, "", &[], &ONCE).replace("timeline = []", "");
     let mut session = open_text(&text, Memory::ForwardsOnly);
     let _ = session.advance_to(seconds(8.0), u64::MAX);
     session.command("producer restart etl").unwrap();

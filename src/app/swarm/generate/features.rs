@@ -42,6 +42,7 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) {
     input.toml = input.toml.replace("\"batches\"", "\"records\"");
     let mut output = Lines::default();
     output.push("[[topic]]\nname = \"copy\"\npartitions = 2");
+    output.text("history", "batches");
     output.set("replication-factor", world.brokers.min(3));
     output.set("config.min.insync.replicas", world.brokers.min(2));
     plan.topics.push(output.part("copy"));
