@@ -179,10 +179,11 @@ fn completion_follows_the_grammar() {
             "2",
             "3",
             "controller",
-            "*"
+            "*",
+            "--for"
         ]
     );
-    assert_eq!(texts("broker kill 2 "), ["--lose-tail"]);
+    assert_eq!(texts("broker kill 2 "), ["--lose-tail", "--for"]);
     assert_eq!(texts("coordinator kill f"), ["fares-0", "fares-1"]);
     assert_eq!(texts("coordinator kill fares-1 "), ["--lose-tail"]);
     assert_eq!(

@@ -122,7 +122,7 @@ impl Finding {
                 return symptom(SymptomKind::ConnectionDropped, TIMEOUT);
             }
             Self::LateRequests => {
-                // Sequence numbers make a late batch harmless, but not a late transactional request.
+                // Sequence numbers make a late batch harmless, except in a transaction.
                 let config = &simulation.config().producers[producer.index()].client;
                 let is_safe = config.is_idempotent() && config.transactional_id().is_none();
                 return symptom(SymptomKind::LateRequest, RECENT).filter(|_| !is_safe);

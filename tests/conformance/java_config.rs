@@ -8,9 +8,9 @@
 //! Not compared, because the simulation accepts them without effect: the values of
 //! `bootstrap.servers`, `client.dns.lookup`, `config.providers`, `enable.metrics.push`,
 //! `interceptor.classes`, `key.serializer`, `metric.reporters`, `metrics.recording.level`,
-//! `receive.buffer.bytes`, `send.buffer.bytes`, `transaction.two.phase.commit.enable`,
-//! `value.serializer`, of `sasl.*`, `security.*` and `ssl.*`, and the level of a codec that is not
-//! in use. Nor are the log lines of a refused configuration.
+//! `receive.buffer.bytes`, `transaction.two.phase.commit.enable`, `value.serializer`, of most
+//! security keys, and the level of a codec that is not in use.
+//! Nor are the log lines of a refused configuration.
 
 use std::collections::BTreeMap;
 
@@ -24,6 +24,8 @@ use crate::golden;
 
 const MECHANISM: &str = "Java configuration: errors, effective values, silent overrides";
 const VERSION: KafkaVersion = KafkaVersion::new(4, 3, 1);
+/// Not part of [`JavaProducerSettings`]. The `throughput` and `security` cases check their effect.
+const TRANSPORT: [&str; 3] = ["sasl.mechanism", "security.protocol", "send.buffer.bytes"];
 /// What every case sets, unless it leaves the name out.
 const BASE: [(&str, &str); 4] = [
     ("bootstrap.servers", "127.0.0.1:1"),
@@ -168,7 +170,8 @@ fn as_used(real: &Value, defaults: &Texts) -> Texts {
 
 /// Whether the engine takes the key.
 fn has_effect(name: &str) -> bool {
-    java::find(name).is_some_and(|key| key.modelling == Modelling::Modelled)
+    !TRANSPORT.contains(&name)
+        && java::find(name).is_some_and(|key| key.modelling == Modelling::Modelled)
 }
 
 fn is_level(name: &str) -> bool {

@@ -108,8 +108,7 @@ fn features(comparison: Comparison, release: &str, real: &Value) -> Comparison {
         )
 }
 
-/// The probe holds the request in a relay; here the link to the leader delays it, and the
-/// coordinator is on the other broker.
+/// The request and its retry are held until after the abort.
 fn late_write(comparison: Comparison, release: &str, real: &Value) -> Comparison {
     let session = run(
         release,
@@ -133,10 +132,10 @@ fn late_write(comparison: Comparison, release: &str, real: &Value) -> Comparison
         ]
         [[timeline]]
         at = "4.9s"
-        do = "link delay late 2 8s"
+        do = "request delay Produce 8s"
         [[timeline]]
-        at = "10s"
-        do = "link heal late 2"
+        at = "6s"
+        do = "request delay Produce 8s"
         "#,
     );
     offsets(comparison, ("late write", real), &session)

@@ -203,7 +203,9 @@ pub(super) fn check_step(
     step: &Step,
 ) -> Result<(), String> {
     let environment = &world.environment;
-    world.adds_acls |= matches!(step, Step::AddAcls(acls) if acls.iter().any(|it| it.permission == Permission::Allow));
+    if let Step::AddAcls(acls) = step {
+        world.adds_acls |= acls.iter().any(|it| it.permission == Permission::Allow);
+    }
     match step {
         Step::Credential(credential, _) => {
             crate::sim::simulation::health::check_credential(config, environment, credential)

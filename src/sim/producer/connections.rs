@@ -1,8 +1,8 @@
 //! A client's connections: one for each bootstrap address and one for each broker.
 //!
 //! Source: `NetworkClient`, `ClusterConnectionStates`, `InFlightRequests`. Connecting is a TCP
-//! round trip, then those of TLS, ApiVersions and SASL. After that requests follow each other, up to
-//! `max.in.flight.requests.per.connection` without response, the next one only when the previous
+//! round trip, then those of TLS, ApiVersions and SASL. After that requests follow each other,
+//! up to `max.in.flight.requests.per.connection` without response, each only when the previous
 //! one is fully written.
 
 use std::collections::VecDeque;

@@ -42,7 +42,10 @@ impl Producer {
     /// Reads one waiting message once the client has nothing else to do, and says whether it did.
     #[inline]
     pub(super) fn read_stalled(&mut self, ctx: &mut Context<'_>) -> bool {
-        let is_idle = |client: &Library| with_client!(client, client => client.busy_until(ctx.now).is_none() && client.wakes_at() > ctx.now);
+        let is_idle = |client: &Library| {
+            with_client!(client, client => client.busy_until(ctx.now)).is_none()
+                && with_client!(client, client => client.wakes_at()) > ctx.now
+        };
         if self.stalled.is_empty() || !self.client.as_ref().is_some_and(is_idle) {
             return false;
         }

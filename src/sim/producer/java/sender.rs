@@ -1,8 +1,8 @@
 //! The sender thread: ready batches, ready nodes and the poll timeout.
 //!
 //! Source: `Sender.runOnce`, `RecordAccumulator.ready`, `NetworkClient.ready`. Apart from
-//! callbacks the thread costs no time: it acts at the moment when something changed. It looks again when a
-//! response, an append or a timer gives it a reason, never twice at one moment for the same one.
+//! callbacks the thread costs no time: it acts at the moment when something changed. It looks again
+//! after a response, an append or a timer, never twice at one moment for the same one.
 
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::fact::{ErrorClass, Exception, Fact};

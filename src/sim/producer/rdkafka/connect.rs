@@ -275,6 +275,13 @@ impl Rdkafka {
         }
         if self.settings.metadata.recovery == RecoveryStrategy::Rebootstrap {
             self.metadata.is_bootstrapping = true;
+            // The bootstrap brokers are new objects, whose backoff starts over.
+            let first_ms = self.settings.connections.reconnect_backoff_ms;
+            let latest = ctx.now + SimSpan::from_millis(2 * first_ms);
+            for thread in &mut self.threads {
+                thread.backoff_ms = first_ms;
+                thread.reconnect_at = thread.reconnect_at.map(|at| at.min(latest));
+            }
             ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
         }
     }

@@ -191,7 +191,7 @@ impl Rdkafka {
             "Failed to acquire idempotence PID from broker {broker}: {}",
             error.text()
         );
-        self.fail_for_good(ctx, error, text);
+        self.fail_fatally(ctx, error, text);
     }
 
     pub(super) fn producer_id_failed(&mut self, now: SimTime) {

@@ -109,14 +109,14 @@ impl Rdkafka {
         self.wake_by(ctx.now);
         match about {
             About::Nothing => {}
-            About::Coordinator => self.heard_coordinator(ctx, answer),
+            About::Coordinator => self.heard_coordinator(ctx, broker, answer),
             About::ProducerId => self.heard_producer_id(ctx, broker, answer),
             About::Partitions => self.heard_partitions(ctx, (broker, sent), answer),
             About::Question(kind) => self.heard_question(ctx, kind, answer),
         }
     }
 
-    fn heard_coordinator(&mut self, ctx: &mut Context<'_>, answer: Answer) {
+    fn heard_coordinator(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, answer: Answer) {
         if let Some(own) = &mut self.transactions {
             own.query = Timed::Idle;
         }
@@ -126,7 +126,11 @@ impl Rdkafka {
                 error @ (RdkafkaError::TransactionalIdAuthorizationFailed
                 | RdkafkaError::ClusterAuthorizationFailed),
             ) => {
-                let text = format!("Failed to find transaction coordinator: {}", error.text());
+                let reason = error.text();
+                let message = reason.trim_start_matches("Broker: ");
+                let id = ctx.config.brokers[broker.index()].id;
+                let text =
+                    format!("Failed to find transaction coordinator: {id}: {reason}: {message}.");
                 self.fail_fatally(ctx, error, text);
             }
             _ => self.set_coordinator(None, ctx.now),

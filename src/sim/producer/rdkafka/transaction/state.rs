@@ -163,9 +163,6 @@ impl Rdkafka {
             return;
         }
         self.fail_for_good(ctx, error, text);
-        if self.transactions.is_none() {
-            return;
-        }
         let fatal = self.fatal.clone();
         if let (Some(own), Some(fatal)) = (&mut self.transactions, fatal) {
             own.state = State::FatalError;
