@@ -84,6 +84,63 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
             ("transactions/rdkafka/readers", "read_committed latency, ms"),
         ],
     ),
+    (
+        "A simulated broker exits as soon as its leaders have moved, or at once without \
+         controlled shutdown. A real one needs another 1 to 2 s to stop its threads and its JVM.",
+        &[
+            ("disks/controlled-shutdown-false", "time to exit, s"),
+            ("disks/controlled-shutdown-true", "time to exit, s"),
+        ],
+    ),
+    (
+        "Simulated log recovery costs time per byte. Real recovery also costs time per batch, so \
+         a segment of small batches takes longer.",
+        &[("disks/recovery-128-mib-1-per-batch", "recovery time, ms")],
+    ),
+    (
+        "When its only broker closes the connection, the Java client rebootstraps at once. The \
+         simulated client first tries to reconnect, and a record that it accepts meanwhile \
+         expires.",
+        &[
+            ("addresses/bootstrap-lost-then-outage-java", "errors"),
+            (
+                "addresses/bootstrap-lost-then-outage-java",
+                "error messages",
+            ),
+        ],
+    ),
+    (
+        "Without rebootstrapping, librdkafka reported its first timeout late, probably because it \
+         does not scan for timeouts during reconnect backoff. The number of failures depends on \
+         where the repair falls in a backoff of up to 10 s, and only one run was recorded.",
+        &[
+            (
+                "addresses/advertised-refused-no-rebootstrap-librdkafka",
+                "first failure, s",
+            ),
+            (
+                "addresses/advertised-refused-no-rebootstrap-librdkafka",
+                "failed",
+            ),
+        ],
+    ),
+    (
+        "While authentication fails, each send() blocks until the next attempt has failed. The \
+         recorded attempts took longer, probably because of cryptography on a busy machine, which \
+         is not modelled. More simulated calls therefore fail in the same time.",
+        &[
+            ("security/scram-late-no-idempotence-java", "failed"),
+            ("security/tls-client-expired-java", "failed"),
+        ],
+    ),
+    (
+        "kafka-acls.sh rejects these commands for the same reason, but in other words.",
+        &[
+            ("security/tool-028-bad-principal", "output"),
+            ("security/tool-034-unknown-option", "output"),
+            ("security/tool-038-no-authorizer-remove", "output"),
+        ],
+    ),
 ];
 
 /// Whether a value is a known miss.

@@ -5,15 +5,20 @@
 //! there is no comparison or the comparison fails. The table of `docs/conformance.md` is written
 //! from the same comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` writes it anew.
 
+mod acls_tool;
+mod addresses;
 mod comparison;
 mod config_keys;
+mod connections;
 mod dead_leader;
 mod dead_leader_live;
+mod disks;
 mod exceptions;
 mod failover;
 mod full_buffer;
 mod full_buffer_live;
 mod golden;
+mod incident;
 mod java_config;
 mod keys;
 mod keys_command;
@@ -30,12 +35,15 @@ mod retries;
 mod retries_live;
 mod retries_moved;
 mod retries_reset;
+mod sampled;
+mod security;
 mod sizes;
 mod sizes_compressed;
 mod static_members;
 mod sticky;
 mod sticky_live;
 mod table;
+mod throughput;
 mod tools;
 mod tools_groups;
 mod trace;
@@ -51,10 +59,14 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 29] = [
+const COMPARED: [fn() -> Vec<Comparison>; 35] = [
+    acls_tool::compare,
+    addresses::compare,
     config_keys::compare,
+    connections::compare,
     dead_leader::compare,
     dead_leader_live::compare,
+    disks::compare,
     failover::compare,
     full_buffer::compare,
     full_buffer_live::compare,
@@ -71,11 +83,13 @@ const COMPARED: [fn() -> Vec<Comparison>; 29] = [
     retries_live::compare,
     retries_moved::compare,
     retries_reset::compare,
+    security::compare,
     sizes::compare,
     sizes_compressed::compare,
     static_members::compare,
     sticky::compare,
     sticky_live::compare,
+    throughput::compare,
     tools::compare,
     tools_groups::compare,
     transactions::compare,

@@ -15,6 +15,16 @@ pub const NOT_YET_MODELLED: &[&str] = &[
     // recorded cluster cannot come out. `tests/it/operator/inside.rs` compares all the rest.
     "tools/101-quorum-status",
     "tools/102-features",
+    // A client has one bootstrap address, which fails or works as a whole.
+    "addresses/bootstrap-one-unresolved-*",
+    // A client certificate can expire, but cannot be missing.
+    "security/tls-client-missing-*",
+    // The simulated tools need no --bootstrap-server.
+    "security/tool-035-no-bootstrap",
+    // A client's construction takes no time: the simulated one lives only for its round trips.
+    "threads/first-ack/*",
+    // Four handlers shared two cores with the clients. Simulated handlers each have a core.
+    "threads/handlers/4",
 ];
 
 /// Whether an entry of the list stands for a case.
