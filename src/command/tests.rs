@@ -185,7 +185,7 @@ fn completion_follows_the_grammar() {
     );
     assert_eq!(texts("broker kill 2 "), ["--lose-tail", "--for"]);
     assert_eq!(texts("coordinator kill f"), ["fares-0", "fares-1"]);
-    assert_eq!(texts("coordinator kill fares-1 "), ["--lose-tail"]);
+    assert_eq!(texts("coordinator kill fares-1 "), ["--lose-tail", "--for"]);
     assert_eq!(
         texts("inject REQUEST_TIMED_OUT --partition rides"),
         ["rides-eu-0", "rides-eu-1"]

@@ -208,7 +208,7 @@ impl Finding {
                     .filter(|it| it.queue_time >= QUEUE_TIME_LONG)?;
                 let (waiting, millis) = (handlers.queue_size, handlers.queue_time.as_millis());
                 format!(
-                    "{waiting} requests wait up to {millis} ms for a handler on broker {} (num.io.threads={})",
+                    "requests wait up to {millis} ms for a handler on broker {}, in a queue of {waiting} (num.io.threads={})",
                     name(),
                     handlers.threads
                 )

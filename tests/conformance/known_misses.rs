@@ -141,6 +141,59 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
             ("security/tool-038-no-authorizer-remove", "output"),
         ],
     ),
+    (
+        "With 64 KiB segmentation offload, the recorded kernel lets a 1 MB write overfill the \
+         send buffer. The model follows the send-buffers recording, in which it does not.",
+        &[
+            ("throughput/calibration/consumer-auto", "records per second"),
+            ("throughput/calibration/send-512k", "records per second"),
+            ("throughput/calibration/send-default", "records per second"),
+            (
+                "throughput/calibration/send-default-no-offload",
+                "records per second",
+            ),
+            (
+                "throughput/grid/java-100ms-1m-5-send-256k-receive-1m",
+                "records per second",
+            ),
+        ],
+    ),
+    (
+        "A 32 KiB send buffer carries less per round trip than the formula gives. No buffer \
+         this small was used for calibration.",
+        &[(
+            "throughput/grid/java-40ms-128k-5-send-32k",
+            "records per second",
+        )],
+    ),
+    (
+        "The request is within 0.1% of four receive windows. It takes four round trips in the \
+         model and five in the recording.",
+        &[("throughput/grid/java-50ms-512k-1", "records per second")],
+    ),
+    (
+        "The compression table is for a fast desktop core and native libraries. The recording \
+         ran on shared virtual cores, and includes each client's copying. The order of the \
+         codecs agrees.",
+        &[
+            ("threads/compression/java-lz4", "added ns per byte"),
+            ("threads/compression/java-zstd", "added ns per byte"),
+            ("threads/compression/librdkafka-gzip", "added ns per byte"),
+            ("threads/compression/librdkafka-lz4", "added ns per byte"),
+            ("threads/compression/librdkafka-snappy", "added ns per byte"),
+            ("threads/compression/librdkafka-zstd", "added ns per byte"),
+        ],
+    ),
+    (
+        "The simulated value is the remaining wait of the newest queued request, and its \
+         handler never waits for a core.",
+        &[("threads/handlers/1", "RequestQueueTimeMs")],
+    ),
+    (
+        "Every producer id costs the same heap. A real one grows with each of its last five \
+         batches.",
+        &[("threads/producer-ids/heap-5", "heap bytes per producer id")],
+    ),
 ];
 
 /// Whether a value is a known miss.

@@ -43,6 +43,7 @@ mod static_members;
 mod sticky;
 mod sticky_live;
 mod table;
+mod threads;
 mod throughput;
 mod tools;
 mod tools_groups;
@@ -59,7 +60,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 35] = [
+const COMPARED: [fn() -> Vec<Comparison>; 36] = [
     acls_tool::compare,
     addresses::compare,
     config_keys::compare,
@@ -89,6 +90,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 35] = [
     static_members::compare,
     sticky::compare,
     sticky_live::compare,
+    threads::compare,
     throughput::compare,
     tools::compare,
     tools_groups::compare,

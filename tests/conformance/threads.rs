@@ -1,6 +1,6 @@
 //! Time on client and broker threads, and what short-lived producers leave in a broker.
 
-use kdrill::kafka::compression::speed::compression_time_ns;
+use kdrill::kafka::compression::compression_time_ns;
 use kdrill::kafka::settings::CompressionType;
 use serde_json::Value;
 

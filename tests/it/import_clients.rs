@@ -196,8 +196,8 @@ fn keys_that_are_not_simulated_get_a_note_in_files_and_in_commands() {
     for set in [
         "topic.t.config.segment.jitter.ms=0",
         "topic.t.config.message.timestamp.before.max.ms=1",
-        "cluster.config.num.io.threads=1",
-        "cluster.config.controlled.shutdown.enable=false",
+        "cluster.config.num.network.threads=1",
+        "cluster.config.background.threads=2",
         "cluster.config.log.dirs=/data",
         "producer.p.config.bootstrap.servers=a:1",
         r#"timeline=[{at="1s",do="broker config 1 max.connections=9"}]"#,

@@ -1,5 +1,6 @@
 //! Tests: how a librdkafka producer fares when something breaks, a few lines each.
 
+use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::rdkafka_version::RdkafkaVersion;
@@ -318,8 +319,9 @@ fn after_a_dead_leader_messages_go_to_the_next_one_and_nothing_is_lost() {
 }
 
 #[test]
-fn waiting_to_reconnect_grows_fourfold_with_each_failure() {
-    let mut config = at_once(configured(|_| {}), 1_000, 1);
+fn without_rebootstrapping_the_reconnect_backoff_grows_fourfold_with_each_failure() {
+    let settings = configured(|it| it.metadata.recovery = RecoveryStrategy::None);
+    let mut config = at_once(settings, 1_000, 1);
     for broker in 0..3 {
         let kill = Command::Broker(BrokerIndex(broker), KILL);
         config.timeline.push((SimTime::from_millis(500), kill));

@@ -85,8 +85,10 @@ fn unpolled_case(poll: &str) -> Session {
         config.batch.num.messages = 1\n\
         config.acks = 0";
     let load = format!("rate = 48000\nvalue = {{ bytes = 2557 }}\npoll = {poll}");
+    // The reported broker kept up with one request per message, so each took under 21 µs.
+    let broker = "request-time = \"10us\"";
     run_to(
-        written(&world(1, "", 1, &app(config, &load))),
+        written(&world(1, broker, 1, &app(config, &load))),
         seconds(0.25),
     )
 }

@@ -25,9 +25,10 @@ impl HandlerPool {
     /// When a request that arrives now gets one of the handlers. [`HandlerPool::occupy`] follows.
     pub(super) fn acquire(&mut self, now: SimTime, threads: u32) -> SimTime {
         self.threads = threads;
-        let mut start = now.max(self.paused_until);
+        let earliest = now.max(self.paused_until);
+        let mut start = earliest;
         while let Some(&Reverse(free)) = self.busy_until.peek()
-            && (free <= start || self.busy_until.len() >= threads as usize)
+            && (free <= earliest || self.busy_until.len() >= threads as usize)
         {
             start = start.max(free);
             self.busy_until.pop();
