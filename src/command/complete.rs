@@ -133,27 +133,10 @@ fn values(
     names: &Names,
 ) -> Vec<(String, String)> {
     let plain = |text: String| (text, String::new());
-    let brokers = || {
-        names
-            .brokers()
-            .map(|id| (id.to_string(), "broker".to_owned()))
-    };
-    let producers = || {
-        names
-            .producers()
-            .map(|name| (name.to_owned(), "producer".to_owned()))
-    };
-    let groups = || {
-        names
-            .groups()
-            .map(|name| (name.to_owned(), "consumer group".to_owned()))
-    };
-    let members = || {
-        names
-            .members()
-            .take(COMPLETIONS_MAX)
-            .map(|name| (name, "consumer".to_owned()))
-    };
+    let brokers = || labelled(names.brokers(), "broker");
+    let producers = || labelled(names.producers(), "producer");
+    let groups = || labelled(names.groups(), "consumer group");
+    let members = || labelled(names.members().take(COMPLETIONS_MAX), "consumer");
     match arg.get_id().as_str() {
         "broker" | "to" => brokers().collect(),
         "brokers" | "owner" => brokers().chain(racks(names)).collect(),
@@ -205,6 +188,13 @@ fn values(
             .collect(),
         _ => Vec::new(),
     }
+}
+
+fn labelled(
+    names: impl Iterator<Item = impl ToString>,
+    label: &'static str,
+) -> impl Iterator<Item = (String, String)> {
+    names.map(|name| (name.to_string(), label.to_owned()))
 }
 
 fn racks(names: &Names) -> impl Iterator<Item = (String, String)> {

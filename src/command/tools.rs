@@ -64,7 +64,7 @@ pub(super) enum Tool {
     Features(features::KafkaFeatures),
     /// List, add or remove ACLs
     #[command(name = "kafka-acls.sh", alias = "kafka-acls")]
-    Acls(acls::KafkaAcls),
+    Acls(Box<acls::KafkaAcls>),
 }
 
 impl Tool {

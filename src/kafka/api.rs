@@ -4,6 +4,10 @@
     Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString, strum::VariantNames,
 )]
 #[strum(ascii_case_insensitive)]
+#[expect(
+    clippy::enum_variant_names,
+    reason = "Kafka names an API `ApiVersions`"
+)]
 pub(crate) enum Api {
     Produce,
     Fetch,

@@ -294,7 +294,7 @@ impl Consumer {
         match (sent.about, call.answer) {
             (_, ConsumerResponse::Denied(exception)) => self.fail(ctx, exception),
             (About::Connect, ConsumerResponse::Accepted) | (About::ApiVersions, _) => {
-                self.shake_hands(ctx, sent.broker, sent.lane)
+                self.shake_hands(ctx, sent.broker, sent.lane);
             }
             (About::Connect, _) => self.disconnect(ctx, sent.broker, sent.lane),
             (About::Metadata, ConsumerResponse::Metadata(image)) => self.on_metadata(ctx, &image),

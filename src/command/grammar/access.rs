@@ -12,7 +12,7 @@ use crate::sim::time::SimSpan;
 pub(in crate::command) enum RequestVerb {
     /// Hold the next request of an API in the network, with everything behind it on its connection
     Delay {
-        /// API name, such as Produce or EndTxn
+        /// API name, such as `Produce` or `EndTxn`
         #[arg(value_name = "API", value_parser = api)]
         api: Api,
         /// How long the request is held

@@ -39,13 +39,7 @@ impl Cluster {
             if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
                 partitions.extend(lay_out(setup, index, layout));
             }
-            let ids: Arc<[_]> = (first..partitions.len() as u32)
-                .zip(0..)
-                .map(|(place, number)| {
-                    let topic = index;
-                    PartitionIndex::new(place, TopicPartition { topic, number })
-                })
-                .collect();
+            let ids = indexes(index, first..partitions.len() as u32);
             topics.push(TopicImage {
                 partitions: if topic.existing.is_some() {
                     Arc::clone(&ids)
@@ -263,4 +257,10 @@ fn schedule(brokers: &[Broker], queue: &mut EventQueue<Event>) {
         };
         queue.push(SimTime::ZERO + lag_time, Rank::broker(index), expiration);
     }
+}
+
+/// The partitions of a topic that occupy these places.
+fn indexes(topic: TopicIndex, places: std::ops::Range<u32>) -> Arc<[PartitionIndex]> {
+    let index = |(place, number)| PartitionIndex::new(place, TopicPartition { topic, number });
+    places.zip(0..).map(index).collect()
 }

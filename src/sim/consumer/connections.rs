@@ -115,7 +115,7 @@ impl Consumer {
         let connection = &mut self.connections[place(broker, lane)];
         match connection.state {
             ConnectionState::Ready if connection.handshake.begin_renewal(ctx.now) => {
-                self.shake_hands(ctx, broker, lane)
+                self.shake_hands(ctx, broker, lane);
             }
             ConnectionState::Ready => return true,
             ConnectionState::Connecting | ConnectionState::CheckingApiVersions => {}
@@ -257,7 +257,7 @@ impl Consumer {
                 self.emit(ctx, (broker, lane), (Message::Call(id), bytes), delay);
             }
             Progress::Ready => {
-                (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0)
+                (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0);
             }
             Progress::Failed(exception) => self.fail(ctx, exception),
         }

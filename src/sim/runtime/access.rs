@@ -141,7 +141,7 @@ impl Access {
             Credential::Sasl(_) => affected.for_each(|it| it.credentials = validity),
             Credential::ClientCertificate(_) => affected.for_each(|it| it.certificate = validity),
             Credential::BrokerCertificate(broker) => {
-                self.broker_certificates[broker.index()] = validity
+                self.broker_certificates[broker.index()] = validity;
             }
         }
     }

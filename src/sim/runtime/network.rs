@@ -400,7 +400,7 @@ impl Network {
             Apply(LinkFault::Loss(ppm)) => link.now.loss_ppm = ppm,
             Revert(LinkFault::Cut) if link.passing == Passing::Cut => link.passing = Passing::Open,
             Revert(LinkFault::Refuse) if link.passing == Passing::Refusing => {
-                link.passing = Passing::Open
+                link.passing = Passing::Open;
             }
             Revert(LinkFault::Delay(_)) => link.now.latency = link.configured.latency,
             Revert(LinkFault::Limit(_)) => link.now.bandwidth = link.configured.bandwidth,

@@ -102,7 +102,7 @@ impl Simulation {
         let ctx = &mut ctx;
         match command {
             Command::Link(a, b, fault) => {
-                self.change_links(at, (*a, *b), LinkChange::Apply(*fault))?
+                self.change_links(at, (*a, *b), LinkChange::Apply(*fault))?;
             }
             Command::Broker(broker, fault) => cluster.on_fault(ctx, *broker, *fault)?,
             Command::KillCoordinator(kill) => {

@@ -91,7 +91,7 @@ impl Simulation {
             }
             Step::Start(broker) => cluster.start_when_down(&mut ctx, broker)?,
             Step::RevertLink(a, b, fault) => {
-                self.change_links(at, (a, b), LinkChange::Revert(fault))?
+                self.change_links(at, (a, b), LinkChange::Revert(fault))?;
             }
             Step::RevertDiskRate(broker) => cluster.revert_disk_rate(ctx.config, broker),
             Step::ResizeDisk(broker, size) => cluster.resize_disk(&mut ctx, broker, size),
@@ -106,7 +106,7 @@ impl Simulation {
                     .set_idle_timeout((a, b), |configured| configured);
             }
             Step::Address(address, clients, fault) => {
-                self.access.set_address(address, clients, fault)
+                self.access.set_address(address, clients, fault);
             }
             Step::Credential(ref credential, validity) => {
                 self.access.check(credential)?;

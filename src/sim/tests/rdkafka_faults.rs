@@ -1,9 +1,9 @@
 //! Tests: how a librdkafka producer fares when something breaks, a few lines each.
 
-use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::rdkafka_version::RdkafkaVersion;
+use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::settings::{Acks, RdkafkaIdempotence, RequiredAcks};
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{

@@ -22,6 +22,8 @@ const APIS: [&str; 10] = [
 
 /// When a fault begins and ends, in ms.
 type Period = (u64, u64);
+/// Adds the settings that a fault needs to the plan, and returns its commands.
+type Fault = fn(&mut Random, &World, &mut Plan, Period) -> Episode;
 
 pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
     if rng.chance(40) {
@@ -30,7 +32,7 @@ pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
     if rng.chance(30) {
         applications(rng, plan);
     }
-    let mut faults: Vec<fn(&mut Random, &World, &mut Plan, Period) -> Episode> = vec![
+    let mut faults: Vec<Fault> = vec![
         late_request,
         late_request,
         address,

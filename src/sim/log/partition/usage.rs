@@ -4,6 +4,7 @@ use super::Partition;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log::compaction::Compaction;
 use crate::sim::log::segments::Segments;
+use crate::sim::log::transactions::producer_states::ProducerStates;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Retired producer ids whose last writes are this close expire together.
@@ -40,7 +41,9 @@ impl Partition {
 
     /// Producer ids that each replica remembers.
     pub(crate) fn producer_id_count(&self) -> u64 {
-        let transactional = self.transactions().map_or(0, |it| it.producer_count());
+        let transactional = self
+            .transactions()
+            .map_or(0, ProducerStates::producer_count);
         let retired: u64 = self.retired.iter().map(|(_, count)| count).sum();
         (self.plain_producers().count() + transactional) as u64 + retired
     }

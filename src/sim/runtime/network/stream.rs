@@ -68,7 +68,7 @@ impl Stream {
                 Some((first, size))
                     if freed <= *first + wire_time(*size, path.bandwidth) + GAP_MAX =>
                 {
-                    *size += burst
+                    *size += burst;
                 }
                 _ => self.bursts.push_back((freed, burst)),
             }
