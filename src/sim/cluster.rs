@@ -116,6 +116,7 @@ impl Cluster {
             | Message::Refusal(_)
             | Message::ConsumerReset(_)
             | Message::Refused(_)
+            | Message::SynTimeout(_)
             | Message::Reset(_)
             | Message::Response(_) => {}
         }

@@ -104,6 +104,7 @@ impl Consumer {
             return false;
         }
         self.auto_commit(ctx);
+        self.repeat_commit(ctx);
         self.find_positions(ctx);
         if !self.is_running() {
             return false;

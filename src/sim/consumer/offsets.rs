@@ -240,6 +240,7 @@ impl Consumer {
         let took = ctx.now.since(sent.at);
         let ConsumerResponse::Error(error) = *answer else {
             self.metrics.committed(took, ctx.now);
+            self.note_committed(sent.at);
             return self.go_on_joining(ctx);
         };
         let fact = Fact::CommitFailed {

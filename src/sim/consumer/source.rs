@@ -33,6 +33,8 @@ pub(super) struct Source {
     transaction: Option<Transaction>,
     /// Where reading began, for a rewind on a partition without a committed offset.
     first_offsets: BTreeMap<PartitionIndex, u64>,
+    /// Until a `commitAsync()` succeeds: when the work ended, and when the next one is due.
+    uncommitted: Option<(SimTime, SimTime)>,
 }
 
 /// What was read for the open transaction.
@@ -54,6 +56,7 @@ impl Source {
             is_producing: false,
             transaction: None,
             first_offsets: BTreeMap::new(),
+            uncommitted: None,
         }
     }
 
@@ -228,8 +231,32 @@ impl Consumer {
         } else if !source.config.commit.is_transactional()
             && self.settings.auto_commit_interval_ms.is_none()
         {
+            source.uncommitted = Some((ctx.now, ctx.now + POLL_TIMEOUT));
             self.send_commit(ctx);
         }
         self.act(ctx);
+    }
+
+    /// The loop also commits after an empty `poll()`, which matters only after a failed commit.
+    pub(super) fn repeat_commit(&mut self, ctx: &mut Context<'_>) {
+        let Some((_, due)) = self.source.as_mut().and_then(|it| it.uncommitted.as_mut()) else {
+            return;
+        };
+        let is_due = *due <= ctx.now;
+        if is_due {
+            *due = ctx.now + POLL_TIMEOUT;
+        }
+        let due = *due;
+        self.wake_by(due);
+        if is_due {
+            self.send_commit(ctx);
+        }
+    }
+
+    /// A commit that was sent at this time has succeeded.
+    pub(super) fn note_committed(&mut self, sent: SimTime) {
+        if let Some(source) = &mut self.source {
+            source.uncommitted.take_if(|(ended, _)| *ended <= sent);
+        }
     }
 }

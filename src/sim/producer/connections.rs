@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::operation::Address;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Handshake;
 use crate::sim::runtime::queue::Rank;
@@ -64,6 +65,8 @@ pub struct Connection {
     pub retry_at_ms: u64,
     /// When the attempt to make it is given up.
     pub setup_deadline_ms: u64,
+    /// The address of the latest attempt, and how many SYNs were sent to it.
+    pub(crate) syn: (Address, u8),
     /// When it was last attempted.
     pub attempted: SimTime,
     /// When the sender last could, and last did, send to it while it had something to send
@@ -119,6 +122,7 @@ impl Connections {
             setup_failures: 0,
             retry_at_ms: 0,
             setup_deadline_ms: u64::MAX,
+            syn: (Address::Bootstrap, 0),
             writable_at: SimTime::ZERO,
             used_ms: 0,
             attempted: SimTime::ZERO,

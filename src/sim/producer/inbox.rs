@@ -58,9 +58,10 @@ impl Producer {
     fn read(&mut self, ctx: &mut Context<'_>, message: Message) {
         let channel = match message {
             Message::Response(id) => ctx.requests.get(id).channel,
-            Message::Accepted(channel) | Message::Refused(channel) | Message::Reset(channel) => {
-                channel
-            }
+            Message::Accepted(channel)
+            | Message::Refused(channel)
+            | Message::SynTimeout(channel)
+            | Message::Reset(channel) => channel,
             _ => return,
         };
         let is_current =
@@ -82,6 +83,7 @@ fn read<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: M
         Message::Response(id) => return read_response(client, ctx, slot, id),
         Message::Accepted(_) => client.on_accepted(ctx, slot),
         Message::Refused(_) => client.disconnect(ctx, slot, Disconnect::Refused),
+        Message::SynTimeout(_) => client.connections_mut().send_syn(ctx, slot),
         Message::Reset(_) => client.disconnect(ctx, slot, Disconnect::Reset),
         _ => {}
     }

@@ -9,11 +9,14 @@ use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
+
+/// `net.ipv4.tcp_syn_retries`.
+const SYN_RETRIES: u8 = 6;
 
 impl Connections {
     /// The present connection of a slot, as messages name it.
@@ -45,22 +48,29 @@ impl Connections {
         connection.writable_at = SimTime::ZERO;
         (connection.written, connection.read, connection.capacity) = (0, 0, capacity);
         connection.handshake = Handshake::default();
-        let channel = self.channel(slot);
-        match ctx.try_address((ClientIndex::Producer(self.me), broker), address) {
-            None => self.emit(ctx, slot, Message::Connect(channel)),
-            Some(AddressFault::Dropped) => {}
-            // A DNS query takes a round trip, too.
-            Some(AddressFault::Refused | AddressFault::Unresolvable) => {
-                let at = ctx.now
-                    + ctx
-                        .network
-                        .latency(ctx.network.client(self.me, broker))
-                        .times(2);
-                ctx.network.expect(self.me, at);
-                ctx.queue
-                    .push(at, self.rank, Event::Deliver(Message::Refused(channel)));
-            }
-        }
+        connection.syn = (address, 0);
+        self.send_syn(ctx, slot);
+    }
+
+    /// Sends or retransmits a SYN. Linux waits 1 s, and twice as long after each retransmission.
+    pub(super) fn send_syn(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        let (broker, channel) = (self.broker_of(slot), self.channel(slot));
+        let (address, sent) = self.get(slot).syn;
+        self.get_mut(slot).syn.1 += 1;
+        let latency = ctx.network.latency(ctx.network.client(self.me, broker));
+        let (delay, message) =
+            match ctx.try_address((ClientIndex::Producer(self.me), broker), address) {
+                None => return self.emit(ctx, slot, Message::Connect(channel)),
+                Some(AddressFault::Dropped) if sent <= SYN_RETRIES => (
+                    SimSpan::from_seconds(1 << sent),
+                    Message::SynTimeout(channel),
+                ),
+                // A DNS query takes a round trip, too.
+                Some(_) => (latency.times(2), Message::Refused(channel)),
+            };
+        ctx.network.expect(self.me, ctx.now + delay);
+        ctx.queue
+            .push(ctx.now + delay, self.rank, Event::Deliver(message));
     }
 
     /// Moves a connection's setup or re-authentication on. A failure closes the socket.

@@ -183,6 +183,8 @@ pub enum Message {
     Accepted(Channel),
     /// Nobody listens, or a firewall says no.
     Refused(Channel),
+    /// The client's kernel has had no response to its SYN.
+    SynTimeout(Channel),
     /// The connection is reset, from the broker's side.
     Reset(Channel),
     /// The client closed its end.

@@ -241,9 +241,10 @@ impl Simulation {
             Message::Connect(channel) | Message::Closed(channel) => {
                 self.producer_route(channel, Way::Forth)
             }
-            Message::Accepted(channel) | Message::Refused(channel) | Message::Reset(channel) => {
-                self.producer_route(channel, Way::Back)
-            }
+            Message::Accepted(channel)
+            | Message::Refused(channel)
+            | Message::SynTimeout(channel)
+            | Message::Reset(channel) => self.producer_route(channel, Way::Back),
             Message::Request(id) => self.producer_route(self.requests.get(id).channel, Way::Forth),
             Message::Response(id) => self.producer_route(self.requests.get(id).channel, Way::Back),
             Message::Call(id) => self.consumer_route(self.calls.get(id)?.wire, Way::Forth),

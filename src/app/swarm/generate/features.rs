@@ -7,13 +7,15 @@ use crate::app::swarm::rng::Random;
 const PIPELINE: &str = "pipeline";
 
 pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
+    // A static leader that restarts can miss new partitions for good, in Kafka too (KIP-814).
+    let grows = plan.steps().iter().any(|it| it.line.contains("--alter"));
     for group in &mut plan.groups {
-        if rng.chance(35) {
+        if rng.chance(35) && !grows {
             group.toml.push_str("config.group.instance.id = \"pod\"\n");
         }
     }
     if rng.chance(25) {
-        pipeline(rng, world, plan);
+        pipeline(rng, world, plan, grows);
     }
     if rng.chance(20) {
         older_brokers(rng, plan);
@@ -37,7 +39,7 @@ fn older_brokers(rng: &mut Random, plan: &mut Plan) {
 }
 
 /// Copies the first topic to a topic that nobody else writes.
-fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) {
+fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan, grows: bool) {
     let input = &mut plan.topics[0];
     input.toml = input.toml.replace("\"batches\"", "\"records\"");
     let mut output = Lines::default();
@@ -52,13 +54,14 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) {
     lines.push("[[producer]]");
     lines.text("name", PIPELINE);
     lines.set("count", count);
-    lines.set("config.enable.idempotence", true);
     lines.set("config.request.timeout.ms", 2_000);
     if rng.chance(50) {
         lines.text("client", "java");
         lines.set("config.max.block.ms", rng.pick(&[2_000, 5_000]));
     } else {
         lines.text("client", "librdkafka");
+        // A lost log tail is fatal with idempotence, and only `on-fenced` replaces the client.
+        lines.set("config.enable.idempotence", is_transactional);
         lines.set("config.reconnect.backoff.max.ms", 500);
         lines.set("config.socket.timeout.ms", 2_000);
     }
@@ -86,7 +89,7 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) {
     lines.set("source.config.heartbeat.interval.ms", 500);
     lines.set("source.config.max.poll.interval.ms", 15_000);
     lines.set("source.config.metadata.max.age.ms", 2_000);
-    if rng.chance(40) {
+    if rng.chance(40) && !grows {
         lines.text("source.config.group.instance.id", "pod");
     }
     plan.producers.push(lines.part(PIPELINE));

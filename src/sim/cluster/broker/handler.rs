@@ -464,7 +464,10 @@ pub(super) fn send_reset(ctx: &mut Context<'_>, at: BrokerIndex, channel: Channe
 fn send(ctx: &mut Context<'_>, at: BrokerIndex, message: Message, bytes: u32) {
     let channel = match message {
         Message::Response(id) => ctx.requests.get(id).channel,
-        Message::Accepted(channel) | Message::Refused(channel) | Message::Reset(channel) => channel,
+        Message::Accepted(channel)
+        | Message::Refused(channel)
+        | Message::SynTimeout(channel)
+        | Message::Reset(channel) => channel,
         _ => return,
     };
     let socket = ctx.network.producer_socket(channel);

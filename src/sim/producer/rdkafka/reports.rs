@@ -27,6 +27,8 @@ pub struct Reports {
     next_ticket: u64,
     /// Whether `poll()` is inside the callbacks of an earlier report.
     pub is_in_callback: bool,
+    /// Waiting reports that the current `poll()` still has to serve.
+    pub polled: usize,
 }
 
 /// What became of messages in a row.
@@ -154,9 +156,17 @@ impl Rdkafka {
 
     /// `rd_kafka_poll()`: reports are served in order, each after the callbacks of the one before.
     pub(super) fn serve_reports(&mut self, ctx: &mut Context<'_>) {
-        while !self.time.is_in_callback(ctx.now)
+        self.reports.polled = self.reports.waiting.len();
+        self.continue_poll(ctx);
+    }
+
+    /// Serves the reports that the current `poll()` has found, until a callback takes time.
+    pub(super) fn continue_poll(&mut self, ctx: &mut Context<'_>) {
+        while self.reports.polled > 0
+            && !self.time.is_in_callback(ctx.now)
             && let Some(report) = self.reports.waiting.pop_front()
         {
+            self.reports.polled -= 1;
             let topic = match report.outcome {
                 Outcome::Delivered(acknowledged) => acknowledged.partition.name().topic,
                 Outcome::Failed { topic, .. } => topic,

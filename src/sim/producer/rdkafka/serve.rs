@@ -123,6 +123,9 @@ impl Rdkafka {
             self.wakes_at = SimTime::NEVER;
             return;
         }
+        if self.reports.polled > 0 {
+            self.continue_poll(ctx);
+        }
         let mut wakes_at = self.run_main(ctx).min(self.watch_callbacks(ctx.now));
         for broker in (0..self.threads.len() as u16).map(BrokerIndex) {
             if self.threads[broker.index()].wakes_at <= ctx.now {

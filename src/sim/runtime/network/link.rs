@@ -101,6 +101,7 @@ impl Link {
             // Only the news that nobody is there passes.
             return match message {
                 Message::Refused(_)
+                | Message::SynTimeout(_)
                 | Message::Reset(_)
                 | Message::Refusal(_)
                 | Message::ConsumerReset(_) => Arrival::Passes,
