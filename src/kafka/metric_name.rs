@@ -3,7 +3,7 @@
 //! Invariants: names are those of JMX; the order is that of the documentation, and
 //! `ALL[metric as usize]` is `metric`, so that a plain array can hold one metric each.
 //!
-//! Simplification: the metrics of authentication are left out.
+//! The authentication metrics are in the metric registry, because these enums are released.
 
 /// What a metric counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

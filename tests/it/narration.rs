@@ -2,7 +2,7 @@
 
 use crossterm::event::KeyCode;
 use kdrill::command::{self, screen};
-use kdrill::scenario::{Overrides, library};
+use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::Session;
 use kdrill::tui::model::Layer;
 
@@ -76,8 +76,10 @@ fn teaching_scenarios_suggest_valid_commands() {
                     set: vec![setting.to_owned()],
                     ..Overrides::default()
                 };
-                let changed = open(&name, &overrides);
-                let has_effect = changed.scenario().config != session.scenario().config;
+                let load = |overrides| {
+                    scenario::open(Source::Embedded(name.clone()), overrides).expect(code)
+                };
+                let has_effect = load(&overrides).setup() != load(&Overrides::default()).setup();
                 assert!(has_effect, "{name}: {code} changes nothing");
             } else if let Some(arguments) = code.strip_prefix("kdrill ") {
                 for other in arguments.trim_start_matches("diff ").split(' ') {

@@ -62,7 +62,14 @@ fn after_recovery(run: &Observed, coverage: &mut Coverage) -> Vec<Broken> {
     }
     broken.extend(transactions::unfinished(run, &stuck, coverage));
     for group in &run.groups {
-        broken.extend(consumers::unfinished(run, group, &stuck, coverage));
+        // Offsets of a transaction that the coordinator has forgotten stay pending.
+        let is_source = run.simulation.source_totals(group.index).is_some();
+        let unfinished = consumers::unfinished(run, group, &stuck, coverage);
+        broken.extend(coverage.waive(
+            Exemption::LostMarker,
+            is_source && run.watch.is_state_lost,
+            unfinished,
+        ));
         if stuck.is_empty() {
             broken.extend(sources::miscopied(run, group.index, coverage));
         }

@@ -109,7 +109,8 @@ impl Delivery<'_> {
     fn was_skipped(&self, ordinal: u64) -> bool {
         let watch = self.run.watch.partition(self.partition.index);
         let mut epochs = BTreeSet::new();
-        watch.injected_errors > 0
+        let has_retried = self.run.watch.producers[self.producer.index()].retries > 0;
+        (watch.injected_errors > 0 || has_retried)
             && self.batches().any(|batch| {
                 let is_first = epochs.insert((batch.stamp.producer_id, batch.stamp.epoch));
                 let skipped = u64::try_from(batch.stamp.base_sequence).unwrap_or(0);

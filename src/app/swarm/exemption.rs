@@ -15,6 +15,7 @@ pub(super) enum Exemption {
     ImplicitAck,
     EpochBump,
     OutOfSequence,
+    LateEndTxn,
     LostMarker,
     TruncatedLog,
 }
@@ -39,7 +40,7 @@ impl Exemption {
             ),
             Self::ImplicitAck => (
                 "records",
-                "Idempotent librdkafka: a record rejected by an injected error is reported as \
+                "Idempotent librdkafka: a record that the leader rejected is reported as \
                  delivered, because a leader with no state for the producer accepted a later one.",
             ),
             Self::EpochBump => (
@@ -53,10 +54,15 @@ impl Exemption {
                  acknowledged records. Its transaction may stay open, and consumers need not read \
                  its last records.",
             ),
+            Self::LateEndTxn => (
+                "checks",
+                "Transaction version 1: a source's output is duplicated after an EndTxn request \
+                 arrived behind its retry and ended the next transaction (KAFKA-17754).",
+            ),
             Self::LostMarker => (
                 "checks",
-                "A transaction stays open or lacks a marker after __transaction_state or a \
-                 partition that is not durable lost records.",
+                "A transaction stays open or lacks a marker, or a source stops, after \
+                 __transaction_state or a partition that is not durable lost records.",
             ),
             Self::TruncatedLog => (
                 "checks",

@@ -5,7 +5,11 @@ use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
 use super::transactions;
 use crate::kafka::settings::{IsolationLevel, OffsetReset};
+use crate::kafka::transaction::TransactionVersion;
+use crate::sim::config::ClientConfig;
+use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::symptom::SymptomKind;
 
 pub(super) fn has_source(run: &Observed, producer: ProducerIndex) -> bool {
     let groups = run.groups.iter();
@@ -55,6 +59,23 @@ pub(super) fn miscopied(
         let watch = run.watch.partition(view.index);
         watch.is_truncated || view.log_start_offset != watch.start_offset
     });
+    let broken = coverage.waive(
+        Exemption::LateEndTxn,
+        sources.iter().any(|it| has_late_end(run, it.producer)),
+        broken,
+    );
     let broken = coverage.waive(Exemption::LostMarker, run.watch.is_state_lost, broken);
     coverage.waive(Exemption::TruncatedLog, is_shortened, broken)
+}
+
+/// Without an epoch bump per transaction, a coordinator cannot tell which one an `EndTxn` means.
+fn has_late_end(run: &Observed, producer: ProducerIndex) -> bool {
+    let version = run.simulation.config().transactions.version;
+    let is_version_1 = match &run.config(producer).client {
+        ClientConfig::Java(java) => version.of_client(java.version) == TransactionVersion::One,
+        ClientConfig::Rdkafka(_) => true,
+    };
+    let client = Some(ClientIndex::Producer(producer));
+    let mut late = run.simulation.symptoms(SymptomKind::LateRequest, client);
+    is_version_1 && late.any(|it| it.symptom.detail.contains("EndTxn"))
 }

@@ -127,7 +127,7 @@ impl Simulation {
             Event::StallOver(route.socket.link),
         );
         let detail = format!(
-            "the network holds a {api} request for {} ms",
+            "the network holds its {api} request for {} ms",
             by.as_millis()
         );
         let (mut ctx, ..) = self.split(at);

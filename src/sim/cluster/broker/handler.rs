@@ -64,7 +64,7 @@ impl Cluster {
         if broker.producers.is_replaced(channel) {
             let api = ctx.requests.get(id).protocol_api();
             let detail =
-                format!("a {api} request arrived on a connection that the client has replaced");
+                format!("its {api} request arrived on a connection that the client has replaced");
             ctx.symptom(
                 SymptomKind::LateRequest,
                 (ClientIndex::Producer(channel.producer), at),
