@@ -102,7 +102,6 @@ impl Finding {
             names::producer(simulation.config(), producer),
         );
         let symptom = |kind, within| recent(simulation, (kind, client), within);
-        let saturated = |share: f64| (share >= SATURATED).then(|| percent(share.min(1.0)));
         let text = match self {
             Self::AuthenticationFailing => {
                 let stuck = simulation.has_lost_producer_id_request(producer).then(|| Observed {
@@ -181,14 +180,13 @@ impl Finding {
 
     fn of_broker(self, broker: BrokerIndex, simulation: &Simulation) -> Option<String> {
         let name = || names::broker(simulation.config(), broker);
-        let saturated = |share: f64| (share >= SATURATED).then(|| percent(share.min(1.0)));
         Some(match self {
             Self::DiskFull if simulation.is_disk_full(broker) => {
                 format!("the disk of broker {} is full, so it cannot run", name())
             }
             Self::DiskFilling if !simulation.is_disk_full(broker) => {
                 let size = simulation.disk_size(broker)?;
-                let share = saturated(simulation.disk_used(broker) as f64 / size as f64)?;
+                let share = saturated(simulation.disk_share(broker)?)?;
                 format!(
                     "broker {} uses {share} of its {} disk, and halts when that is full",
                     name(),
@@ -229,6 +227,11 @@ impl Finding {
             _ => return None,
         })
     }
+}
+
+/// A share as a percentage, if it counts as saturated.
+fn saturated(share: f64) -> Option<String> {
+    (share >= SATURATED).then(|| percent(share.min(1.0)))
 }
 
 fn recent(

@@ -1,5 +1,6 @@
 //! The members of one consumer group.
 
+use super::Field;
 use super::host::{HOST_BANDWIDTH, PRINCIPAL};
 use super::{
     CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, RECORD_RATE,
@@ -49,18 +50,23 @@ pub(crate) static CONSUMER: TableSpec = TableSpec {
             "0s",
             "time at which the application creates the consumer",
         ),
-        optional("rack", Kind::Name, "the consumer's `client.rack`"),
+        RACK,
         HOST_BANDWIDTH,
         PRINCIPAL,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_PROFILE,
         CONFIG_SECTION,
-        optional("config", Kind::Kafka, "Kafka consumer properties"),
-        optional(
-            "isolation",
-            Kind::Word(&["read_uncommitted", "read_committed"]),
-            "the `isolation.level`; read_committed hides records of open and aborted transactions",
-        ),
+        CONFIG,
+        ISOLATION,
     ],
 };
+
+// Keys that the consumer of a `source` load shares.
+pub(super) const RACK: Field = optional("rack", Kind::Name, "the consumer's `client.rack`");
+pub(super) const CONFIG: Field = optional("config", Kind::Kafka, "Kafka consumer properties");
+pub(super) const ISOLATION: Field = optional(
+    "isolation",
+    Kind::Word(&["read_uncommitted", "read_committed"]),
+    "the `isolation.level`; read_committed hides records of open and aborted transactions",
+);

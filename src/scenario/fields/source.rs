@@ -1,5 +1,6 @@
 //! The consumer of a consume-transform-produce load.
 
+use super::consumer::{CONFIG, ISOLATION, RACK};
 use super::{
     CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, Kind, TableSpec, optional, required,
 };
@@ -19,16 +20,12 @@ pub(super) static SOURCE: TableSpec = TableSpec {
             Kind::Version,
             "consumer version; defaults to `scenario.kafka`",
         ),
-        optional("rack", Kind::Name, "the consumer's `client.rack`"),
+        RACK,
         CONFIG_FILE,
         CONFIG_FORMAT,
         CONFIG_PROFILE,
         CONFIG_SECTION,
-        optional("config", Kind::Kafka, "Kafka consumer properties"),
-        optional(
-            "isolation",
-            Kind::Word(&["read_uncommitted", "read_committed"]),
-            "the `isolation.level`; read_committed hides records of open and aborted transactions",
-        ),
+        CONFIG,
+        ISOLATION,
     ],
 };

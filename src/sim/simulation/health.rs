@@ -128,6 +128,12 @@ impl Simulation {
         self.cluster.broker(broker).disk_size()
     }
 
+    /// The share of `disk-size` in use.
+    pub(crate) fn disk_share(&self, broker: BrokerIndex) -> Option<f64> {
+        let size = self.disk_size(broker)?;
+        Some(self.disk_used(broker) as f64 / size as f64)
+    }
+
     pub(crate) fn is_disk_full(&self, broker: BrokerIndex) -> bool {
         self.cluster.broker(broker).is_full()
     }

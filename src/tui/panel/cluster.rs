@@ -316,11 +316,7 @@ fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
 fn usage(scene: &Scene<'_>) -> Vec<(&'static str, Vec<Option<f64>>)> {
     let simulation = scene.session.simulation();
     let brokers = (0..scene.config().brokers.len() as u16).map(BrokerIndex);
-    let disk = |it| {
-        simulation
-            .disk_size(it)
-            .map(|size| simulation.disk_used(it) as f64 / size as f64)
-    };
+    let disk = |it| simulation.disk_share(it);
     let mut columns: Vec<(_, Vec<_>)> = vec![
         ("disk", brokers.clone().map(disk).collect()),
         (

@@ -49,7 +49,6 @@ pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
         let episode = fault(rng, world, plan, (from, to));
         plan.episodes.push(episode);
     }
-    (plan.episodes).sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
 }
 
 /// Adds a line to a table, before its subtables.

@@ -1,7 +1,8 @@
 //! Adds static members, a consume-transform-produce application and older brokers to a plan.
 
+use super::faults::steps;
 use super::{Lines, World};
-use crate::app::swarm::plan::{Episode, HEALED_MS, Plan, Step};
+use crate::app::swarm::plan::{Episode, HEALED_MS, Plan};
 use crate::app::swarm::rng::Random;
 
 const PIPELINE: &str = "pipeline";
@@ -94,7 +95,6 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan, grows: bool) {
     }
     plan.producers.push(lines.part(PIPELINE));
     plan.episodes.push(interruption(rng, count));
-    (plan.episodes).sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
 }
 
 /// A crash or pause of one replica, shorter or longer than its session.
@@ -103,12 +103,6 @@ fn interruption(rng: &mut Random, count: u64) -> Episode {
     let from = rng.between(1_000, 8_000);
     let to = (from + rng.pick(&[100, 2_000, 8_000])).min(HEALED_MS);
     let (fault, recovery) = rng.pick(&[("crash", "restart"), ("pause", "resume")]);
-    let step = |at_ms, verb| Step {
-        at_ms,
-        line: format!("producer {verb} {PIPELINE}-{replica}"),
-    };
-    Episode {
-        about: vec![PIPELINE.to_owned()],
-        steps: vec![step(from, fault), step(to, recovery)],
-    }
+    let step = |at_ms, verb| (at_ms, format!("producer {verb} {PIPELINE}-{replica}"));
+    steps(&[PIPELINE], &[step(from, fault), step(to, recovery)])
 }

@@ -53,10 +53,7 @@ table! {
             => value(|run, it| Some(run.simulation.disk_used(it.index) as f64));
         "kdrill-disk-used-ratio" Ratio
             "Share of `disk-size` in use."
-            => value(|run, it| {
-                let size = run.simulation.disk_size(it.index)?;
-                Some(run.simulation.disk_used(it.index) as f64 / size as f64)
-            });
+            => value(|run, it| run.simulation.disk_share(it.index));
         "kdrill-heap-used-ratio" Ratio
             "Live data as a share of `heap-size`."
             => value(|run, it| run.simulation.heap_share(it.index));

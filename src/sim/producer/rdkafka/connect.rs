@@ -151,12 +151,8 @@ impl Rdkafka {
     /// Re-authenticates if the connection's session is about to expire, and says whether it does.
     pub(super) fn renews_session(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> bool {
         let slot = self.connections.slot_of(broker);
-        let renews = self.connections.transport.sasl.is_some()
-            && self
-                .connections
-                .get_mut(slot)
-                .handshake
-                .begin_renewal(ctx.now);
+        let handshake = &mut self.connections.get_mut(slot).handshake;
+        let renews = handshake.begin_renewal(ctx.now);
         if renews {
             self.shake_hands(ctx, broker);
         }
