@@ -47,8 +47,8 @@ use std::sync::Arc;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::Config;
 use crate::sim::fact::{ErrorClass, Fact};
-use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
-
+use crate::sim::ids::ProducerIndex;
+use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimTime;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
 use crate::sim::{Output, Simulation};
@@ -95,18 +95,17 @@ pub struct Insight {
     judge: Judge,
     /// By producer: records that brought the application an exception, by its class.
     errors: Vec<BTreeMap<ErrorClass, u64>>,
-    /// Views of all producers at the last sample.
-    producers: Vec<ProducerView>,
-    /// Views of all partitions at the last sample.
-    partitions: Vec<PartitionView>,
-    /// Views of all consumer groups at the last sample.
-    groups: Vec<GroupView>,
-    /// Views of all consumers at the last sample.
-    consumers: Vec<ConsumerView>,
+    /// Of the last sample.
+    views: Views,
 }
 
 impl Insight {
     pub(crate) fn observe_occurrences(&mut self, simulation: &Simulation) {
+        for (&(producer, class), calls) in simulation.repeated_refusals() {
+            if let Some(errors) = self.errors.get_mut(producer.index()) {
+                *errors.entry(class).or_default() += calls;
+            }
+        }
         for occurrence in simulation.occurrences() {
             self.log.push_occurrence(occurrence.clone());
         }
@@ -140,10 +139,7 @@ impl Insight {
             evidence: Evidence::new(producers),
             judge,
             errors: vec![BTreeMap::new(); producers],
-            producers: Vec::new(),
-            partitions: Vec::new(),
-            groups: Vec::new(),
-            consumers: Vec::new(),
+            views: Views::default(),
         }
     }
 
@@ -163,7 +159,7 @@ impl Insight {
             self.ledger.add_producer(&config.client);
             self.evidence.add_producer();
             self.errors.push(BTreeMap::new());
-            self.producers.push(simulation.producer(producer));
+            self.views.producers.push(simulation.producer(producer));
         }
     }
 
@@ -191,26 +187,31 @@ impl Insight {
     /// Looks at the engine. The session calls this at every multiple of the sample time, once.
     pub fn sample(&mut self, simulation: &Simulation) {
         let now = simulation.now();
-        let partitions = self.partitions.len();
-        self.look(simulation);
-        if self.partitions.len() != partitions {
-            let shown = self.partitions.iter().map(PartitionView::name);
+        let partitions = self.views.partitions.len();
+        self.views.update(simulation);
+        if self.views.partitions.len() != partitions {
+            let shown = self.views.partitions.iter().map(PartitionView::name);
             self.sampler.show(shown, now, &self.config);
         }
         self.latency.roll(now);
-        self.transaction_history
-            .sample(now, &self.producers, &self.partitions, &self.config);
+        self.transaction_history.sample(
+            now,
+            &self.views.producers,
+            &self.views.partitions,
+            &self.config,
+        );
         self.sampler.sample(&Reading {
             simulation,
-            producers: &self.producers,
-            partitions: &self.partitions,
-            groups: &self.groups,
-            consumers: &self.consumers,
+            producers: &self.views.producers,
+            partitions: &self.views.partitions,
+            changed: &self.views.changed,
+            groups: &self.views.groups,
+            consumers: &self.views.consumers,
             latency: &self.latency,
             transactions: &self.transactions,
             ledger: &self.ledger,
         });
-        self.evidence.sample(simulation, &self.producers);
+        self.evidence.sample(simulation, &self.views.producers);
         if self.warnings.is_due(now) {
             self.check_up(simulation);
         }
@@ -219,7 +220,7 @@ impl Insight {
 
     /// The run goes no further: looks a last time and decides every expectation that is open.
     pub fn finish(&mut self, simulation: &Simulation) {
-        self.look(simulation);
+        self.views.update(simulation);
         self.check_up(simulation);
         self.judge.finish(simulation, self.ledger.total());
         self.audit = self.ledger.audit(simulation);
@@ -253,6 +254,9 @@ impl Insight {
     /// Bytes that a clone of this does not share with it, roughly.
     pub fn bytes_copied(&self) -> usize {
         self.sampler.bytes_copied()
+            + self.views.heap_bytes()
+            + self.ledger.bytes_copied()
+            + self.latency.bytes()
             + self.transaction_history.bytes_copied()
             + self.log.entries().len() * size_of::<event_log::Entry>()
     }
@@ -277,10 +281,11 @@ impl Insight {
     pub(crate) fn reading<'a>(&'a self, simulation: &'a Simulation) -> Reading<'a> {
         Reading {
             simulation,
-            producers: &self.producers,
-            partitions: &self.partitions,
-            groups: &self.groups,
-            consumers: &self.consumers,
+            producers: &self.views.producers,
+            partitions: &self.views.partitions,
+            changed: &self.views.changed,
+            groups: &self.views.groups,
+            consumers: &self.views.consumers,
             latency: &self.latency,
             transactions: &self.transactions,
             ledger: &self.ledger,
@@ -380,47 +385,31 @@ impl Insight {
 
     /// Views of all producers at the last sample.
     pub fn producers(&self) -> &[ProducerView] {
-        &self.producers
+        &self.views.producers
     }
 
     /// Views of all consumer groups at the last sample.
     pub fn groups(&self) -> &[GroupView] {
-        &self.groups
+        &self.views.groups
     }
 
     /// Views of all consumers at the last sample.
     pub fn consumers(&self) -> &[ConsumerView] {
-        &self.consumers
+        &self.views.consumers
     }
 
     /// Views of all partitions at the last sample.
     pub fn partitions(&self) -> &[PartitionView] {
-        &self.partitions
-    }
-
-    fn look(&mut self, simulation: &Simulation) {
-        self.producers.clear();
-        let indices = (0..self.config.producers.len()).map(|index| ProducerIndex(index as u16));
-        self.producers
-            .extend(indices.map(|producer| simulation.producer(producer)));
-        self.partitions = simulation.partition_views();
-        let groups = 0..self.config.groups.len() as u16;
-        self.groups.clear();
-        self.groups
-            .extend(groups.map(|index| simulation.group(GroupIndex(index))));
-        let consumers = 0..self.config.consumers.len() as u16;
-        self.consumers.clear();
-        self.consumers
-            .extend(consumers.map(|index| simulation.consumer(ConsumerIndex(index))));
+        &self.views.partitions
     }
 
     fn check_up(&mut self, simulation: &Simulation) {
-        self.evidence.note_groups(&self.groups);
+        self.evidence.note_groups(&self.views.groups);
         let checkup = Checkup {
             simulation,
-            producers: &self.producers,
-            partitions: &self.partitions,
-            groups: &self.groups,
+            producers: &self.views.producers,
+            partitions: &self.views.partitions,
+            groups: &self.views.groups,
             ledger: &self.ledger,
             evidence: &self.evidence,
         };

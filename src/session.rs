@@ -40,7 +40,7 @@ use crate::sim::command::Command;
 use crate::sim::extension::Action;
 use crate::sim::fact::Stamped;
 use crate::sim::ids::TopicIndex;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Output, Progress, Simulation};
 
 use known::Known;
@@ -48,6 +48,10 @@ use snapshot::Snapshots;
 
 pub use save::SaveError;
 pub use snapshot::BYTES_MAX as SNAPSHOT_BYTES_MAX;
+
+/// With so many producers, the engine's output is observed at this interval.
+const FLEET_PRODUCERS_MIN: usize = 100;
+const FLEET_DRAIN: SimSpan = SimSpan::from_millis(10);
 
 /// One command, as it was typed.
 #[derive(Clone, Debug, PartialEq)]
@@ -479,7 +483,18 @@ impl Session {
             .typed
             .get(self.given)
             .map_or(SimTime::NEVER, |entry| entry.at);
-        target.min(self.next_sample).min(command).max(self.now())
+        // A fleet's output of a whole sample interval would not stay in the cache.
+        let is_fleet = self.simulation.config().producers.len() >= FLEET_PRODUCERS_MIN;
+        let drain = if is_fleet {
+            self.now() + FLEET_DRAIN
+        } else {
+            SimTime::NEVER
+        };
+        target
+            .min(self.next_sample)
+            .min(command)
+            .min(drain)
+            .max(self.now())
     }
 
     /// Takes what the engine said; how much that was.
@@ -515,7 +530,7 @@ impl Session {
                 self.simulation.now(),
             );
             let sample = self.simulation.config().sample;
-            self.next_sample += sample.max(crate::sim::time::SimSpan::from_nanos(1));
+            self.next_sample += sample.max(SimSpan::from_nanos(1));
             self.keep_snapshot();
         }
     }

@@ -46,5 +46,7 @@ pub use tracking::read_order;
 pub use tracking::records;
 pub use workload::payload;
 
+pub(crate) use runtime::cache;
 pub use runtime::output::{Cuts, Output};
+pub(crate) use runtime::sparse::Sparse;
 pub use simulation::{Advance, Progress, Simulation};

@@ -7,9 +7,9 @@ mod differences;
 mod text;
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
+use crate::os::progress::{ProgressLine, interrupt_flag};
 use crate::os::{Exit, open_output, paint_for, print_error};
 use crate::report::Report;
 use crate::scenario::select;
@@ -68,11 +68,6 @@ pub struct Side {
 
 /// Runs both and writes what differs.
 pub fn run(request: &Request) -> Exit {
-    let interrupted = Arc::new(AtomicBool::new(false));
-    // Without a handler Ctrl+C still ends the process, only less gracefully.
-    let _registered =
-        signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
-
     let (a, b) = match open_both(request) {
         Ok(both) => both,
         Err(problems) => {
@@ -80,6 +75,7 @@ pub fn run(request: &Request) -> Exit {
             return Exit::Usage;
         }
     };
+    let interrupted = interrupt_flag();
     let destination =
         match open_output(request.output.as_deref(), a.files().iter().chain(b.files())) {
             Ok(destination) => destination,
@@ -170,8 +166,9 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, S
 /// Lets both run to their ends, or to `until`; `false` when somebody pressed Ctrl+C.
 fn finish(pair: &mut Pair, until: Option<SimSpan>, interrupted: &AtomicBool) -> bool {
     let until = until.map_or(SimTime::NEVER, |until| SimTime::ZERO + until);
+    let mut progress = ProgressLine::new(&pair.a.scenario().name, until.min(pair.a.end()));
     while pair.advance_to(until, EVENTS_PER_SLICE) == Progress::BudgetSpent {
-        if interrupted.load(Ordering::Relaxed) {
+        if !progress.continues(pair.now(), interrupted) {
             return false;
         }
     }

@@ -31,7 +31,7 @@ use crate::os::open_output;
 
 pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
 
-use crate::os::progress::ProgressLine;
+use crate::os::progress::{ProgressLine, interrupt_flag, loading};
 use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
@@ -114,10 +114,8 @@ pub fn run(request: &Request) -> Exit {
 
 /// A flag that Ctrl+C sets, and SIGTERM where there is a server to stop or half a trace to remove.
 fn listen_for_signals(outputs: &OutputArgs) -> Arc<AtomicBool> {
-    use signal_hook::consts::{SIGINT, SIGTERM};
-    let flag = Arc::new(AtomicBool::new(false));
-    // Without a handler a signal still ends the process, only less gracefully.
-    let _registered = signal_hook::flag::register(SIGINT, Arc::clone(&flag));
+    use signal_hook::consts::SIGTERM;
+    let flag = interrupt_flag();
     if outputs.serve_metrics.is_some() || outputs.trace.is_some() {
         let _registered = signal_hook::flag::register(SIGTERM, Arc::clone(&flag));
     }
@@ -137,7 +135,11 @@ fn one(
         set: request.set.clone(),
         ..Overrides::default()
     };
-    let loaded = select::open_until(source, overrides, request.until);
+    let (source, until) = (source.clone(), request.until);
+    let load = move || select::open_until(&source, overrides, until);
+    let Some(loaded) = loading(&name, interrupted, load) else {
+        return (None, Exit::Interrupted);
+    };
     let inputs = loaded
         .as_ref()
         .map_or_else(Problems::files, |it| it.files().to_vec());

@@ -14,11 +14,11 @@ mod script;
 
 use std::io::Write;
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
 use crate::app::screenshot::Background;
 use crate::os::output::WriteError;
+use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
@@ -87,10 +87,6 @@ pub fn run(request: &Request) -> Exit {
 
 /// [`run`] with further options.
 pub fn run_with(request: &Request, options: &Options) -> Exit {
-    let interrupted = Arc::new(AtomicBool::new(false));
-    // Without a handler Ctrl+C still ends the process, only less gracefully.
-    let _registered =
-        signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
     let (scenario, journal) = match load(request) {
         Ok(loaded) => loaded,
         Err(problem) => {
@@ -98,6 +94,7 @@ pub fn run_with(request: &Request, options: &Options) -> Exit {
             return Exit::Usage;
         }
     };
+    let interrupted = interrupt_flag();
     let destination = match open_output(
         request.output.as_deref(),
         scenario.files().iter().chain([&request.scenario]),
@@ -153,7 +150,7 @@ fn record(
     let title = scenario.title.clone();
     let background = Background::wanted_by(request.settings.theme);
     let session = Session::open(scenario, Memory::Snapshots);
-    let mut director = Director::new(session, journal, request);
+    let mut director = Director::new(session, journal, request, interrupted);
     if options.is_auto {
         director.automate(request.fps, interrupted)?;
     }
@@ -190,8 +187,9 @@ fn each_frame(
     interrupted: &AtomicBool,
     mut write: impl FnMut(u64, &Take, &Shown),
 ) -> Option<()> {
+    let mut progress = director.progress();
     for frame in 0..FRAMES_MAX {
-        if interrupted.load(Ordering::Relaxed) {
+        if !progress.continues(director.now(), interrupted) {
             return None;
         }
         let at_micros = frame * 1_000_000 / u64::from(fps);

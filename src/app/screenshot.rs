@@ -11,10 +11,12 @@ mod svg;
 
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::os::progress::{ProgressLine, interrupt_flag};
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides, Scenario};
@@ -63,25 +65,28 @@ pub struct Request {
 
 /// Runs the scenario up to the moment and writes the frame.
 pub fn run(request: &Request) -> Exit {
-    write(request, |scenario| Ok(Still::of(scenario, request)))
+    write(request, |scenario, interrupted| {
+        Ok(Still::of(scenario, request, interrupted))
+    })
 }
 
 /// Like [`run`], at the scenario's key moment instead of [`Request::at`].
 pub fn run_at_key(request: &Request) -> Exit {
-    write(request, |scenario| {
+    write(request, |scenario, interrupted| {
         let mut run = start(scenario, request);
-        go_to_key(&mut run)?;
+        go_to_key(&mut run, interrupted)?;
         Ok(Still::draw(run, request))
     })
 }
 
 /// Advances to the key caption or, in a rehearsal without one, to the first page.
-fn go_to_key(run: &mut Run) -> Result<(), &'static str> {
+fn go_to_key(run: &mut Run, interrupted: &AtomicBool) -> Result<(), &'static str> {
     let has_key = run.session.narration().iter().any(|it| it.is_key);
     if !has_key && run.session.rehearsal().is_none() {
         return Err("the scenario has no [[narration]] with `key = true`");
     }
-    loop {
+    let mut progress = ProgressLine::new(&run.session.scenario().name, run.session.end());
+    while progress.continues(run.session.now(), interrupted) {
         let session = &run.session;
         if let Some((_, key)) = session.captions().find(|(_, it)| it.is_key) {
             // Another caption may have fired at the same sample.
@@ -98,10 +103,16 @@ fn go_to_key(run: &mut Run) -> Result<(), &'static str> {
         }
         run.go_to(session.now() + session.scenario().config.sample);
     }
+    Ok(())
 }
 
 fn start(scenario: Loaded, request: &Request) -> Run {
-    let session = Session::open(scenario, Memory::Snapshots);
+    // Only a rehearsal's debrief looks back.
+    let memory = match scenario.plan {
+        Some(_) => Memory::Snapshots,
+        None => Memory::ForwardsOnly,
+    };
+    let session = Session::open(scenario, memory);
     let mut run = Run::new(
         session,
         request.settings.clone(),
@@ -123,7 +134,10 @@ fn lay_out(run: &mut Run, request: &Request) -> Rect {
     area
 }
 
-fn write(request: &Request, take: impl FnOnce(Loaded) -> Result<Still, &'static str>) -> Exit {
+fn write(
+    request: &Request,
+    take: impl FnOnce(Loaded, &AtomicBool) -> Result<Still, &'static str>,
+) -> Exit {
     let scenario = match select::open_one(&request.scenario, &request.overrides) {
         Ok(scenario) => scenario,
         Err(problem) => {
@@ -131,11 +145,13 @@ fn write(request: &Request, take: impl FnOnce(Loaded) -> Result<Still, &'static 
             return Exit::Usage;
         }
     };
+    let interrupted = interrupt_flag();
     let destination = match open_output(request.output.as_deref(), scenario.files()) {
         Ok(destination) => destination,
         Err(exit) => return exit,
     };
-    let still = match take(scenario) {
+    let still = match take(scenario, &interrupted) {
+        Ok(_) if interrupted.load(Ordering::Relaxed) => return Exit::Interrupted,
         Ok(still) => still,
         Err(problem) => {
             print_error(&format!("error: {problem}\n\ngive --at a time instead"));
@@ -163,16 +179,15 @@ pub struct Still {
 impl Still {
     /// Lets the scenario run to the moment and draws.
     pub fn take(scenario: Scenario, request: &Request) -> Self {
-        Self::of(Arc::new(scenario).into(), request)
+        Self::of(Arc::new(scenario).into(), request, &AtomicBool::new(false))
     }
 
-    fn of(scenario: Loaded, request: &Request) -> Self {
+    fn of(scenario: Loaded, request: &Request, interrupted: &AtomicBool) -> Self {
         let mut run = start(scenario, request);
-        run.go_to(
-            request
-                .at
-                .map_or(run.session.end(), |at| SimTime::ZERO + at),
-        );
+        let at = request
+            .at
+            .map_or(run.session.end(), |at| SimTime::ZERO + at);
+        run.go_showing_progress(at, interrupted);
         Self::draw(run, request)
     }
 

@@ -5,7 +5,7 @@
 //! the appends and truncations of different brokers add up in whatever order they are handed over.
 //!
 //! Invariants:
-//! - A healthy run of any length is one interval per (producer, partition) and set.
+//! - A healthy run of any length is two counters per (producer, partition).
 //! - `sent = acknowledged + failed + abandoned + under way`, see [`Ledger::account`].
 //! - An entry that grows beyond [`RUNS_MAX`] settles its older half into plain numbers; what comes
 //!   later about settled ordinals is counted as what it says, and in [`Tally::late`].
@@ -18,6 +18,7 @@ mod audit;
 mod cause;
 mod entry;
 mod pending;
+mod prefix;
 mod resent;
 mod tally;
 #[cfg(test)]
@@ -29,7 +30,7 @@ use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
-use crate::sim::{Cuts, Output};
+use crate::sim::{Cuts, Output, Sparse, cache};
 
 pub use audit::Audit;
 pub use cause::DuplicateCause;
@@ -39,10 +40,25 @@ pub use tally::{Account, LedgerField, Tally};
 use cause::Identity;
 use entry::{Confirmation, Entry};
 use pending::Pending;
+use prefix::Prefix;
 use resent::Resent;
 
-/// No entry for this partition yet.
-const NO_ENTRY: u32 = u32::MAX;
+const PREFETCH_PRODUCERS_MIN: usize = 128;
+
+/// The records of one producer in one partition.
+#[derive(Clone, Copy, Debug)]
+enum Records {
+    /// Nothing has gone wrong so far.
+    InOrder(Prefix),
+    /// The index of their entry.
+    Entered(u32),
+}
+
+impl Default for Records {
+    fn default() -> Self {
+        Self::InOrder(Prefix::default())
+    }
+}
 
 /// What became of every record of a run.
 #[derive(Clone, Debug)]
@@ -52,8 +68,8 @@ pub struct Ledger {
     pending: Vec<Pending>,
     /// By partition: when the latest append happened.
     last_appends: Vec<SimTime>,
-    /// By producer and partition: the place in `entries`, or [`NO_ENTRY`].
-    places: Vec<Vec<u32>>,
+    /// By partition and producer.
+    records: Vec<Sparse<Records, 0>>,
     /// Entries that changed since they were last counted.
     changed: Vec<u32>,
     /// By producer: whether somebody confirms.
@@ -76,7 +92,7 @@ impl Ledger {
             entries: Vec::new(),
             pending: Vec::new(),
             last_appends: Vec::new(),
-            places: vec![Vec::new(); producers],
+            records: Vec::new(),
             changed: Vec::new(),
             confirmation: config
                 .producers
@@ -96,7 +112,6 @@ impl Ledger {
 
     /// One more producer, with this client.
     pub fn add_producer(&mut self, client: &ClientConfig) {
-        self.places.push(Vec::new());
         self.confirmation.push(confirmation(client));
         self.identities.push(Identity::new(client.is_idempotent()));
         self.tallies.push(Tally::default());
@@ -158,6 +173,7 @@ impl Ledger {
     /// Takes some of what was handed over. The order between entities does not matter: appends are
     /// taken in order of time.
     pub fn take(&mut self, flows: &[Flow]) {
+        self.prefetch(flows);
         let is_in_order = self.is_in_order(flows);
         if !is_in_order {
             self.sort_and_append(flows);
@@ -168,6 +184,22 @@ impl Ledger {
                 flow => self.fold_outcome(flow),
             }
         }
+    }
+
+    /// Requests the records of many batches at once, instead of waiting for each in turn.
+    fn prefetch(&self, flows: &[Flow]) {
+        if self.tallies.len() < PREFETCH_PRODUCERS_MIN {
+            return;
+        }
+        let keys = flows.iter().filter_map(|flow| match flow {
+            Flow::Appended(it) => Some((it.partition.index(), it.producer.index())),
+            Flow::Acknowledged(it) => Some((it.partition.index(), it.producer.index())),
+            _ => None,
+        });
+        keys.clone()
+            .for_each(|it| cache::prefetch_at(&self.records, it.0));
+        keys.filter_map(|it| self.records.get(it.0)?.get(it.1))
+            .for_each(cache::prefetch);
     }
 
     /// One producer's sums.
@@ -181,14 +213,34 @@ impl Ledger {
     /// The sums of all producers in one partition. Refused records have no partition.
     pub fn of_partition(&self, partition: PartitionIndex) -> Tally {
         let mut sum = Tally::default();
-        for entry in self
-            .entries
-            .iter()
-            .filter(|entry| entry.partition == partition)
-        {
-            sum.add(entry.tally());
+        for (producer, records) in self.records_of(partition) {
+            match records {
+                Records::InOrder(prefix) => sum.add(&prefix.tally(self.confirmation_of(producer))),
+                Records::Entered(place) => sum.add(self.entries[place as usize].tally()),
+            }
         }
         sum
+    }
+
+    fn records_of(
+        &self,
+        partition: PartitionIndex,
+    ) -> impl Iterator<Item = (ProducerIndex, Records)> {
+        let all = self
+            .records
+            .get(partition.index())
+            .into_iter()
+            .flat_map(Sparse::iter);
+        all.map(|(producer, records)| (ProducerIndex(producer as u16), *records))
+    }
+
+    /// Bytes that a clone copies, roughly.
+    pub(crate) fn bytes_copied(&self) -> usize {
+        let records = self
+            .records
+            .iter()
+            .map(|it| size_of_val(it) + size_of_val(it.values()));
+        records.sum::<usize>() + self.entries.len() * size_of::<Entry>() * 3 / 2
     }
 
     /// The sums over everything.
@@ -231,8 +283,13 @@ impl Ledger {
     }
 
     fn append(&mut self, appended: &Appended) {
-        let place = self.place(appended.producer, appended.partition);
         let range = (appended.first_ordinal, u64::from(appended.records));
+        if self.extend(appended.producer, appended.partition, |it| {
+            it.appended(range)
+        }) {
+            return;
+        }
+        let place = self.place(appended.producer, appended.partition);
         self.resent.touch(place, range.0, range.1);
         let entry = &mut self.entries[place as usize];
         let nobody = Identity::default();
@@ -271,8 +328,11 @@ impl Ledger {
         match *flow {
             Flow::Appended(_) | Flow::Truncated { .. } | Flow::Consumed(_) => {}
             Flow::Acknowledged(ref batch) => {
-                let (entry, pending) = self.entry(batch.producer, batch.partition);
-                pending.acknowledge(entry, batch.first_ordinal, u64::from(batch.records));
+                let range = (batch.first_ordinal, u64::from(batch.records));
+                if !self.extend(batch.producer, batch.partition, |it| it.acknowledged(range)) {
+                    let (entry, pending) = self.entry(batch.producer, batch.partition);
+                    pending.acknowledge(entry, range.0, range.1);
+                }
             }
             Flow::Failed {
                 producer,
@@ -326,26 +386,59 @@ impl Ledger {
         (&mut self.entries[place], &mut self.pending[place])
     }
 
-    /// The place of that entry.
-    fn place(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> u32 {
-        if self.places.len() <= producer.index() {
-            self.places.resize_with(producer.index() + 1, Vec::new);
+    fn confirmation_of(&self, producer: ProducerIndex) -> Confirmation {
+        let confirmation = self.confirmation.get(producer.index()).copied();
+        confirmation.unwrap_or(Confirmation::ByLeader)
+    }
+
+    #[inline]
+    fn records_mut(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> &mut Records {
+        if self.tallies.len() <= producer.index() {
             self.tallies.resize(producer.index() + 1, Tally::default());
         }
-        let places = &mut self.places[producer.index()];
-        if places.len() <= partition.index() {
-            places.resize(partition.index() + 1, NO_ENTRY);
+        if self.records.len() <= partition.index() {
+            self.records
+                .resize_with(partition.index() + 1, Sparse::default);
         }
-        let mut place = places[partition.index()];
-        if place == NO_ENTRY {
-            place = self.entries.len() as u32;
-            places[partition.index()] = place;
-            let confirmation = self.confirmation.get(producer.index()).copied();
-            let confirmation = confirmation.unwrap_or(Confirmation::ByLeader);
-            self.entries
-                .push(Entry::new(producer, partition, confirmation));
-            self.pending.push(Pending::default());
+        &mut self.records[partition.index()][producer.index()]
+    }
+
+    /// Counts a batch without an entry, if it continues records that are in order. Returns whether
+    /// it does.
+    #[inline]
+    fn extend(
+        &mut self,
+        producer: ProducerIndex,
+        partition: PartitionIndex,
+        continued: impl Fn(Prefix) -> Option<Prefix>,
+    ) -> bool {
+        let Records::InOrder(prefix) = self.records_mut(producer, partition) else {
+            return false;
+        };
+        let Some(after) = continued(*prefix) else {
+            return false;
+        };
+        let before = std::mem::replace(prefix, after);
+        let confirmation = self.confirmation_of(producer);
+        for tally in [&mut self.tallies[producer.index()], &mut self.total] {
+            after.recount(before, confirmation, tally);
         }
+        true
+    }
+
+    /// The place of that entry.
+    fn place(&mut self, producer: ProducerIndex, partition: PartitionIndex) -> u32 {
+        let next = self.entries.len() as u32;
+        let place = match *self.records_mut(producer, partition) {
+            Records::Entered(place) => place,
+            Records::InOrder(prefix) => {
+                *self.records_mut(producer, partition) = Records::Entered(next);
+                let mut entry = Entry::new(producer, self.confirmation_of(producer));
+                self.pending.push(prefix.enter(&mut entry));
+                self.entries.push(entry);
+                next
+            }
+        };
         let pending = &mut self.pending[place as usize];
         if !pending.is_changed {
             pending.is_changed = true;

@@ -20,6 +20,8 @@ mod source;
 mod transactions;
 mod waiting;
 
+use std::collections::BTreeMap;
+
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::{Flow, Stamped};
@@ -28,6 +30,7 @@ use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
 use super::ledger::Ledger;
+use super::metrics::reading::of_topic;
 use super::names;
 
 pub(super) use evidence::Evidence;
@@ -152,8 +155,7 @@ impl<'a> Checkup<'a> {
 
     /// The partitions of one topic.
     fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = &'a PartitionView> {
-        let partitions = self.partitions.iter();
-        partitions.filter(move |partition| partition.topic == topic)
+        of_topic(self.partitions, topic).iter()
     }
 
     /// View, evidence and name of the producer that `subject` is.
@@ -210,25 +212,27 @@ impl Warnings {
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
         for diagnosis in kind::diagnoses() {
+            let made = self.made.iter().enumerate();
+            let made = made.filter(|(_, it)| it.name == diagnosis.name());
+            let known: BTreeMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
             for subject in subjects(diagnosis.scope(), checkup.config()) {
                 let verdict = diagnosis.check(subject, checkup);
-                self.take(diagnosis, subject, verdict, checkup.now());
+                let index = known.get(&subject).copied();
+                self.take(diagnosis, (subject, index), verdict, checkup.now());
             }
         }
     }
 
+    /// `index` is that of the warning about this subject, if there is one.
     fn take(
         &mut self,
         diagnosis: &dyn Diagnosis,
-        subject: Subject,
+        (subject, index): (Subject, Option<usize>),
         verdict: Verdict,
         now: SimTime,
     ) {
         let has_room = self.made.len() < WARNINGS_MAX;
-        let known = self
-            .made
-            .iter_mut()
-            .find(|warning| warning.name == diagnosis.name() && warning.subject == subject);
+        let known = index.map(|index| &mut self.made[index]);
         match (known, verdict) {
             (Some(warning), Verdict::Raised(text)) => {
                 warning.text = text;

@@ -9,6 +9,9 @@
 //!
 //! Source: `rdavg.h`, `rdhdrhistogram.c`.
 
+use smallvec::SmallVec;
+
+const LISTED_MAX: usize = 256;
 /// Values of one octave that are told apart: two significant digits.
 const HALF: u64 = 128;
 /// Buckets of the range 0 to 2^33 − 1.
@@ -21,7 +24,9 @@ pub struct RdkafkaWindow {
     max: u64,
     sum: u64,
     count: u64,
-    /// By bucket, as far as there are samples.
+    /// The buckets of the first [`LISTED_MAX`] samples; a quiet window never needs a histogram.
+    listed: SmallVec<[u16; 20]>,
+    /// The later ones by bucket, as far as there are samples.
     buckets: Vec<u32>,
 }
 
@@ -61,6 +66,9 @@ impl RdkafkaWindow {
         self.sum = self.sum.saturating_add(value);
         self.count += 1;
         let bucket = bucket_of(value);
+        if self.count <= LISTED_MAX as u64 {
+            return self.listed.push(bucket as u16);
+        }
         if self.buckets.len() <= bucket {
             self.buckets.resize(bucket + 1, 0);
         }
@@ -72,39 +80,42 @@ impl RdkafkaWindow {
         if self.count == 0 {
             return RdkafkaWindowFigures::default();
         }
+        let filled = self.filled();
         RdkafkaWindowFigures {
             min: self.min,
             max: self.max,
             avg: self.sum / self.count,
             sum: self.sum,
             cnt: self.count,
-            stddev: self.stddev(),
-            quantiles: QUANTILES.map(|quantile| self.quantile(quantile)),
+            stddev: self.stddev(&filled),
+            quantiles: QUANTILES.map(|quantile| self.quantile(&filled, quantile)),
         }
     }
 
     /// Starts anew.
     pub fn reset(&mut self) {
-        let mut buckets = std::mem::take(&mut self.buckets);
-        buckets.clear();
-        *self = Self {
-            buckets,
-            ..Self::default()
-        };
+        (self.min, self.max, self.sum, self.count) = (0, 0, 0, 0);
+        self.listed.clear();
+        self.buckets.clear();
     }
 
-    fn filled(&self) -> impl Iterator<Item = (u64, u64)> {
-        self.buckets
-            .iter()
-            .enumerate()
-            .filter(|(_, count)| **count > 0)
-            .map(|(bucket, &count)| (bucket as u64, u64::from(count)))
+    /// The buckets that have samples, in order, and how many each has.
+    fn filled(&self) -> Vec<(u64, u64)> {
+        let counted = (0..).zip(self.buckets.iter().map(|&count| u64::from(count)));
+        let listed = self.listed.iter().map(|&bucket| (u64::from(bucket), 1));
+        let mut filled: Vec<_> = counted.filter(|it| it.1 > 0).chain(listed).collect();
+        filled.sort_unstable_by_key(|it| it.0);
+        filled.dedup_by(|next, kept| {
+            kept.1 += if next.0 == kept.0 { next.1 } else { 0 };
+            next.0 == kept.0
+        });
+        filled
     }
 
-    fn quantile(&self, hundredths: u64) -> u64 {
+    fn quantile(&self, filled: &[(u64, u64)], hundredths: u64) -> u64 {
         let wanted = (self.count * hundredths + 5_000) / 10_000;
         let mut seen = 0;
-        for (bucket, count) in self.filled() {
+        for &(bucket, count) in filled {
             seen += count;
             if seen >= wanted.max(1) {
                 return largest_of(bucket);
@@ -113,14 +124,14 @@ impl RdkafkaWindow {
         self.max
     }
 
-    fn stddev(&self) -> f64 {
+    fn stddev(&self, filled: &[(u64, u64)]) -> f64 {
         let count = self.count as f64;
         let middle = |bucket| u64::midpoint(smallest_of(bucket), largest_of(bucket)) as f64;
-        let sum: f64 = self.filled().map(|(b, n)| middle(b) * n as f64).sum();
+        let sum: f64 = filled.iter().map(|&(b, n)| middle(b) * n as f64).sum();
         let mean = sum / count;
-        let variance: f64 = self
-            .filled()
-            .map(|(b, n)| (middle(b) - mean) * (middle(b) - mean) * n as f64)
+        let variance: f64 = filled
+            .iter()
+            .map(|&(b, n)| (middle(b) - mean) * (middle(b) - mean) * n as f64)
             .sum();
         libm::sqrt(variance / count)
     }

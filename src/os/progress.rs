@@ -1,5 +1,8 @@
 //! Progress bars on standard error. They appear only on a terminal and are cleared on drop.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -9,6 +12,8 @@ use crate::text::strings::escaped;
 
 /// Runs that finish sooner than this show no bar.
 const DELAY: Duration = Duration::from_millis(100);
+/// The usual stack of a main thread.
+const STACK_BYTES: usize = 8 << 20;
 
 /// A bar of `length` steps, or a spinner that counts bytes if the length is unknown.
 pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
@@ -21,6 +26,50 @@ pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
         Ok(style) => bar.with_style(style.progress_chars("━╸─")),
         Err(_template) => bar,
     }
+}
+
+/// A flag that Ctrl+C sets from now on, instead of ending the process.
+pub(crate) fn interrupt_flag() -> Arc<AtomicBool> {
+    let flag = Arc::new(AtomicBool::new(false));
+    // Without a handler Ctrl+C still ends the process, only less gracefully.
+    let _registered = signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&flag));
+    flag
+}
+
+/// Runs `load` on another thread behind a spinner. If `interrupted` is set first, returns `None`
+/// and abandons the thread: the process is about to exit.
+pub(crate) fn loading<T: Send + 'static>(
+    name: &str,
+    interrupted: &AtomicBool,
+    load: impl FnOnce() -> T + Clone + Send + 'static,
+) -> Option<T> {
+    let (done, is_done) = channel::<()>();
+    let (thread, there) = (std::thread::Builder::new(), load.clone());
+    let Ok(thread) = thread.stack_size(STACK_BYTES).spawn(move || {
+        let _dropped_when_done = done;
+        there()
+    }) else {
+        return Some(load());
+    };
+    let spinner = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
+    if let Ok(style) = ProgressStyle::with_template("{spinner} loading {msg}  {elapsed}") {
+        spinner.set_style(style);
+    }
+    while is_done.recv_timeout(DELAY) == Err(RecvTimeoutError::Timeout) {
+        if interrupted.load(Ordering::Relaxed) {
+            return None;
+        }
+        // Standard input may be the terminal.
+        if name != "-" && spinner.elapsed() >= 3 * DELAY {
+            spinner.set_message(escaped(name));
+            spinner.tick();
+        }
+    }
+    Some(
+        thread
+            .join()
+            .unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+    )
 }
 
 /// The progress of a headless run.
@@ -38,6 +87,12 @@ impl ProgressLine {
             target,
             bar: bar(Some(target.as_millis())),
         }
+    }
+
+    /// Shows the time reached, and returns whether to continue.
+    pub(crate) fn continues(&mut self, reached: SimTime, interrupted: &AtomicBool) -> bool {
+        self.show(reached);
+        !interrupted.load(Ordering::Relaxed)
     }
 
     /// Shows the simulated time reached.

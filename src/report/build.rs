@@ -24,12 +24,10 @@ use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
-use crate::sim::ids::{
-    BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
-};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::tracking::key_places::KeySpan;
-use crate::sim::view::TransactionView;
+use crate::sim::view::{PartitionView, TransactionView};
 
 impl Report {
     /// What `session` amounts to. It should be finished: expectations that are still pending
@@ -58,11 +56,12 @@ impl Report {
                 .collect(),
             partitions: session
                 .simulation()
-                .partitions()
-                .map(|partition| {
+                .partition_views()
+                .iter()
+                .map(|view| {
                     (
-                        names::partition(config, partition),
-                        of_partition(session, partition, &by_topic),
+                        names::partition(config, view.index),
+                        of_partition(session, view, &by_topic),
                     )
                 })
                 .collect(),
@@ -181,12 +180,7 @@ fn summary(samples: Option<&Bucket>, last: Option<f64>) -> MetricSummary {
     }
 }
 
-fn of_partition(
-    session: &Session,
-    partition: PartitionIndex,
-    by_topic: &[u64],
-) -> PartitionSummary {
-    let view = session.simulation().partition(partition);
+fn of_partition(session: &Session, view: &PartitionView, by_topic: &[u64]) -> PartitionSummary {
     let total = by_topic.get(view.topic.index()).copied().unwrap_or(0);
     let brokers = &session.simulation().config().brokers;
     let id = |broker: BrokerIndex| brokers.get(broker.index()).map(|broker| broker.id);

@@ -5,7 +5,9 @@
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
 
+use crate::os::progress::loading;
 use crate::scenario::{Loaded, Overrides, Problems, Scenario, Source, library, open};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
@@ -55,7 +57,9 @@ pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> 
     };
     let source = source.map_err(|nothing| nothing.to_string())?;
     let paint = crate::os::paint_for(&std::io::stderr());
-    open(source, overrides).map_err(|problems| problems.render(paint))
+    let (name, overrides) = (shown(&source), overrides.clone());
+    let load = move || open(source, &overrides).map_err(|problems| problems.render(paint));
+    loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
 }
 
 /// Loads a scenario and extends it to `until` if it would end earlier. An earlier `until` leaves

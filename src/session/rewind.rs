@@ -3,6 +3,7 @@
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Session;
+use super::snapshot::NOTICEABLE;
 
 /// Moments at whose multiples a search for the last event begins.
 const GRID: SimSpan = SimSpan::from_millis(100);
@@ -29,14 +30,14 @@ impl Session {
         }) else {
             return is_ahead;
         };
-        self.simulation = snapshot.simulation.clone();
+        self.known.note(self.insight.log().markers());
+        self.simulation.restore(&snapshot.simulation);
         self.rehearsal.clone_from(&snapshot.rehearsal);
         self.narrator.clone_from(&snapshot.narrator);
-        let marks = std::mem::replace(&mut self.insight, snapshot.insight.clone());
+        self.insight = snapshot.insight.clone();
         self.given = snapshot.given;
         self.next_sample = snapshot.next_sample;
         self.is_finished = false;
-        self.known.note(marks.log().markers());
         self.follow_config();
 
         true
@@ -64,6 +65,12 @@ impl Session {
             cells *= 4;
         }
         self.rewind_to(SimTime::ZERO);
+    }
+
+    /// Whether [`Session::step_back`] would take a noticeable time.
+    pub(crate) fn is_slow_to_step_back(&self) -> bool {
+        let before = SimTime::from_nanos(self.now().as_nanos().saturating_sub(1));
+        self.is_far_back(grid_before(before, 1)) || self.replay_time(GRID.times(2)) > NOTICEABLE
     }
 
     /// Goes on to `to`; the last moment at which anything was said on the way.

@@ -5,23 +5,35 @@
 //! whether an hour of it was busy or quiet.
 //!
 //! Invariants: the state at time zero is always among them; together they take about
-//! [`BYTES_MAX`] at most. When there is no room, every second one goes, and from then on they are
-//! taken twice as far apart.
+//! [`BYTES_MAX`] at most, or [`LARGE_BYTES_MAX`] where only a few fit. When there is no room, every
+//! second one goes, and from then on they are taken twice as far apart.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::insight::Insight;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::narration::Narrator;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 use super::{Memory, Session};
 
 /// Memory that all snapshots may take together, in bytes. What they share comes on top: series,
 /// 16 MiB, each time that their resolution halves; records that are remembered one by one.
 pub const BYTES_MAX: usize = 192 << 20;
+/// The same for a large cluster, as far as it takes to hold [`LARGE_COUNT`] snapshots.
+const LARGE_BYTES_MAX: usize = 400 << 20;
+const LARGE_COUNT: usize = 8;
+/// Replay between two snapshots for each byte of them, so that copying takes a tenth of a run.
+const PER_BYTE: u64 = 3;
+/// A replay that takes more than this is noticeable.
+pub(super) const NOTICEABLE: Duration = Duration::from_millis(300);
+/// Each so many clients add [`PER_EVENT`] to an event, in cache misses.
+const CLIENTS_PER_SLOWDOWN: usize = 100;
+/// A long seek keeps a snapshot this far before its target, for the next step back.
+const NEAR: SimSpan = SimSpan::from_millis(300);
 /// Replay between two snapshots, at first: a seek stays within 100 ms on a much slower machine.
 const SPACING: Effort = Effort(20_000_000);
 /// What handling an event takes, insight's share included.
@@ -91,7 +103,9 @@ pub(super) struct Snapshots {
     spacing: Effort,
     bytes: usize,
     /// Where somebody goes back step by step: right before the last step.
-    near: Option<Snapshot>,
+    near: Option<Arc<Snapshot>>,
+    /// From when on another one of those is wanted.
+    near_at: SimTime,
 }
 
 impl Snapshots {
@@ -102,13 +116,14 @@ impl Snapshots {
             spacing: SPACING,
             bytes: 0,
             near: None,
+            near_at: SimTime::NEVER,
         }
     }
 
     /// The latest snapshot at or before `at`.
     pub(super) fn before(&self, at: SimTime) -> Option<&Snapshot> {
         let kept = self.kept.iter().map(|kept| &kept.snapshot);
-        kept.chain(&self.near)
+        kept.chain(self.near.as_deref())
             .filter(|snapshot| snapshot.now() <= at)
             .max_by_key(|snapshot| snapshot.now())
     }
@@ -116,21 +131,29 @@ impl Snapshots {
     /// Whether one is due.
     fn is_due(&self, now: SimTime, effort: Effort) -> bool {
         self.kept.last().is_none_or(|last| {
-            last.snapshot.now() < now && last.effort.0.saturating_add(self.spacing.0) <= effort.0
+            let spacing = self.spacing.0.max(last.bytes as u64 * PER_BYTE);
+            last.snapshot.now() < now && last.effort.0.saturating_add(spacing) <= effort.0
         })
+    }
+
+    /// Thins out until a snapshot of this size fits.
+    fn make_room(&mut self, bytes: usize) {
+        let limit = (bytes * LARGE_COUNT).clamp(BYTES_MAX, LARGE_BYTES_MAX);
+        // Below two there is nothing to thin out.
+        while limit < self.bytes + bytes && 1 < self.kept.len() {
+            self.thin_out();
+        }
     }
 
     fn keep(&mut self, kept: Kept) {
         self.bytes += kept.bytes;
         self.kept.push(Arc::new(kept));
-        // Below two there is nothing to thin out.
-        while BYTES_MAX < self.bytes && 2 < self.kept.len() {
-            self.thin_out();
-        }
     }
 
     fn thin_out(&mut self) {
-        let mut place = 0;
+        let (mut place, count) = (0, self.kept.len() as u64);
+        let covered = self.kept.last().map_or(0, |last| last.effort.0);
+        self.spacing = self.spacing.max(Effort(covered / count));
         // The first one, at time zero, stays.
         self.kept.retain(|_| {
             place += 1;
@@ -169,9 +192,14 @@ impl Session {
         if !self.snapshots.are_kept() {
             return;
         }
+        if self.snapshots.near_at <= self.now() {
+            self.snapshots.near_at = SimTime::NEVER;
+            self.keep_near();
+        }
         let effort = Effort::of(&self.simulation);
         if self.snapshots.is_due(self.now(), effort) {
             let bytes = self.simulation.bytes_copied() + self.insight.bytes_copied();
+            self.snapshots.make_room(bytes);
             self.snapshots.keep(Kept {
                 snapshot: self.copied(),
                 effort,
@@ -182,10 +210,34 @@ impl Session {
 
     /// Keeps a copy of the run as it stands for going back from here, until the next such copy.
     pub(super) fn keep_near(&mut self) {
-        let is_there = |near: &Snapshot| near.now() == self.simulation.now();
+        let is_there = |near: &Arc<Snapshot>| near.now() == self.simulation.now();
         if !self.snapshots.near.as_ref().is_some_and(is_there) {
-            self.snapshots.near = Some(self.copied());
+            // The old one goes first, so that both are never in memory.
+            self.snapshots.near = None;
+            self.snapshots.near = Some(Arc::new(self.copied()));
         }
+    }
+
+    /// Roughly how long it takes to replay so much of this run.
+    pub(crate) fn replay_time(&self, span: SimSpan) -> Duration {
+        let config = self.simulation.config();
+        let slowdown = 1 + (config.producers.len() + config.consumers.len()) / CLIENTS_PER_SLOWDOWN;
+        let share = span.as_nanos() as f64 / self.now().as_nanos().max(1) as f64;
+        let nanos = Effort::of(&self.simulation).0 as f64 * slowdown as f64 * share;
+        Duration::from_nanos(nanos as u64)
+    }
+
+    /// Whether going back to `at` takes a noticeable time.
+    pub(super) fn is_far_back(&self, at: SimTime) -> bool {
+        let replayed = self.snapshots.before(at).map(|it| at.since(it.now()));
+        replayed.is_some_and(|it| self.replay_time(it) > NOTICEABLE)
+    }
+
+    /// A seek to `at` begins. If it is a long one, it keeps a snapshot shortly before arriving.
+    pub(crate) fn prepare_for_steps_back(&mut self, at: SimTime) {
+        let near_at = SimTime::ZERO + at.since(SimTime::ZERO + NEAR);
+        let is_wanted = at < self.now() && self.is_far_back(near_at);
+        self.snapshots.near_at = if is_wanted { near_at } else { SimTime::NEVER };
     }
 
     fn copied(&self) -> Snapshot {

@@ -7,6 +7,7 @@
 mod broker;
 mod controller;
 mod group;
+mod partitions;
 mod setup;
 mod transaction;
 
@@ -27,20 +28,23 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::time::SimTime;
 use broker::dynamic::Dynamic;
+use broker::fetch_session::FetchSessions;
 use broker::quotas::Quotas;
 use broker::recompression::Recompression;
 use broker::replication::FetcherState;
 use controller::quorum::Quorum;
+use partitions::Partitions;
 
 /// All brokers, partitions and the controller.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     brokers: Vec<Broker>,
     /// By [`PartitionIndex`].
-    partitions: Vec<Partition>,
+    partitions: Partitions,
     /// By topic: its partitions by number, of topics that may still be created, too.
     topics: Vec<Arc<[PartitionIndex]>>,
     fetchers: Vec<FetcherState>,
+    fetch_sessions: FetchSessions,
     controller: Controller,
     groups: Vec<Group>,
     quotas: Quotas,
@@ -55,6 +59,8 @@ pub struct Cluster {
     dynamic: Dynamic,
     /// When brokers next look for idle connections.
     idle_check_at: SimTime,
+    /// Whether any broker has ever had a reason to exit without a command.
+    has_exit_causes: bool,
 }
 
 impl Cluster {
@@ -69,7 +75,7 @@ impl Cluster {
     }
 
     /// All partitions, by index; those of topics that do not exist (yet) included.
-    pub fn partitions(&self) -> &[Partition] {
+    pub(crate) fn partitions(&self) -> &Partitions {
         &self.partitions
     }
 
@@ -86,7 +92,7 @@ impl Cluster {
     /// The earliest time at which a broker may close a connection without a command or a request
     /// from its client. Producers cannot run ahead of that.
     pub fn may_close_connections_at(&self) -> SimTime {
-        if self.brokers.iter().any(Broker::may_exit) {
+        if self.has_exit_causes && self.brokers.iter().any(Broker::may_exit) {
             SimTime::ZERO
         } else {
             self.idle_check_at

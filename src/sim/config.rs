@@ -29,13 +29,13 @@ pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, Tra
 /// Brokers in one cluster at most.
 pub const BROKERS_MAX: usize = 100;
 /// Producers in one run at most, after `count` is expanded.
-pub const PRODUCERS_MAX: usize = 1_000;
+pub const PRODUCERS_MAX: usize = 10_000;
 /// Consumers in one run at most, over all members of all groups.
-pub const CONSUMERS_MAX: usize = 1_000;
+pub const CONSUMERS_MAX: usize = 10_000;
 /// Topics in one run at most.
-pub const TOPICS_MAX: usize = 1_000;
+pub const TOPICS_MAX: usize = 10_000;
 /// Partitions over all topics at most.
-pub const PARTITIONS_MAX: u32 = 20_000;
+pub const PARTITIONS_MAX: u32 = 200_000;
 /// Application threads of one producer at most, over all its loads.
 pub const THREADS_MAX: u32 = 256;
 /// Distinct keys of one load at most.

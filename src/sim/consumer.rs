@@ -13,11 +13,14 @@ mod application;
 mod assignor;
 mod connections;
 mod fetcher;
+mod in_flight;
 mod membership;
 mod metadata;
 mod metrics;
 mod offsets;
+mod prefetch;
 mod source;
+mod subscription;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -32,23 +35,29 @@ use crate::kafka::settings::ConsumerSettings;
 use crate::sim::command::ConsumerFault;
 use crate::sim::config::Config;
 use crate::sim::consumer::application::Application;
-use crate::sim::consumer::connections::{About, Connection, Sent};
-use crate::sim::consumer::fetcher::{Assigned, Buffered};
+use crate::sim::consumer::connections::Connection;
+use crate::sim::consumer::fetcher::Buffered;
+use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::consumer::membership::Membership;
 use crate::sim::consumer::metadata::Metadata;
 use crate::sim::consumer::metrics::Metrics;
+use crate::sim::consumer::subscription::Subscription;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
-use crate::sim::runtime::queue::Rank;
+use crate::sim::runtime::queue::{Rank, Timer};
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::SimTime;
 use crate::sim::view::{ConsumerTotals, ProcessState};
 
 /// One consumer.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Consumer {
+    wake_at: SimTime,
+    /// The earliest moment that something asked to be looked at.
+    next_at: SimTime,
     me: ConsumerIndex,
     rank: Rank,
     group: GroupIndex,
@@ -59,29 +68,23 @@ pub struct Consumer {
     client_id: Arc<str>,
     /// `group.instance.id`.
     instance: Option<Arc<str>>,
-    source: Option<source::Source>,
+    source: Option<Box<source::Source>>,
     state: ProcessState,
     paused_at: SimTime,
     /// The one `Event::ConsumerTurn` that counts, and when it is due.
     turn: u32,
-    wake_at: SimTime,
-    /// The earliest moment that something asked to be looked at.
-    next_at: SimTime,
     connections: Vec<Connection>,
-    sent: Vec<Sent>,
+    sent: InFlight,
     stalled: VecDeque<Message>,
     metadata: Metadata,
     membership: Membership,
     application: Application,
-    /// Partitions that it reads, in order.
-    assigned: Vec<Assigned>,
+    subscription: Subscription,
     /// What was fetched and not yet returned by `poll()`, in order of arrival.
     buffered: VecDeque<Buffered>,
-    /// Grows with every fetch, so that partitions take turns.
-    fetches: u64,
-    metrics: Metrics,
     draws: Stream,
     totals: ConsumerTotals,
+    metrics: Metrics,
 }
 
 impl Consumer {
@@ -113,14 +116,13 @@ impl Consumer {
             wake_at: SimTime::NEVER,
             next_at: SimTime::NEVER,
             connections: vec![Connection::none(); config.brokers.len() * 2],
-            sent: Vec::new(),
+            sent: InFlight::new(config.brokers.len()),
             stalled: VecDeque::new(),
             metadata: Metadata::default(),
             membership: Membership::new(&settings),
             application: Application::new(),
-            assigned: Vec::new(),
+            subscription: Subscription::new(config.brokers.len()),
             buffered: VecDeque::new(),
-            fetches: 0,
             metrics: Metrics::new(&settings),
             draws: Stream::new(config.seed, Purpose::Consumer, u32::from(me.0), 0),
             totals: ConsumerTotals::default(),
@@ -182,13 +184,13 @@ impl Consumer {
             ProcessState::NotStarted => self.start,
             ProcessState::Running => self
                 .next_at
-                .min(self.next_timeout())
+                .min(self.sent.first_deadline())
                 .min(self.metadata_due().max(ctx.now)),
             _ => SimTime::NEVER,
         };
         // A connection that is awaited leaves nothing to do before its answer.
         let at = if at <= ctx.now && self.state == ProcessState::Running {
-            self.next_at.min(self.next_timeout())
+            self.next_at.min(self.sent.first_deadline())
         } else {
             at
         };
@@ -202,7 +204,9 @@ impl Consumer {
                 consumer: self.me,
                 turn: self.turn,
             };
-            ctx.queue.push(at.max(ctx.now), self.rank, event);
+            let timer = Timer::Consumer(self.me.0.into());
+            ctx.queue
+                .push_latest(timer, (at.max(ctx.now), self.rank), event);
         }
     }
 
@@ -213,8 +217,7 @@ impl Consumer {
         self.application = Application::new();
         self.application.last_poll = ctx.now;
         self.metrics = Metrics::new(&self.settings);
-        self.assigned.clear();
-        self.buffered.clear();
+        self.unassign();
         let fact = Fact::ConsumerStarted { consumer: self.me };
         ctx.fact(self.rank, fact);
         if let Err(exception) = ctx.construct_java_client(ClientIndex::Consumer(self.me)) {
@@ -230,7 +233,7 @@ impl Consumer {
                 ctx.calls.take(id);
             }
         }
-        self.assigned.clear();
+        self.subscription.reset();
         self.buffered.clear();
         self.state = state;
         let fact = Fact::ConsumerExited { consumer: self.me };
@@ -271,11 +274,9 @@ impl Consumer {
                 let Some(call) = ctx.calls.take(id) else {
                     return;
                 };
-                let Some(at) = self.sent.iter().position(|sent| sent.id == id) else {
-                    return;
-                };
-                let sent = self.sent.remove(at);
-                self.on_answer(ctx, sent, call);
+                if let Some(sent) = self.sent.remove(id, call.wire.broker()) {
+                    self.on_answer(ctx, sent, call);
+                }
             }
             Message::ConsumerReset(wire) if self.is_current(wire) => {
                 self.disconnect(ctx, wire.broker(), wire.lane());
@@ -290,7 +291,6 @@ impl Consumer {
         sent: Sent,
         call: super::protocol::consumer::Call,
     ) {
-        let took = ctx.now.since(sent.at);
         match (sent.about, call.answer) {
             (_, ConsumerResponse::Denied(exception)) => self.fail(ctx, exception),
             (About::Connect, ConsumerResponse::Accepted) | (About::ApiVersions, _) => {
@@ -301,7 +301,7 @@ impl Consumer {
             (About::Metadata, _) => self.on_metadata_failed(ctx),
             (About::Fetch, _) => {
                 if let ConsumerRequest::Fetch(fetch) = call.ask {
-                    self.on_fetched(ctx, &fetch, took);
+                    self.on_fetched(ctx, &fetch, sent);
                 }
             }
             (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {

@@ -17,6 +17,7 @@ mod dialect;
 mod inbox;
 mod java;
 mod monitor;
+mod prefetch;
 mod rdkafka;
 mod source;
 mod thread_time;
@@ -48,36 +49,37 @@ use crate::sim::workload::replay::{INBOX_RECORDS_MAX, ReplayPosition, Replayed};
 /// takes no time.
 const ACTIONS_AT_ONE_MOMENT_MAX: u32 = 100_000;
 
-/// One producer.
+/// One producer. The fields that every record needs come first.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Producer {
-    me: ProducerIndex,
+    /// When it next does something by itself. It may do so later, as [`Producer::run`] says.
+    acts_at: SimTime,
+    run_at: SimTime,
+    lookahead: SimSpan,
+    /// The one `Event::Run` that counts, and when it is due.
+    turn: u32,
     rank: Rank,
+    me: ProducerIndex,
     state: ProcessState,
+    has_source: bool,
+    next_client: NextClient,
+    client: Option<Library>,
+    /// Messages in its sockets, while it is paused or its client is busy.
+    stalled: VecDeque<Message>,
+    looks: Looks,
+    application: Option<Application>,
     settings: ClientConfig,
     given: Vec<(String, String)>,
-    client: Option<Library>,
-    application: Option<Application>,
     keys: Vec<LoadKeys>,
     start: SimTime,
     incarnation: u16,
-    lookahead: SimSpan,
-    /// When it next does something by itself. It may do so later, as [`Producer::run`] says.
-    acts_at: SimTime,
-    /// The one `Event::Run` that counts, and when it is due.
-    turn: u32,
-    run_at: SimTime,
-    /// Messages in its sockets, while it is paused or its client is busy.
-    stalled: VecDeque<Message>,
     /// By load, where it is not the default.
     work: BTreeMap<usize, LoadWork>,
     clients_created: u64,
     /// By load: how far it has read the topic that it copies.
     replays: Vec<ReplayPosition>,
-    has_source: bool,
-    next_client: NextClient,
     earlier: Earlier,
-    looks: Looks,
     /// The rate that a command gave its process, in millionths of records per second.
     rate_set: Option<u64>,
 }
@@ -138,6 +140,7 @@ impl Producer {
     }
 
     /// When it next does something by itself.
+    #[inline]
     fn next_at(&self) -> SimTime {
         match (self.state, &self.client, &self.application) {
             (ProcessState::NotStarted, ..) => self.start,
@@ -182,6 +185,9 @@ impl Producer {
     pub fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32, limit: SimTime) {
         if turn == self.turn {
             self.run_at = SimTime::NEVER;
+            if ctx.prefetches {
+                self.prefetch_route(ctx.network);
+            }
             self.run(ctx, limit);
         }
     }
@@ -323,6 +329,9 @@ impl Producer {
 
     /// A message reaches this producer, which then lives on alone up to `limit` (not included).
     pub fn on_message(&mut self, ctx: &mut Context<'_>, message: Message, limit: SimTime) {
+        if ctx.prefetches {
+            self.prefetch_route(ctx.network);
+        }
         self.catch_up(ctx);
         self.receive(ctx, message);
         self.acts_at = self.next_at().max(ctx.now);

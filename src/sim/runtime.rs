@@ -1,6 +1,7 @@
 //! The event queue, random numbers, network and output that all actors share.
 
 pub(super) mod access;
+pub(crate) mod cache;
 pub(super) mod context;
 pub(super) mod event;
 pub(super) mod network;
@@ -8,3 +9,4 @@ pub(super) mod output;
 pub(super) mod pool;
 pub(super) mod queue;
 pub(super) mod rng;
+pub(crate) mod sparse;

@@ -14,12 +14,15 @@ mod group_views;
 pub(crate) mod health;
 mod links;
 mod operations;
+mod partition_views;
+mod prefetch;
 mod replay;
+pub(crate) mod sample;
 pub(crate) mod source;
 mod views;
 mod weight;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use crate::sim::cluster::Cluster;
@@ -28,7 +31,7 @@ use crate::sim::config::Config;
 use crate::sim::consumer::Consumer;
 use crate::sim::environment::ClientIndex;
 use crate::sim::extension::{Action, Occurrence, Setup};
-use crate::sim::fact::Fact;
+use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::operation::RequestDelay;
 use crate::sim::producer::Producer;
@@ -71,6 +74,8 @@ pub struct Simulation {
     pub(super) key_places: KeyPlaces,
     pub(super) read_order: ReadOrder,
     sources: source::Sources,
+    /// By group.
+    rosters: Arc<[group_views::Roster]>,
     pub(super) actions: Vec<Arc<Action>>,
     /// Moments of commands still to come, earliest first: nobody runs past the next one.
     pub(super) barriers: VecDeque<SimTime>,
@@ -157,6 +162,7 @@ impl Simulation {
             read_order: ReadOrder::new(&config, |topic| records.notes(topic)),
             records,
             sources: source::Sources::default(),
+            rosters: group_views::Roster::of_groups(&config).into(),
             actions: Vec::new(),
             barriers: VecDeque::new(),
             ending: Ending::Ahead,
@@ -244,7 +250,11 @@ impl Simulation {
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Advance {
         let target = target.min(self.end());
         let mut left = events_max.max(1);
+        let prefetches = self.is_worth_prefetching();
         while let Some((at, event)) = self.queue.pop_until(target) {
+            if prefetches {
+                self.prefetch();
+            }
             left = left.saturating_sub(1);
             self.handled += 1;
             self.dispatch(at, event, target);
@@ -306,6 +316,11 @@ impl Simulation {
         self.outbox.drained_occurrences()
     }
 
+    /// The refusals of the last [`Simulation::drain`] that have no fact of their own.
+    pub(crate) fn repeated_refusals(&self) -> &BTreeMap<(ProducerIndex, ErrorClass), u64> {
+        self.outbox.drained_refusals()
+    }
+
     /// Over everything that was said so far. Two runs with the same digest are the same run.
     pub fn digest(&self) -> u64 {
         self.outbox.digest()
@@ -335,6 +350,7 @@ impl Simulation {
     ) -> (Context<'_>, &mut Cluster, &mut [Producer], &mut [Consumer]) {
         let context = Context {
             now,
+            prefetches: self.is_worth_prefetching(),
             config: &self.config,
             network: &mut self.network,
             access: &mut self.access,

@@ -308,8 +308,11 @@ impl App {
             Stage::Pick(picker) => picker::draw(buffer, picker),
             Stage::Run(run) => run.draw(buffer),
         })?;
+        // A frame's time includes the engine's, or a slow run would idle between frames.
+        let began = self.clock.filter(|_| self.is_moving());
+        let began = began.filter(|began| self.drawn.is_some_and(|it| it.at < *began));
         self.drawn = Some(Drawn {
-            at: Instant::now(),
+            at: began.unwrap_or_else(Instant::now),
             is_stale: false,
         });
         Ok(())

@@ -5,6 +5,7 @@ mod navigate;
 mod view_command;
 
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -15,6 +16,7 @@ use tokio::time::Instant;
 use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem, pipe};
 use crate::insight::why::why;
+use crate::os::progress::ProgressLine;
 use crate::scenario::{Loaded, Scenario};
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
@@ -28,7 +30,7 @@ use crate::tui::msg::{Advanced, Completion, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::rehearsing;
 use crate::tui::scene::{Scene, ask_for_series, is_secret};
-use crate::tui::seek::{self, EVENTS_SLICE, Target, Wait};
+use crate::tui::seek::{self, Target, Wait};
 use crate::tui::settings::{Settings, Switch};
 use crate::tui::update::update;
 use crate::tui::view::action::Action;
@@ -36,7 +38,8 @@ use crate::tui::view::action::Action;
 /// Simulated time between two looks at what there is to be sampled, where nobody sees it pass.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
-const SLICE_TIME: Duration = Duration::from_millis(30);
+const SLICE_TIME: Duration = Duration::from_millis(40);
+const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 
 /// Loads a scenario by its name: the file that was named on the command line again, or one of the
 /// library. What is wrong comes back as text, as a terminal would show it.
@@ -141,7 +144,18 @@ impl Run {
 
     /// Lets simulated time pass as it would before somebody's eyes, without drawing.
     pub fn go_to(&mut self, at: SimTime) {
-        while self.session.now() < at.min(self.session.end()) {
+        self.go_while(at, |_| true);
+    }
+
+    /// [`Run::go_to`] with a progress bar on standard error, until interrupted.
+    pub(crate) fn go_showing_progress(&mut self, at: SimTime, interrupted: &AtomicBool) {
+        let name = &self.session.scenario().name;
+        let mut progress = ProgressLine::new(name, at.min(self.session.end()));
+        self.go_while(at, |now| progress.continues(now, interrupted));
+    }
+
+    fn go_while(&mut self, at: SimTime, mut continues: impl FnMut(SimTime) -> bool) {
+        while self.session.now() < at.min(self.session.end()) && continues(self.session.now()) {
             let next = (self.session.now() + UNSEEN_STEP).min(at);
             let arrived = moved(self, |session| {
                 let _reached = session.advance_to(next, u64::MAX);
@@ -173,7 +187,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
                 let _reached = session.advance_to(next, u64::MAX);
             }))
         }
-        Effect::StepBack => Msg::Advanced(moved(run, Session::step_back)),
+        Effect::StepBack => step_back(run),
         Effect::Seek(target) => sought(run, target),
         Effect::Save => save(&run.session, None),
         Effect::Fork => fork::split(run),
@@ -274,12 +288,24 @@ fn save(session: &Session, file: Option<&Path>) -> Msg {
     }))
 }
 
-/// Goes to another moment, or as far as that can be done at once.
+/// Goes back one event. Where finding it would freeze the screen, seeks [`BUSY_STEP`] back instead.
+fn step_back(run: &mut Run) -> Msg {
+    let now = run.session.now();
+    if run.patience == Patience::Frame && run.session.is_slow_to_step_back() {
+        return seek_to(run, SimTime::ZERO + now.since(SimTime::ZERO + BUSY_STEP));
+    }
+    Msg::Advanced(moved(run, Session::step_back))
+}
+
 fn sought(run: &mut Run, target: Target) -> Msg {
-    let to = match seek::moment(&run.session, target, &run.scene().marks) {
-        Ok(to) => to,
-        Err(trouble) => return Msg::Answered(Err(trouble)),
-    };
+    match seek::moment(&run.session, target, &run.scene().marks) {
+        Ok(to) => seek_to(run, to),
+        Err(trouble) => Msg::Answered(Err(trouble)),
+    }
+}
+
+/// Goes to another moment, or as far as that can be done at once.
+fn seek_to(run: &mut Run, to: SimTime) -> Msg {
     let wait = match run.patience {
         Patience::Frame => Wait::Short,
         Patience::Whole => Wait::Long,
@@ -317,9 +343,7 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
             target
         };
         let way = moved(run, |session| {
-            while session.advance_to(stop, EVENTS_SLICE).progress == Progress::BudgetSpent
-                && !is_late()
-            {}
+            while seek::slice(session, stop) == Progress::BudgetSpent && !is_late() {}
         });
         let advanced = Msg::Advanced(Advanced {
             from,

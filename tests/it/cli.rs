@@ -344,6 +344,23 @@ fn ctrl_c_ends_a_long_run_with_130_and_no_report() {
     assert_eq!(folder.names(), [folder.path().join("long.toml")]);
 }
 
+#[cfg(unix)]
+#[test]
+fn a_load_that_does_not_end_can_be_interrupted() {
+    let folder = Folder::new(&[]);
+    let mut command = folder.command(&["-", "-o", "report.txt"]);
+    let mut child = command.stdin(Stdio::piped()).spawn().unwrap();
+    // This is more than a pipe holds, so the load has begun when the write returns.
+    let mut input = child.stdin.take().unwrap();
+    std::io::Write::write_all(&mut input, &vec![b'\n'; 1 << 20]).unwrap();
+    let kill = Command::new("kill")
+        .args(["-INT", &child.id().to_string()])
+        .status();
+    assert!(kill.unwrap().success());
+    assert_eq!(child.wait().unwrap().code(), Some(130));
+    assert!(folder.names().is_empty());
+}
+
 #[test]
 fn the_library_can_be_listed_shown_and_checked() {
     let folder = Folder::new(&[]);

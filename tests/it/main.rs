@@ -12,6 +12,7 @@ mod determinism;
 mod diff;
 mod docs;
 mod expectations;
+mod fleets;
 mod fork;
 mod generated_transactions;
 mod guides;

@@ -1,7 +1,7 @@
 //! Frame by frame: time passes, the script's keys are pressed, the screen is drawn.
 
 use std::collections::VecDeque;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
@@ -12,6 +12,7 @@ use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
 use super::{Request, auto, moment};
+use crate::os::progress::ProgressLine;
 
 use crate::scenario::Scenario;
 use crate::session::Session;
@@ -87,8 +88,13 @@ pub(super) struct Director {
 }
 
 impl Director {
-    /// A run at the moment of the first frame.
-    pub(super) fn new(session: Session, mut journal: Journal, request: &Request) -> Self {
+    /// A run at the moment of the first frame, unless it is interrupted on the way.
+    pub(super) fn new(
+        session: Session,
+        mut journal: Journal,
+        request: &Request,
+        interrupted: &AtomicBool,
+    ) -> Self {
         let again = session.scenario().clone();
         let end = session.end();
         let mut run = Run::new(
@@ -100,10 +106,10 @@ impl Director {
         run.patience = Patience::Whole;
         let unseen = journal.partition_point(|(at, _)| *at < moment(request.from));
         for (at, line) in journal.drain(..unseen) {
-            run.go_to(at);
+            run.go_showing_progress(at, interrupted);
             let _nobody_reads = run.session.command(&line);
         }
-        run.go_to(moment(request.from));
+        run.go_showing_progress(moment(request.from), interrupted);
         let narrates = again
             .plan
             .as_ref()
@@ -140,11 +146,21 @@ impl Director {
         }
     }
 
+    pub(super) fn now(&self) -> SimTime {
+        self.run.session.now()
+    }
+
+    /// A bar for the way to the last frame.
+    pub(super) fn progress(&self) -> ProgressLine {
+        ProgressLine::new(&self.run.session.scenario().name, self.to)
+    }
+
     /// Replaces the script with one that is paced by a dry run. `None` if interrupted.
     pub(super) fn automate(&mut self, fps: u32, interrupted: &AtomicBool) -> Option<()> {
         let mut dry = self.run.session.clone();
+        let mut progress = self.progress();
         while dry.advance_to(self.to, EVENTS_SLICE).progress == Progress::BudgetSpent {
-            if interrupted.load(Ordering::Relaxed) {
+            if !progress.continues(dry.now(), interrupted) {
                 return None;
             }
         }

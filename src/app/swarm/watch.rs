@@ -128,7 +128,7 @@ impl Watch {
             if self.partitions.contains_key(&index) {
                 continue;
             }
-            let view = simulation.partition(index);
+            let view = simulation.partition_state(index);
             let watch = PartitionWatch {
                 isr: view.replicas,
                 lost_tail: BTreeSet::new(),

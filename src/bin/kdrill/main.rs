@@ -23,6 +23,10 @@ use kdrill::report::Format;
 use kdrill::scaffold;
 use kdrill::swarm;
 
+/// A large cluster touches hundreds of megabytes at random, and gains from huge pages.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     let matches = kdrill::cli::command().get_matches();
     match matches.subcommand() {

@@ -130,7 +130,7 @@ fn dump(path: &LogPath, depth: DumpDepth, simulation: &Simulation) -> Result<Str
     let index = simulation
         .find_partition(path.partition)
         .ok_or_else(missing)?;
-    let view = simulation.partition(index);
+    let view = simulation.partition_state(index);
     let broker = path
         .broker
         .or(view.leader)

@@ -151,7 +151,7 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
     });
     let mut text = String::new();
     for partition in found {
-        let view = simulation.partition(partition);
+        let view = simulation.partition_state(partition);
         let topic = &topics[view.topic.index()].name;
         let number = view.number;
         if view.leader.is_none() {

@@ -5,6 +5,8 @@
 
 pub(crate) mod proposal;
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 
 use crate::kafka::message::REASSIGNMENT_EXISTS;
@@ -23,9 +25,6 @@ pub(crate) const LIST_LINE: &str = "kafka-reassign-partitions.sh --list";
 const USAGE: &str = "usage: kafka-reassign-partitions.sh (--execute [--throttle BYTES] | --verify | \
                      --cancel) --reassignment-json-file '{\"version\":1,\"partitions\":[{\"topic\":\
                      \"events\",\"partition\":0,\"replicas\":[1,2]}]}'";
-/// Partitions that one plan moves at most.
-const PARTITIONS_MAX: usize = 1_000;
-
 /// Flags of `ReassignPartitionsCommand`.
 #[derive(Debug, clap::Args)]
 #[expect(
@@ -138,14 +137,10 @@ impl Resolver<'_> {
         if partitions.is_empty() {
             return Err(wrong("Partition reassignment list cannot be empty"));
         }
-        if partitions.len() > PARTITIONS_MAX {
-            let message = format!("too many partitions in the plan (limit: {PARTITIONS_MAX})");
-            return Err(wrong(&message));
-        }
-        let mut plan: Vec<Placement> = Vec::new();
+        let (mut plan, mut listed) = (Vec::new(), BTreeSet::new());
         for partition in partitions {
             let placement = self.placement(partition, json)?;
-            if plan.iter().any(|p| p.partition == placement.partition) {
+            if !listed.insert(placement.partition) {
                 let name = self.names.partition_name(placement.partition);
                 let message =
                     format!("Partition reassignment contains duplicate topic partitions: {name}");
@@ -265,7 +260,7 @@ pub(crate) fn list(simulation: &Simulation) -> String {
     }
     let mut text = "Current partition reassignments:\n".to_owned();
     for index in moving {
-        let view = simulation.partition(index);
+        let view = simulation.partition_state(index);
         let config = simulation.config();
         append(
             &mut text,
@@ -341,7 +336,7 @@ fn verified(plan: &[Placement], throttles: Throttles, simulation: &Simulation) -
     for placement in plan {
         let name = shown(placement.partition, config);
         let index = simulation.find_partition(placement.partition);
-        let replicas = index.map(|index| simulation.partition(index).replicas);
+        let replicas = index.map(|index| simulation.partition_state(index).replicas);
         let replicas = replicas.unwrap_or_default();
         let moves = index.is_some_and(|index| moving.contains(&index));
         is_ongoing |= moves;
@@ -413,7 +408,9 @@ fn views(plan: &[Placement], simulation: &Simulation) -> Vec<PartitionView> {
     let found = plan
         .iter()
         .filter_map(|placement| simulation.find_partition(placement.partition));
-    found.map(|index| simulation.partition(index)).collect()
+    found
+        .map(|index| simulation.partition_state(index))
+        .collect()
 }
 
 fn ids(brokers: &[BrokerIndex], config: &Config) -> String {

@@ -1,6 +1,8 @@
 //! The ledger against the logs themselves, where all of a log can still be seen.
 
-use super::Ledger;
+use std::collections::BTreeMap;
+
+use super::{Ledger, Records};
 use crate::insight::interval::CountMap;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
@@ -38,19 +40,21 @@ impl Ledger {
     }
 
     fn difference(&self, simulation: &Simulation, partition: PartitionIndex) -> Option<String> {
-        let producers = simulation.config().producers.len();
-        let mut logs = vec![CountMap::default(); producers];
+        let mut logs = BTreeMap::<ProducerIndex, (CountMap, Records)>::new();
         for (_, producer, ordinal) in simulation.log_records(partition) {
-            logs[producer.index()].add(ordinal, ordinal + 1, 1);
+            logs.entry(producer)
+                .or_default()
+                .0
+                .add(ordinal, ordinal + 1, 1);
         }
-        for (place, mut log) in logs.into_iter().enumerate() {
-            let producer = ProducerIndex(place as u16);
-            let mut entries = self.entries.iter();
-            let entry =
-                entries.find(|entry| (entry.producer, entry.partition) == (producer, partition));
-            let said = match entry {
-                None => CountMap::default(),
-                Some(entry) => {
+        for (producer, records) in self.records_of(partition) {
+            logs.entry(producer).or_default().1 = records;
+        }
+        for (producer, (mut log, records)) in logs {
+            let said = match records {
+                Records::InOrder(prefix) => prefix.present(),
+                Records::Entered(place) => {
+                    let entry = &self.entries[place as usize];
                     let (present, floor) = entry.present();
                     log.cut_below(floor);
                     present.clone()
@@ -61,7 +65,7 @@ impl Ledger {
                     "{} holds {} records of {}, but the ledger counts {}",
                     simulation.partition_name(partition),
                     log.sum_within(0, u64::MAX),
-                    simulation.config().producers[place].name,
+                    simulation.config().producers[producer.index()].name,
                     said.sum_within(0, u64::MAX),
                 ));
             }
@@ -72,7 +76,7 @@ impl Ledger {
 
 /// Whether every record that was ever kept in a partition can still be seen.
 fn is_whole(simulation: &Simulation, partition: PartitionIndex) -> bool {
-    let view = simulation.partition(partition);
+    let view = simulation.partition_state(partition);
     let name = partition.name();
     if simulation.deletions_of(name.topic) > 0 {
         return false;

@@ -3,7 +3,7 @@
 use super::cause::{DuplicateCause, Identity, Retries};
 use super::tally::Tally;
 use crate::insight::interval::{CountMap, IntervalSet};
-use crate::sim::ids::{PartitionIndex, ProducerIndex};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
 /// Intervals that one entry keeps apart at most, over all its sets.
@@ -22,7 +22,6 @@ pub(super) enum Confirmation {
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub(super) producer: ProducerIndex,
-    pub(super) partition: PartitionIndex,
     confirmation: Confirmation,
     acknowledged: IntervalSet,
     failed: IntervalSet,
@@ -46,14 +45,9 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn new(
-        producer: ProducerIndex,
-        partition: PartitionIndex,
-        confirmation: Confirmation,
-    ) -> Self {
+    pub(super) fn new(producer: ProducerIndex, confirmation: Confirmation) -> Self {
         Self {
             producer,
-            partition,
             confirmation,
             acknowledged: IntervalSet::default(),
             failed: IntervalSet::default(),
@@ -272,11 +266,7 @@ mod tests {
     use super::*;
 
     fn entry() -> Entry {
-        Entry::new(
-            ProducerIndex(0),
-            PartitionIndex::of_first_topic(0),
-            Confirmation::ByLeader,
-        )
+        Entry::new(ProducerIndex(0), Confirmation::ByLeader)
     }
 
     fn counted(mut entry: Entry) -> Tally {
@@ -338,11 +328,7 @@ mod tests {
 
     #[test]
     fn without_acks_a_record_on_the_wire_is_not_lost_yet() {
-        let mut entry = Entry::new(
-            ProducerIndex(0),
-            PartitionIndex::of_first_topic(0),
-            Confirmation::ByNobody,
-        );
+        let mut entry = Entry::new(ProducerIndex(0), Confirmation::ByNobody);
         entry.acknowledge(0, 40);
         entry.append(0, 10);
         entry.append(20, 10);

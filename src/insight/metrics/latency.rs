@@ -79,20 +79,19 @@ pub struct Percentiles {
 /// Histograms of all stages, per producer.
 #[derive(Clone, Debug)]
 pub struct Latency {
-    /// One set a producer; the last one is shared by all further producers. Clones share a set
-    /// until one of them records.
-    sets: Vec<Arc<[Histogram<u64>; 6]>>,
+    /// One set a producer; the last one is shared by all further producers.
+    sets: Vec<[Histogram<u32>; 6]>,
     /// Each producer's total latencies at the start of the previous and the current window.
-    baselines: [Vec<Arc<Histogram<u64>>>; 2],
+    baselines: [Vec<Arc<Histogram<u32>>>; 2],
     window_start: SimTime,
     /// [`Stage::Total`] of each producer beyond [`PRODUCERS_MAX`].
-    further_totals: Vec<Arc<Histogram<u64>>>,
+    further_totals: Vec<Histogram<u32>>,
 }
 
 impl Latency {
     /// Empty histograms for `producers` producers.
     pub fn new(producers: usize) -> Self {
-        let empty = Arc::new(std::array::from_fn(|_| empty()));
+        let empty = std::array::from_fn(|_| empty());
         Self {
             sets: vec![empty; producers.min(PRODUCERS_MAX + 1)],
             baselines: Default::default(),
@@ -104,68 +103,61 @@ impl Latency {
     /// One more producer.
     pub fn add_producer(&mut self) {
         if self.sets.len() <= PRODUCERS_MAX {
-            self.sets.push(Arc::new(std::array::from_fn(|_| empty())));
+            self.sets.push(std::array::from_fn(|_| empty()));
         }
     }
 
     /// Takes the batches among `flows`. Those of one request stand together, and share all stages
     /// but their time in the accumulator.
     pub fn observe(&mut self, flows: &[Flow]) {
-        let mut batches = flows.iter().filter_map(|flow| match flow {
-            Flow::Acknowledged(batch) => Some(batch),
-            _ => None,
-        });
-        let Some(mut first) = batches.next() else {
-            return;
-        };
-        let mut together = 1;
-        self.record_accumulator(first);
-        for batch in batches {
-            self.record_accumulator(batch);
-            if of_one_request(first, batch) {
+        let mut batches = flows
+            .iter()
+            .filter_map(|flow| match flow {
+                Flow::Acknowledged(batch) => Some(batch),
+                _ => None,
+            })
+            .peekable();
+        while let Some(&first) = batches.peek() {
+            let further = first.producer.index().checked_sub(PRODUCERS_MAX);
+            let mut own = further.map(|index| {
+                if self.further_totals.len() <= index {
+                    self.further_totals.resize(index + 1, empty());
+                }
+                &mut self.further_totals[index]
+            });
+            let last = self.sets.len().saturating_sub(1);
+            let Some(set) = self.sets.get_mut(first.producer.index().min(last)) else {
+                return;
+            };
+            let mut together = 0;
+            while let Some(batch) = batches.next_if(|it| of_one_request(first, it)) {
                 together += 1;
-            } else {
-                self.record_trip(first, together);
-                (first, together) = (batch, 1);
+                let total = (batch.created, batch.at);
+                record(
+                    &mut set[Stage::Accumulator as usize],
+                    (batch.created, batch.drained),
+                    1,
+                );
+                record(&mut set[Stage::Total as usize], total, 1);
+                if let Some(own) = &mut own {
+                    record(own, total, 1);
+                }
             }
-        }
-        self.record_trip(first, together);
-    }
-
-    /// What each batch of a request has for itself.
-    fn record_accumulator(&mut self, batch: &Acknowledged) {
-        if let Some(index) = batch.producer.index().checked_sub(PRODUCERS_MAX) {
-            if self.further_totals.len() <= index {
-                self.further_totals.resize(index + 1, Arc::new(empty()));
-            }
-            let micros = batch.at.since(batch.created).as_nanos() / 1_000;
-            let _recorded = Arc::make_mut(&mut self.further_totals[index]).record(micros);
-        }
-        if let Some(set) = self.set_of(batch.producer) {
-            record(set, Stage::Accumulator, (batch.created, batch.drained), 1);
-            record(set, Stage::Total, (batch.created, batch.at), 1);
-        }
-    }
-
-    /// What the batches of a request have in common.
-    fn record_trip(&mut self, batch: &Acknowledged, batches: u64) {
-        if let Some(set) = self.set_of(batch.producer) {
-            let stages = [
-                (Stage::NetworkOut, batch.drained, batch.arrived),
-                (Stage::Broker, batch.arrived, batch.appended),
-                (Stage::Replication, batch.appended, batch.answered),
-                (Stage::NetworkBack, batch.answered, batch.at),
-            ];
-            for (stage, from, to) in stages {
-                record(set, stage, (from, to), batches);
+            for (stage, from, to) in [
+                (Stage::NetworkOut, first.drained, first.arrived),
+                (Stage::Broker, first.arrived, first.appended),
+                (Stage::Replication, first.appended, first.answered),
+                (Stage::NetworkBack, first.answered, first.at),
+            ] {
+                record(&mut set[stage as usize], (from, to), together);
             }
         }
     }
 
-    fn set_of(&mut self, producer: ProducerIndex) -> Option<&mut [Histogram<u64>; 6]> {
-        let last = self.sets.len().saturating_sub(1);
-        let set = self.sets.get_mut(producer.index().min(last))?;
-        Some(Arc::make_mut(set))
+    /// Bytes of the histograms that a clone copies.
+    pub(crate) fn bytes(&self) -> usize {
+        let all = self.sets.iter().flatten().chain(&self.further_totals);
+        all.map(|it| it.distinct_values() * size_of::<u32>()).sum()
     }
 
     /// One stage of one producer; `None` while no batch of it was acknowledged. Producers beyond
@@ -212,7 +204,7 @@ impl Latency {
     }
 
     /// `None` for producers that share a histogram.
-    fn total(&self, producer: ProducerIndex) -> Option<&Histogram<u64>> {
+    fn total(&self, producer: ProducerIndex) -> Option<&Histogram<u32>> {
         let set = self.sets.get(producer.index())?;
         (producer.index() < PRODUCERS_MAX).then(|| &set[Stage::Total as usize])
     }
@@ -228,7 +220,7 @@ impl Latency {
     }
 }
 
-fn quantile_ms(histogram: &Histogram<u64>, quantile: f64) -> Option<f64> {
+fn quantile_ms(histogram: &Histogram<u32>, quantile: f64) -> Option<f64> {
     (!histogram.is_empty()).then(|| histogram.value_at_quantile(quantile) as f64 / 1e3)
 }
 
@@ -246,22 +238,17 @@ fn of_one_request(a: &Acknowledged, b: &Acknowledged) -> bool {
     trip(a) == trip(b)
 }
 
-fn record(
-    set: &mut [Histogram<u64>; 6],
-    stage: Stage,
-    (from, to): (SimTime, SimTime),
-    batches: u64,
-) {
+fn record(histogram: &mut Histogram<u32>, (from, to): (SimTime, SimTime), batches: u32) {
     let micros = to.since(from).as_nanos() / 1_000;
     // It resizes itself to any value, so recording cannot fail.
-    let _recorded = set[stage as usize].record_n(micros, batches);
+    let _recorded = histogram.record_n(micros, batches);
 }
 
-fn empty() -> Histogram<u64> {
+fn empty() -> Histogram<u32> {
     Histogram::new(DIGITS).expect("two significant digits are a valid precision")
 }
 
-fn summed_up(histogram: &Histogram<u64>) -> Option<Percentiles> {
+fn summed_up(histogram: &Histogram<u32>) -> Option<Percentiles> {
     let at = |quantile| SimSpan::from_micros(histogram.value_at_quantile(quantile));
     (!histogram.is_empty()).then(|| Percentiles {
         batches: histogram.len(),

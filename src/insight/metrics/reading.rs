@@ -15,6 +15,8 @@ pub(crate) struct Reading<'a> {
     pub(crate) simulation: &'a Simulation,
     pub(crate) producers: &'a [ProducerView],
     pub(crate) partitions: &'a [PartitionView],
+    /// The positions of the partitions that may have changed since the sample before.
+    pub(crate) changed: &'a [u32],
     pub(crate) groups: &'a [GroupView],
     pub(crate) consumers: &'a [ConsumerView],
     pub(crate) ledger: &'a Ledger,

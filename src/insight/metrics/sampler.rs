@@ -7,8 +7,8 @@
 //! report, without a series. Sampling only reads, so none of it enters the digest.
 //!
 //! Invariants:
-//! - All series together keep at most about [`BUCKETS_TOTAL_MAX`] buckets: the more there are, the
-//!   coarser each may become, down to [`BUCKETS_MIN`] buckets.
+//! - The shown series together keep about [`BUCKETS_TOTAL_MAX`] buckets: the more there are, the
+//!   coarser each may become.
 //! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
 
 pub(crate) mod pressure;
@@ -26,13 +26,13 @@ use crate::sim::view::RdkafkaFigure;
 use super::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure};
 use super::reading::Reading;
 use super::registry::{Derivation, MetricId, Scope};
-use super::series::{BUCKETS_MIN, Bucket, Series};
+use super::series::{Bucket, Series};
 use super::subject::{Statistics, Subject};
 use pressure::Pressure;
 use traffic::Traffic;
 
 /// Producers whose shown metrics are always sampled at most.
-pub const PRODUCERS_SHOWN_MAX: usize = 512;
+pub const PRODUCERS_SHOWN_MAX: usize = 1_024;
 /// Consumer groups whose shown metrics are always sampled at most.
 pub const GROUPS_SHOWN_MAX: usize = 64;
 /// Partitions whose shown metrics are always sampled at most.
@@ -42,13 +42,17 @@ pub const PRODUCERS_SUMMED_MAX: usize = 10;
 /// Brokers of which a librdkafka client's metrics are summed up for the report at most.
 const REPORTED_BROKERS_MAX: usize = 10;
 /// Series beyond the shown ones at most.
-pub const ASKED_MAX: usize = 512;
+pub const ASKED_MAX: usize = 32_768;
 /// Buckets over all series: 16 MiB of them.
 pub const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
 /// Buckets of one series at most: a run of 400 s keeps every sample of 100 ms.
 pub const BUCKETS_MAX: usize = 4_096;
 /// Series that panes are expected to ask for, when buckets are shared out.
 const ASKED_EXPECTED: usize = 64;
+/// Requested series beyond this many get fewer buckets, the later the fewer.
+const ASKED_IN_FULL: usize = 1_024;
+/// Buckets of a shown series at least, so that a chart has a shape.
+const SHOWN_BUCKETS_MIN: usize = 40;
 
 /// A series by its index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -132,7 +136,7 @@ impl Sampler {
             probes: Vec::new(),
             probe_of: BTreeMap::new(),
             sample: config.sample,
-            buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(BUCKETS_MIN, BUCKETS_MAX),
+            buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(SHOWN_BUCKETS_MIN, BUCKETS_MAX),
             asked: [0; 2],
             pressure: Pressure::default(),
             traffic: Traffic::default(),
@@ -316,7 +320,7 @@ impl Sampler {
     pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
         let now = reading.simulation.now();
         self.pressure.sample(reading.producers, now);
-        self.traffic.sample(reading.partitions, now);
+        self.traffic.sample(reading, now);
         for entry in &mut self.entries {
             entry.probe.sample(reading, self.sample);
             entry.series.push(entry.probe.value);
@@ -336,7 +340,11 @@ impl Sampler {
 
     fn add(&mut self, metric: MetricId, start: SimTime, config: &Config) -> SeriesId {
         let id = SeriesId(self.entries.len() as u32);
-        let series = Series::new(start, self.sample, self.buckets_max);
+        let buckets_max = match self.asked.iter().sum() {
+            ..=ASKED_IN_FULL => self.buckets_max,
+            asked => self.buckets_max.min(BUCKETS_TOTAL_MAX / asked),
+        };
+        let series = Series::new(start, self.sample, buckets_max);
         self.entries.push(Entry {
             probe: Probe::new(metric, config),
             series,

@@ -244,11 +244,23 @@ impl Series {
         size_of::<Self>() + shared + self.open.len() * size_of::<Bucket>()
     }
 
-    /// Turns a full open piece into a shared one.
+    /// Turns a full open piece into a shared one. A constant series stores it only once.
     fn seal(&mut self) {
-        if self.open.len() == CHUNK {
-            self.sealed.push(self.open.drain(..).collect());
+        if self.open.len() < CHUNK {
+            return;
         }
+        let bits = |it: &Bucket| {
+            (
+                [it.min, it.max, it.sum, it.last].map(f64::to_bits),
+                it.count,
+            )
+        };
+        let piece = match self.sealed.last() {
+            Some(last) if last.iter().map(bits).eq(self.open.iter().map(bits)) => Arc::clone(last),
+            _ => self.open.as_slice().into(),
+        };
+        self.sealed.push(piece);
+        self.open.clear();
     }
 
     /// Merges neighbours pairwise: half the buckets, each for twice the time.

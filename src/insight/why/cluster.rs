@@ -52,7 +52,7 @@ impl Case<'_> {
     }
 
     pub(super) fn of_replicas(self, partition: PartitionIndex) -> Vec<Effect> {
-        let view = self.simulation.partition(partition);
+        let view = self.simulation.partition_state(partition);
         match view.leader {
             None => vec![Effect::Leaderless(partition)],
             Some(_) if view.isr.len() < view.min_isr => vec![Effect::TooFewInSync(partition)],
@@ -65,7 +65,7 @@ impl Case<'_> {
     }
 
     pub(super) fn leaderless(self, partition: PartitionIndex) -> (Link, Cause) {
-        let view = self.simulation.partition(partition);
+        let view = self.simulation.partition_state(partition);
         let name = names::partition(self.config(), partition);
         let at = self.last(|fact| {
             matches!(fact, Fact::LeaderChanged { partition: other, leader: None, .. }
@@ -85,7 +85,7 @@ impl Case<'_> {
     }
 
     pub(super) fn too_few_in_sync(self, partition: PartitionIndex) -> (Link, Cause) {
-        let view = self.simulation.partition(partition);
+        let view = self.simulation.partition_state(partition);
         let at = self.last(
             |fact| matches!(fact, Fact::IsrChanged { partition: other, .. } if *other == partition),
         );
@@ -108,7 +108,7 @@ impl Case<'_> {
         partition: PartitionIndex,
         follower: BrokerIndex,
     ) -> (Link, Cause) {
-        let view = self.simulation.partition(partition);
+        let view = self.simulation.partition_state(partition);
         let name = names::broker(self.config(), follower);
         let behind = view.log_end_offset.saturating_sub(view.high_watermark);
         let plural = if behind == 1 { "" } else { "s" };

@@ -57,7 +57,7 @@ impl Case<'_> {
         });
         let view = self.insight.groups().get(group.index())?;
         view.partitions.iter().find_map(|read| {
-            let log = self.simulation.partition(read.partition);
+            let log = self.simulation.partition_state(read.partition);
             let has_all = read.position.is_some_and(|at| at >= log.last_stable_offset);
             let is_stuck = has_all && log.last_stable_offset < log.high_watermark;
             (is_committed && is_stuck).then_some(read.partition)
@@ -107,7 +107,7 @@ impl Case<'_> {
 
     fn leader_away(self, partitions: &[GroupPartitionView]) -> Option<Effect> {
         partitions.iter().find_map(|read| {
-            let view = self.simulation.partition(read.partition);
+            let view = self.simulation.partition_state(read.partition);
             let Some(leader) = view.leader else {
                 return Some(Effect::Leaderless(read.partition));
             };
@@ -127,7 +127,7 @@ impl Case<'_> {
     }
 
     pub(super) fn open_transaction(self, partition: PartitionIndex) -> (Link, Cause) {
-        let view = self.simulation.partition(partition);
+        let view = self.simulation.partition_state(partition);
         let name = names::partition(self.config(), partition);
         let entries = self.simulation.transactional_entries(partition);
         let first = entries.iter().find(|entry| {
@@ -222,7 +222,7 @@ impl Case<'_> {
     /// Markers are on their way to a partition whose leader does not take them.
     fn marker_waits(self, id: &TransactionView) -> Cause {
         let found = id.partitions.iter().find_map(|&partition| {
-            let view = self.simulation.partition(partition);
+            let view = self.simulation.partition_state(partition);
             let Some(leader) = view.leader else {
                 return Some(Effect::Leaderless(partition));
             };

@@ -114,6 +114,7 @@ const _: () = assert!(
 ///
 /// Source: `SampledStat`.
 #[derive(Clone, Debug, PartialEq)]
+#[repr(C)]
 pub(super) struct Samples {
     current: Current,
     /// The place of the current sample in the ring; none before the first event.
@@ -151,7 +152,7 @@ impl Samples {
         let sample = &mut current.sample;
         sample.events += events;
         sample.sum += sum;
-        sample.max = sample.max.max(max);
+        sample.max = if max > sample.max { max } else { sample.max };
         sample.last_event_ms = sample.last_event_ms.max(now_ms);
     }
 

@@ -1,7 +1,8 @@
 //! The keys of a load, as serialized bytes.
 
 mod file;
-pub(super) mod partitions;
+mod partitions;
+pub(super) mod shared;
 mod spread;
 
 use crate::kafka::serializer::{KeySerializer, Unfit};

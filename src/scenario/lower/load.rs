@@ -1,7 +1,5 @@
 //! Generated load.
 
-use std::sync::Arc;
-
 use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -24,9 +22,7 @@ pub(super) fn load(
 ) -> LoadConfig {
     let name = fields.text("topic").unwrap_or("?");
     let topic = world.topic(name, fields.place_of("topic"), dialect);
-    let mut keys = keys::partitions::keys(world, fields, topic, client)
-        .unwrap_or_else(|| keys::keys(world, fields));
-    keys.explicit_partition = fields.whole("partition");
+    let keys = keys::shared::keys(world, fields, topic, client);
     explicit_partition(world, fields, topic.index(), dialect);
     let polling = rdkafka::polling(world, fields, dialect);
     let replay = source::topic(world, fields, topic).or_else(|| replay(world, fields, topic));
@@ -49,7 +45,7 @@ pub(super) fn load(
             _ => Arrival::Constant,
         },
         threads: fields.whole("threads").unwrap_or(1),
-        keys: Arc::new(keys),
+        keys,
         values: values::values(world, fields),
         compresses_to_ppm: values::compresses_to_ppm(fields),
         await_acks: await_acks(fields),

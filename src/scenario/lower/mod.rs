@@ -95,6 +95,7 @@ struct World<'w> {
     key_bytes_left: usize,
     /// Payload samples that were read: loads share them.
     samples: Vec<values::ReadSample>,
+    keys: keys::shared::SharedKeys,
     predicates: Predicates,
 }
 
@@ -202,6 +203,7 @@ impl<'w> World<'w> {
             entries_left: LOAD_ENTRIES_MAX,
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
+            keys: BTreeMap::new(),
             predicates: Predicates::default(),
         }
     }

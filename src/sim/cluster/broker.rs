@@ -5,6 +5,8 @@ pub(super) mod cleaner;
 mod consumers;
 mod disk;
 pub(super) mod dynamic;
+mod fetch;
+pub(super) mod fetch_session;
 mod handler;
 pub(super) mod heap;
 pub(super) mod idle;
@@ -13,6 +15,7 @@ mod key_watch;
 mod leadership;
 mod lifecycle;
 mod pool;
+mod prefetch;
 mod produce;
 pub(super) mod quotas;
 pub(super) mod recompression;
@@ -69,6 +72,8 @@ pub struct Broker {
     pub(super) image: Arc<Image>,
     /// Partitions of which it holds a replica.
     pub(super) replica_of: Vec<PartitionIndex>,
+    /// One bit for each follower that may have something to fetch from it.
+    pub(super) lagging: u128,
     /// Responses that vanish next.
     pub(super) swallow: u32,
     pub(super) disk: Disk,
@@ -139,6 +144,7 @@ impl Broker {
             stalled_calls: Vec::new(),
             image,
             replica_of: Vec::new(),
+            lagging: 0,
             swallow: 0,
             disk: Disk::new(config, host),
             request_time: config.request_time,

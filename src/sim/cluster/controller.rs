@@ -14,7 +14,7 @@ pub(super) mod quorum;
 pub(super) mod reassign;
 
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, Process};
@@ -47,6 +47,8 @@ pub struct Controller {
     /// The first producer id that is given away.
     first_producer_id: i64,
     eligible: Eligible,
+    /// By broker, once somebody has asked: how many partitions of the image it leads.
+    leader_counts: OnceLock<Vec<u32>>,
 }
 
 impl Controller {
@@ -61,6 +63,7 @@ impl Controller {
             blocks_given: 0,
             first_producer_id: config.transactions.next_producer_id,
             eligible: Eligible::of(config),
+            leader_counts: OnceLock::new(),
         }
     }
 
@@ -141,6 +144,19 @@ fn check_period(session: SimSpan) -> SimSpan {
 }
 
 impl Cluster {
+    /// The partitions that a broker leads, without those of internal topics.
+    pub(crate) fn leader_count(&self, broker: BrokerIndex) -> u32 {
+        let count = || {
+            let (mut counts, image) = (vec![0; self.brokers.len()], &self.controller.image);
+            let indexes = self.topics.iter().flat_map(|it| it.iter());
+            for leader in indexes.filter_map(|&it| image.partition(it).leader) {
+                counts[leader.index()] += 1;
+            }
+            counts
+        };
+        self.controller.leader_counts.get_or_init(count)[broker.index()]
+    }
+
     /// A broker's heartbeat is due.
     pub(super) fn on_heartbeat(
         &mut self,
@@ -294,6 +310,7 @@ impl Cluster {
     /// A new metadata version: facts, and word to every broker that can be reached.
     pub(super) fn publish(&mut self, ctx: &mut Context<'_>, mut image: Image) {
         image.version += 1;
+        self.controller.leader_counts.take();
         let before = std::mem::replace(&mut self.controller.image, Arc::new(image));
         let after = self.controller.image.clone();
         self.settle_reassignments();

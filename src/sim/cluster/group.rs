@@ -3,11 +3,12 @@
 //! Source: `ClassicGroup`. What is here is in `__consumer_offsets` in Kafka, so it outlives its
 //! coordinator; what waits for a response does not.
 
+mod committed;
 mod coordinator;
 mod static_members;
 mod tool;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
@@ -21,6 +22,8 @@ use crate::sim::ids::{
 use crate::sim::protocol::consumer::{CallId, Identity, Join, Joined, MemberId, MemberInfo};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
+
+use committed::Committed;
 
 /// One group.
 #[derive(Clone, Debug)]
@@ -39,7 +42,7 @@ pub struct Group {
     leader: Option<MemberId>,
     assignor: Option<Assignor>,
     /// The next offset to read of each partition.
-    committed: BTreeMap<PartitionIndex, u64>,
+    committed: Committed,
     /// Offsets of open transactions, by producer id.
     pending_offsets: BTreeMap<i64, PendingOffsets>,
     /// Which rebalance timer counts.
@@ -104,7 +107,7 @@ impl Group {
             sources: BTreeMap::new(),
             leader: None,
             assignor: None,
-            committed: BTreeMap::new(),
+            committed: Committed::default(),
             pending_offsets: BTreeMap::new(),
             turn: 0,
             first_join: FirstJoin::No,
@@ -142,7 +145,7 @@ impl Group {
     /// Drops the offsets of a deleted topic.
     pub(super) fn remove_topic(&mut self, topic: TopicIndex) {
         let stays = |index: &PartitionIndex| index.name().topic != topic;
-        self.committed.retain(|index, _| stays(index));
+        self.committed.retain(stays);
         for pending in self.pending_offsets.values_mut() {
             pending.offsets.retain(|(index, _)| stays(index));
         }
@@ -273,37 +276,9 @@ impl Cluster {
         &self,
         config: &Config,
         index: GroupIndex,
-        owners: &BTreeMap<PartitionIndex, (ConsumerIndex, Option<u64>)>,
+        partitions: Vec<GroupPartitionView>,
     ) -> GroupView {
         let group = &self.groups[index.index()];
-        let mut places: BTreeMap<(TopicIndex, u32), PartitionIndex> = BTreeMap::new();
-        let members = || {
-            (0_u16..)
-                .zip(&config.consumers)
-                .filter(|(_, c)| c.group == index)
-        };
-        let image = self.controller.image();
-        for (_, consumer) in members() {
-            for &topic in &consumer.topics {
-                for partition in image.partitions_of(topic) {
-                    places.insert((topic, partition.name().number), partition);
-                }
-            }
-        }
-        for &partition in group.committed.keys() {
-            let known = &self.partitions[partition.index()];
-            places.insert((known.topic, known.number), partition);
-        }
-        let view = |&partition: &PartitionIndex| {
-            let owner = owners.get(&partition);
-            GroupPartitionView {
-                partition,
-                owner: owner.map(|owner| owner.0),
-                committed: group.committed.get(&partition).copied(),
-                position: owner.and_then(|owner| owner.1),
-                high_watermark: self.partitions[partition.index()].high_watermark,
-            }
-        };
         GroupView {
             index,
             state: group.state,
@@ -315,7 +290,25 @@ impl Cluster {
                 GroupState::Stable => group.idle(),
                 _ => 0,
             },
-            partitions: places.values().map(view).collect(),
+            partitions,
         }
+    }
+
+    pub(crate) fn committed(
+        &self,
+        group: GroupIndex,
+    ) -> impl Iterator<Item = (PartitionIndex, u64)> {
+        let committed = self.groups[group.index()].committed.iter();
+        committed.map(|(partition, offset)| (*partition, *offset))
+    }
+
+    /// Every topic for which a group has ever committed an offset.
+    pub(crate) fn committed_topics(&self, group: GroupIndex) -> &BTreeSet<TopicIndex> {
+        self.groups[group.index()].committed.topics()
+    }
+
+    /// Changes whenever a group's committed offsets do.
+    pub(crate) fn committed_version(&self, group: GroupIndex) -> u64 {
+        self.groups[group.index()].committed.version()
     }
 }

@@ -7,6 +7,7 @@ use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
 use crate::sim::cluster::broker::cleaner::CLEANER_BACKOFF;
 use crate::sim::cluster::broker::dynamic::Dynamic;
+use crate::sim::cluster::broker::fetch_session::FetchSessions;
 use crate::sim::cluster::broker::quotas::Quotas;
 use crate::sim::cluster::broker::recompression::Recompression;
 use crate::sim::cluster::broker::replication::FetcherState;
@@ -15,6 +16,7 @@ use crate::sim::cluster::broker::{Broker, heap, idle};
 use crate::sim::cluster::controller::Controller;
 use crate::sim::cluster::controller::quorum::Quorum;
 use crate::sim::cluster::group::Group;
+use crate::sim::cluster::partitions::Partitions;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};
 use crate::sim::cluster::{Cluster, Event};
 use crate::sim::config::{Config, ExistingTopic, HistoryDetail, TopicConfig};
@@ -81,8 +83,10 @@ impl Cluster {
             idle_check_at: idle::schedule_check(&brokers, queue, SimTime::ZERO),
             controller: Controller::new(config, session_check_period(&brokers), image),
             fetchers: fetchers(&partitions, brokers.len()),
+            has_exit_causes: brokers.iter().any(Broker::may_exit),
+            fetch_sessions: FetchSessions::default(),
             brokers,
-            partitions,
+            partitions: Partitions::new(partitions),
             topics: laid_out,
             groups: config.groups.iter().map(|_| Group::new()).collect(),
             quotas: Quotas::new(config),

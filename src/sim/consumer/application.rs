@@ -10,8 +10,10 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::fetcher::Content;
+use crate::sim::consumer::fetcher::{Content, share};
 use crate::sim::fact::{Consumed, Fact, Flow};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::protocol::source::Polled;
@@ -91,7 +93,7 @@ impl Consumer {
         }
     }
 
-    fn is_running(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         self.state == crate::sim::view::ProcessState::Running
     }
 
@@ -118,7 +120,7 @@ impl Consumer {
     fn return_records(&mut self, ctx: &mut Context<'_>) -> u64 {
         let mut left = self.poll_limit();
         let from_before = left;
-        let mut ranges = Vec::new();
+        let mut ranges = SmallVec::<[Polled; 4]>::new();
         let mut decompression = SimSpan::ZERO;
         while left > 0 {
             let Some(front) = self.buffered.front_mut() else {
@@ -128,12 +130,11 @@ impl Consumer {
                 let (partition, to) = (front.partition, front.to);
                 self.buffered.pop_front();
                 self.advance_position(partition, to);
-                self.note_returned(partition);
                 continue;
             }
             let there = front.to - front.from;
             let taken = there.min(left);
-            let share = |of: u64| (u128::from(of) * u128::from(taken) / u128::from(there)) as u64;
+            let share = |of| share(of, taken, there);
             let bytes = share(front.bytes);
             let decompression_ns = share(front.decompression_ns);
             let (partition, from) = (front.partition, front.from);
@@ -145,7 +146,6 @@ impl Consumer {
             left -= taken;
             if front.from == front.to {
                 self.buffered.pop_front();
-                self.note_returned(partition);
             }
             self.advance_position(partition, from + taken);
             let lag = high_watermark.saturating_sub(from + taken);
@@ -177,7 +177,7 @@ impl Consumer {
                 ctx.flow(self.rank, flow);
                 self.judge_order(ctx, partition, (from_offset, to_offset));
             }
-            self.hand_over(ctx, processed, ranges);
+            self.hand_over(ctx, processed, &ranges);
         }
         records
     }

@@ -8,12 +8,11 @@
 //! address is broken; only the broker closes idle connections.
 
 use crate::sim::consumer::Consumer;
+use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Address, AddressFault};
-use crate::sim::protocol::consumer::{
-    CallId, ConnectionId, ConsumerRequest, ConsumerResponse, Identity,
-};
+use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
@@ -44,36 +43,6 @@ pub(super) struct Connection {
     handshake: Handshake,
 }
 
-/// What a call that is under way is about.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum About {
-    Connect,
-    ApiVersions,
-    Metadata,
-    FindCoordinator,
-    Join,
-    Sync,
-    Heartbeat,
-    Leave,
-    Commit,
-    Committed,
-    ListOffsets,
-    Fetch,
-}
-
-/// One call without answer.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Sent {
-    pub(super) id: CallId,
-    pub(super) about: About,
-    pub(super) broker: BrokerIndex,
-    pub(super) lane: Lane,
-    pub(super) at: SimTime,
-    /// As which member of which generation.
-    pub(super) identity: Identity,
-    deadline: SimTime,
-}
-
 impl Connection {
     pub(super) fn none() -> Self {
         Self {
@@ -90,14 +59,13 @@ impl Connection {
 impl Consumer {
     /// Whether a call of this kind is under way.
     pub(super) fn is_asking(&self, about: About) -> bool {
-        self.sent.iter().any(|sent| sent.about == about)
+        self.sent.has(about)
     }
 
     /// Whether a call of this kind is under way to this broker.
     pub(super) fn is_asking_at(&self, about: About, broker: BrokerIndex) -> bool {
-        self.sent
-            .iter()
-            .any(|sent| sent.about == about && sent.broker == broker)
+        let is_it = |sent: &Sent| sent.about == about && sent.broker == broker;
+        self.sent.has(about) && self.sent.iter().any(is_it)
     }
 
     fn wire(&self, broker: BrokerIndex, lane: Lane) -> ConnectionId {
@@ -225,6 +193,7 @@ impl Consumer {
         };
         let id = ctx.calls.open(self.wire(broker, lane), ask);
         self.sent.push(Sent {
+            number: 0,
             id,
             about,
             broker,
@@ -273,8 +242,14 @@ impl Consumer {
         connection.retry_at = ctx.now + SimSpan::from_millis(wait_ms);
         connection.failed_attempts = connection.failed_attempts.saturating_add(1);
         let is_here = |sent: &Sent| sent.broker == broker && sent.lane == lane;
-        let lost: Vec<Sent> = self.sent.iter().copied().filter(is_here).collect();
-        self.sent.retain(|sent| !is_here(sent));
+        let mut lost: Vec<Sent> = self.sent.iter().copied().filter(is_here).collect();
+        lost.sort_unstable_by_key(|sent| sent.number);
+        for sent in &lost {
+            self.sent.remove(sent.id, broker);
+        }
+        if lane == Lane::Regular {
+            self.subscription.end_session(broker);
+        }
         for sent in lost {
             self.on_lost(ctx, sent);
         }
@@ -302,22 +277,19 @@ impl Consumer {
                 };
             }
         }
-        self.sent.clear();
+        self.sent = InFlight::new(self.connections.len() / 2);
     }
 
     /// Calls, and attempts to connect, that took too long end their connection.
     pub(super) fn time_out(&mut self, ctx: &mut Context<'_>) {
-        while let Some(late) = self.sent.iter().find(|sent| sent.deadline <= ctx.now) {
-            let (broker, lane) = (late.broker, late.lane);
+        while self.sent.first_deadline() <= ctx.now {
+            let late = self.sent.iter().filter(|sent| sent.deadline <= ctx.now);
+            let Some(&Sent { broker, lane, .. }) = late.min_by_key(|sent| sent.number) else {
+                return;
+            };
             self.hang_up(ctx, broker, lane);
             self.disconnect(ctx, broker, lane);
         }
-    }
-
-    /// When the next call has taken too long.
-    pub(super) fn next_timeout(&self) -> SimTime {
-        let deadlines = self.sent.iter().map(|sent| sent.deadline);
-        deadlines.min().unwrap_or(SimTime::NEVER)
     }
 
     /// Whether an answer came on the connection that it was asked on.

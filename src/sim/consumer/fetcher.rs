@@ -5,8 +5,9 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::connections::{About, Sent};
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::consumer::in_flight::{About, Sent};
+use crate::sim::consumer::subscription::Position;
+use crate::sim::ids::PartitionIndex;
 use crate::sim::protocol::consumer::{ConsumerRequest, Fetch, FetchPart};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -16,42 +17,6 @@ use crate::sim::time::{SimSpan, SimTime};
 /// estimates.
 const FETCH_REQUEST_BYTES: u32 = 110;
 const FETCH_REQUEST_PARTITION_BYTES: u32 = 33;
-
-/// One partition that a consumer reads.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Assigned {
-    pub(super) partition: PartitionIndex,
-    pub(super) position: Position,
-    pub(super) fetch: FetchState,
-    /// After an error: not before this moment.
-    pub(super) not_before: SimTime,
-    /// When it last was in a request, counted in fetches.
-    turn: u64,
-    /// Its next offset when it last committed, to see what is new.
-    pub(super) committed: Option<u64>,
-}
-
-/// How far a partition is read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Position {
-    /// The group's committed offset is still to be asked for.
-    Unknown,
-    /// There is no offset to go on from: `auto.offset.reset` decides.
-    Reset,
-    /// The next offset that `poll()` returns.
-    At(u64),
-}
-
-/// Where a partition's records are.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FetchState {
-    /// Nowhere: they can be asked for.
-    Idle,
-    /// Asked for.
-    UnderWay(BrokerIndex),
-    /// Here, not yet returned by `poll()`.
-    Buffered,
-}
 
 /// Offsets of one partition from one answer.
 #[derive(Clone, Copy, Debug)]
@@ -75,151 +40,56 @@ pub(super) enum Content {
     Hidden,
 }
 
-impl Assigned {
-    pub(super) fn new(partition: PartitionIndex) -> Self {
-        Self {
-            partition,
-            position: Position::Unknown,
-            fetch: FetchState::Idle,
-            not_before: SimTime::ZERO,
-            turn: 0,
-            committed: None,
-        }
-    }
-
-    /// The next offset that `poll()` returns, once known.
-    pub(super) fn next_offset(&self) -> Option<u64> {
-        match self.position {
-            Position::At(offset) => Some(offset),
-            Position::Unknown | Position::Reset => None,
-        }
-    }
-}
-
 impl Consumer {
-    pub(super) fn assigned_mut(&mut self, partition: PartitionIndex) -> Option<&mut Assigned> {
-        self.assigned
-            .iter_mut()
-            .find(|assigned| assigned.partition == partition)
-    }
-
-    pub(super) fn set_fetch_state(&mut self, partition: PartitionIndex, state: FetchState) {
-        if let Some(assigned) = self.assigned_mut(partition) {
-            assigned.fetch = state;
-        }
-    }
-
-    pub(super) fn advance_position(&mut self, partition: PartitionIndex, offset: u64) {
-        if let Some(assigned) = self.assigned_mut(partition) {
-            assigned.position = Position::At(offset);
-        }
-    }
-
-    /// Asks every leader without a fetch under way for what can be asked for there.
+    /// Fetches from every leader that has no fetch in flight.
     pub(super) fn send_fetches(&mut self, ctx: &mut Context<'_>) {
-        for broker in 0..ctx.config.brokers.len() as u16 {
-            let broker = BrokerIndex(broker);
-            if !self.is_asking_at(About::Fetch, broker) {
-                self.send_fetch(ctx, broker);
+        self.subscription.plan(&self.metadata);
+        for broker in self.subscription.unfetched() {
+            let (is_ready, backoff_ends) = self.subscription.readiness(broker, ctx.now);
+            self.wake_by(backoff_ends);
+            if is_ready && self.approach(ctx, broker, Lane::Regular) {
+                let (fetch, partitions) = self.subscription.begin_fetch(broker, ctx.now);
+                let bytes = FETCH_REQUEST_BYTES + FETCH_REQUEST_PARTITION_BYTES * partitions;
+                let ask = (About::Fetch, ConsumerRequest::Fetch(fetch));
+                self.call(ctx, (broker, Lane::Regular), ask, bytes);
             }
         }
-        if self.has_leaderless() {
+        if self.subscription.plan(&self.metadata).has_leaderless {
             self.metadata.request_update();
         }
     }
 
-    fn send_fetch(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        let mut wanted: Vec<(u64, usize, u64)> = Vec::new();
-        let mut wake = SimTime::NEVER;
-        for (place, assigned) in self.assigned.iter().enumerate() {
-            let Some(from) = assigned.next_offset() else {
-                continue;
-            };
-            let is_here = self.metadata.leader(assigned.partition) == Some(broker);
-            if !is_here || assigned.fetch != FetchState::Idle {
-                continue;
-            }
-            if assigned.not_before > ctx.now {
-                wake = wake.min(assigned.not_before);
-            } else {
-                wanted.push((assigned.turn, place, from));
-            }
-        }
-        self.wake_by(wake);
-        if wanted.is_empty() || !self.approach(ctx, broker, Lane::Regular) {
-            return;
-        }
-        // Partitions take turns: those that were asked for longest ago come first.
-        wanted.sort_unstable();
-        self.fetches += 1;
-        let mut parts = Vec::with_capacity(wanted.len());
-        for (_, place, from) in wanted {
-            let assigned = &mut self.assigned[place];
-            assigned.fetch = FetchState::UnderWay(broker);
-            assigned.turn = self.fetches;
-            parts.push(FetchPart {
-                partition: assigned.partition,
-                from,
-                to: from,
-                bytes: 0,
-                decompression: SimSpan::ZERO,
-                high_watermark: 0,
-                error: None,
-            });
-        }
-        let bytes = FETCH_REQUEST_BYTES + FETCH_REQUEST_PARTITION_BYTES * parts.len() as u32;
-        let limits = self.settings.fetch;
-        let hidden = Vec::new();
-        let ask = ConsumerRequest::Fetch(Fetch {
-            limits,
-            parts,
-            hidden,
-        });
-        self.call(ctx, (broker, Lane::Regular), (About::Fetch, ask), bytes);
-    }
-
-    /// Whether some partition has nobody to be asked, as far as metadata says.
-    fn has_leaderless(&self) -> bool {
-        self.assigned.iter().any(|assigned| {
-            assigned.next_offset().is_some() && self.metadata.leader(assigned.partition).is_none()
-        })
-    }
-
     /// A fetch was answered.
-    pub(super) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetch: &Fetch, took: SimSpan) {
+    pub(super) fn on_fetched(&mut self, ctx: &mut Context<'_>, fetch: &Fetch, sent: Sent) {
         let (mut records, mut bytes) = (0, 0);
         for part in &fetch.parts {
-            let backoff = SimSpan::from_millis(self.settings.retry_backoff.initial_ms);
-            let retry_at = ctx.now + backoff;
-            let Some(assigned) = self.assigned_mut(part.partition) else {
+            let Some(index) = self.subscription.take_fetched(sent.broker, part) else {
                 continue;
             };
-            // What was revoked, or moved, since the request is not wanted any more.
-            let is_wanted = matches!(assigned.fetch, FetchState::UnderWay(_))
-                && assigned.next_offset() == Some(part.from);
-            if !is_wanted {
-                continue;
-            }
             match part.error {
-                None if part.to > part.from => {
-                    assigned.fetch = FetchState::Buffered;
+                None => {
+                    self.subscription.make_buffered(index);
                     records += self.buffer(part, &fetch.hidden);
                     bytes += part.bytes;
                 }
-                None => assigned.fetch = FetchState::Idle,
                 Some(ErrorCode::OffsetOutOfRange) => {
-                    assigned.fetch = FetchState::Idle;
-                    assigned.position = Position::Reset;
+                    self.subscription.seek(index, Position::Reset);
+                    self.subscription.make_idle(index);
                 }
                 Some(_) => {
-                    assigned.fetch = FetchState::Idle;
-                    assigned.not_before = retry_at;
+                    self.subscription.back_off(index, self.retry_at(ctx));
                     self.metadata.request_update();
                 }
             }
         }
+        self.subscription.end_fetch(sent.broker);
+        let took = ctx.now.since(sent.at);
         self.metrics.fetched(records, bytes, took, ctx.now);
         self.totals.fetches += 1;
+    }
+
+    pub(super) fn retry_at(&self, ctx: &Context<'_>) -> SimTime {
+        ctx.now + SimSpan::from_millis(self.settings.retry_backoff.initial_ms)
     }
 
     /// Keeps what came of a partition for `poll()`; says how many records it can return.
@@ -246,8 +116,7 @@ impl Consumer {
             return 0;
         }
         // A batch's bytes are spread evenly here.
-        let (some, all) = (u128::from(to - from), u128::from(part.to - part.from));
-        let share = |of: u64| (u128::from(of) * some / all) as u64;
+        let share = |of| share(of, to - from, part.to - part.from);
         self.buffered.push_back(Buffered {
             partition: part.partition,
             content,
@@ -260,23 +129,38 @@ impl Consumer {
         to - from
     }
 
-    /// What was fetched of a partition may be returned by now: then it is asked for again.
-    pub(super) fn note_returned(&mut self, partition: PartitionIndex) {
-        let mut buffered = self.buffered.iter();
-        if !buffered.any(|other| other.partition == partition) {
-            self.set_fetch_state(partition, FetchState::Idle);
+    /// `poll()` has passed a partition's offsets up to `offset`. Once none are buffered, it is
+    /// fetched again.
+    pub(super) fn advance_position(&mut self, partition: PartitionIndex, offset: u64) {
+        let Some(index) = self.subscription.find(partition) else {
+            return;
+        };
+        self.subscription.seek(index, Position::At(offset));
+        // A partition has one response buffered at a time, so its offsets stand together.
+        let next = self.buffered.front();
+        if next.is_none_or(|it| it.partition != partition) {
+            self.subscription.make_idle(index);
         }
     }
 
     /// A fetch was lost with its connection.
     pub(super) fn on_fetch_lost(&mut self, ctx: &Context<'_>, sent: Sent) {
-        let backoff = SimSpan::from_millis(self.settings.retry_backoff.initial_ms);
-        for assigned in &mut self.assigned {
-            if assigned.fetch == FetchState::UnderWay(sent.broker) {
-                assigned.fetch = FetchState::Idle;
-                assigned.not_before = ctx.now + backoff;
-            }
-        }
+        self.subscription
+            .lose_fetch(sent.broker, self.retry_at(ctx));
         self.metadata.request_update();
     }
+
+    /// Gives up all partitions.
+    pub(super) fn unassign(&mut self) {
+        self.subscription.assign(&[], false);
+        self.buffered.clear();
+    }
+}
+
+/// `amount` · `part` / `whole`, rounded down.
+pub(super) fn share(amount: u64, part: u64, whole: u64) -> u64 {
+    if part == whole {
+        return amount;
+    }
+    (u128::from(amount) * u128::from(part) / u128::from(whole)) as u64
 }

@@ -11,8 +11,7 @@ use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
-use crate::sim::consumer::connections::{About, Sent};
-use crate::sim::consumer::fetcher::Assigned;
+use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::consumer::{
@@ -197,8 +196,7 @@ impl Consumer {
     fn drop_lost(&mut self) {
         if self.membership.held == Held::Lost {
             self.membership.held = Held::Kept;
-            self.assigned.clear();
-            self.buffered.clear();
+            self.unassign();
         }
     }
 
@@ -219,8 +217,7 @@ impl Consumer {
     fn give_up_assignment(&mut self) {
         self.membership.stage = MemberStage::Unjoined;
         if self.membership.eagerness == Eagerness::Eager {
-            self.assigned.clear();
-            self.buffered.clear();
+            self.unassign();
         }
     }
 
@@ -242,7 +239,7 @@ impl Consumer {
         }
         let assignors = self.settings.assignors.clone();
         let owned: Vec<PartitionIndex> = match self.membership.eagerness {
-            Eagerness::Cooperative => self.assigned.iter().map(|a| a.partition).collect(),
+            Eagerness::Cooperative => self.subscription.partitions(),
             Eagerness::Eager if assignors.contains(&Assignor::Sticky) => {
                 self.membership.last_assignment.clone()
             }
@@ -455,27 +452,15 @@ impl Consumer {
 
     /// `onJoinComplete`: what this member reads from now on.
     fn on_assigned(&mut self, ctx: &mut Context<'_>, partitions: Vec<PartitionIndex>) {
-        let before = std::mem::take(&mut self.assigned);
-        let kept = |partition: &PartitionIndex| {
-            let is_kept = self.membership.eagerness == Eagerness::Cooperative;
-            before
-                .iter()
-                .find(|old| is_kept && old.partition == *partition)
-                .copied()
-        };
-        self.assigned = partitions
-            .iter()
-            .map(|partition| kept(partition).unwrap_or_else(|| Assigned::new(*partition)))
-            .collect();
-        let is_revoked = before
-            .iter()
-            .any(|old| !partitions.contains(&old.partition));
-        if is_revoked && self.membership.eagerness == Eagerness::Cooperative {
+        let is_cooperative = self.membership.eagerness == Eagerness::Cooperative;
+        let before = self.subscription.partitions();
+        self.subscription.assign(&partitions, is_cooperative);
+        let is_revoked = |partition| self.subscription.find(partition).is_none();
+        if is_cooperative && before.into_iter().any(is_revoked) {
             // What was given up can be given to others in one more rebalance.
             self.membership.rejoin = Rejoin::Wanted;
         }
-        self.buffered
-            .retain(|buffered| partitions.contains(&buffered.partition));
+        self.buffered.retain(|it| !is_revoked(it.partition));
         self.membership.last_assignment = partitions;
         self.membership.stage = MemberStage::Stable;
         self.membership.failed_attempts = 0;

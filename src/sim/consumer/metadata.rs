@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::connections::About;
+use crate::sim::consumer::in_flight::About;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::ConsumerRequest;
@@ -91,6 +91,9 @@ impl Consumer {
     /// Metadata arrived.
     pub(super) fn on_metadata(&mut self, ctx: &mut Context<'_>, image: &Arc<Image>) {
         let before = self.metadata.image.replace(Arc::clone(image));
+        if before.as_ref().is_none_or(|it| !Arc::ptr_eq(it, image)) {
+            self.subscription.end_sessions();
+        }
         self.metadata.last_success = ctx.now;
         self.metadata.wanted = Wanted::Later;
         let mut is_missing = false;

@@ -45,6 +45,21 @@ impl Metrics {
         }
     }
 
+    /// Prefetches the sensors that every fetch records with.
+    pub(super) fn prefetch(&self) {
+        for sensor in [
+            &self.lag,
+            &self.records,
+            &self.bytes,
+            &self.fetch_records,
+            &self.fetch_bytes,
+            &self.fetch_latency,
+            &self.poll,
+        ] {
+            crate::sim::cache::prefetch(sensor);
+        }
+    }
+
     /// `poll()` returned records of a partition, and left some unread there.
     pub(super) fn consumed(&mut self, records: u64, bytes: u64, lag: u64, now: SimTime) {
         let now_ms = now.as_millis();

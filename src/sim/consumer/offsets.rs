@@ -8,8 +8,8 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::connections::{About, Sent};
-use crate::sim::consumer::fetcher::Position;
+use crate::sim::consumer::in_flight::{About, Sent};
+use crate::sim::consumer::subscription::Position;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
@@ -32,43 +32,33 @@ impl Consumer {
             return self.wake_by(at);
         }
         self.ask_committed(ctx);
-        let resets: Vec<PartitionIndex> = self
-            .assigned
-            .iter()
-            .filter(|assigned| assigned.position == Position::Reset)
-            .map(|assigned| assigned.partition)
-            .collect();
-        if resets.is_empty() {
+        if self.subscription.plan(&self.metadata).resets.is_empty() {
             return;
         }
         if self.settings.offset_reset == OffsetReset::None {
-            return self.refuse_to_reset(ctx, &resets);
+            return self.refuse_to_reset(ctx);
         }
-        for broker in 0..ctx.config.brokers.len() as u16 {
-            self.ask_offsets(ctx, BrokerIndex(broker), &resets);
-        }
-        if resets
-            .iter()
-            .any(|&partition| self.metadata.leader(partition).is_none())
-        {
-            self.metadata.request_update();
+        let resets = &self.subscription.plan(&self.metadata).resets_by_leader;
+        let leaders: Vec<_> = resets.iter().map(|it| it.0).collect();
+        for (index, leader) in leaders.into_iter().enumerate() {
+            match leader {
+                Some(broker) => self.ask_offsets(ctx, broker, index),
+                None => self.metadata.request_update(),
+            }
         }
     }
 
     fn ask_committed(&mut self, ctx: &mut Context<'_>) {
-        let unknown: Vec<PartitionIndex> = self
-            .assigned
-            .iter()
-            .filter(|assigned| assigned.position == Position::Unknown)
-            .map(|assigned| assigned.partition)
-            .collect();
-        if unknown.is_empty() || self.is_asking(About::Committed) {
+        if self.subscription.plan(&self.metadata).unknown.is_empty()
+            || self.is_asking(About::Committed)
+        {
             return;
         }
         let Some(coordinator) = self.membership.coordinator else {
             return;
         };
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
+            let unknown = self.subscription.plan(&self.metadata).unknown.clone();
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * unknown.len() as u32;
             let ask = ConsumerRequest::Committed(self.group, unknown);
             let to = (coordinator, Lane::Bootstrap);
@@ -76,41 +66,30 @@ impl Consumer {
         }
     }
 
-    fn ask_offsets(
-        &mut self,
-        ctx: &mut Context<'_>,
-        broker: BrokerIndex,
-        resets: &[PartitionIndex],
-    ) {
-        if self.is_asking_at(About::ListOffsets, broker) {
+    /// Sends `ListOffsets` for the resets with this index in the plan.
+    fn ask_offsets(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, index: usize) {
+        if self.is_asking_at(About::ListOffsets, broker)
+            || !self.is_running()
+            || !self.approach(ctx, broker, Lane::Regular)
+        {
             return;
         }
-        let here: Vec<PartitionIndex> = resets
-            .iter()
-            .copied()
-            .filter(|&partition| self.metadata.leader(partition) == Some(broker))
-            .collect();
-        if !here.is_empty() && self.approach(ctx, broker, Lane::Regular) {
-            let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * here.len() as u32;
-            let ask = ConsumerRequest::ListOffsets(self.settings.offset_reset, here);
-            self.call(
-                ctx,
-                (broker, Lane::Regular),
-                (About::ListOffsets, ask),
-                bytes,
-            );
-        }
+        let plan = self.subscription.plan(&self.metadata);
+        let partitions = plan.resets_by_leader[index].1.clone();
+        let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * partitions.len() as u32;
+        let ask = ConsumerRequest::ListOffsets(self.settings.offset_reset, partitions);
+        let to = (broker, Lane::Regular);
+        self.call(ctx, to, (About::ListOffsets, ask), bytes);
     }
 
     /// `auto.offset.reset=none`: `poll()` throws.
-    fn refuse_to_reset(&mut self, ctx: &mut Context<'_>, partitions: &[PartitionIndex]) {
-        let mut names: Vec<String> = Vec::new();
-        for assigned in &self.assigned {
-            if partitions.contains(&assigned.partition) {
-                let topic = &ctx.config.topics[assigned.partition.name().topic.index()].name;
-                names.push(format!("{topic}-{}", assigned.partition.name().number));
-            }
-        }
+    fn refuse_to_reset(&mut self, ctx: &mut Context<'_>) {
+        let resets = self.subscription.plan(&self.metadata).resets.iter();
+        let name = |it: &PartitionIndex| {
+            let topic = &ctx.config.topics[it.name().topic.index()].name;
+            format!("{topic}-{}", it.name().number)
+        };
+        let names: Vec<String> = resets.map(name).collect();
         let text = format!(
             "Undefined offset with no reset policy for partitions: [{}]",
             names.join(", ")
@@ -130,18 +109,14 @@ impl Consumer {
     pub(super) fn on_committed(&mut self, ctx: &mut Context<'_>, offsets: &Offsets) {
         for &(partition, offset) in offsets {
             let first = self.first_offset(partition);
-            let Some(assigned) = self.assigned_mut(partition) else {
+            let Some(index) = self.find_at(partition, Position::Unknown) else {
                 continue;
             };
-            if assigned.position != Position::Unknown {
-                continue;
-            }
             match offset {
-                Ok(Some(offset)) => {
-                    assigned.position = Position::At(offset);
-                    assigned.committed = Some(offset);
+                Ok(offset) => {
+                    let position = offset.or(first).map_or(Position::Reset, Position::At);
+                    self.subscription.seek(index, position);
                 }
-                Ok(None) => assigned.position = first.map_or(Position::Reset, Position::At),
                 Err(_) => self.back_off_offsets(ctx),
             }
         }
@@ -150,18 +125,15 @@ impl Consumer {
     /// Where a partition begins, or ends.
     pub(super) fn on_list_offsets(&mut self, ctx: &mut Context<'_>, offsets: &Offsets) {
         for &(partition, offset) in offsets {
-            let Some(assigned) = self.assigned_mut(partition) else {
+            let Some(index) = self.find_at(partition, Position::Reset) else {
                 continue;
             };
-            if assigned.position != Position::Reset {
-                continue;
-            }
             let Ok(Some(offset)) = offset else {
                 self.metadata.request_update();
                 self.back_off_offsets(ctx);
                 continue;
             };
-            assigned.position = Position::At(offset);
+            self.subscription.seek(index, Position::At(offset));
             let fact = Fact::OffsetReset {
                 consumer: self.me,
                 partition,
@@ -171,10 +143,14 @@ impl Consumer {
         }
     }
 
+    fn find_at(&self, partition: PartitionIndex, position: Position) -> Option<usize> {
+        let index = self.subscription.find(partition)?;
+        (self.subscription.assigned()[index].position == position).then_some(index)
+    }
+
     pub(super) fn back_off_offsets(&mut self, ctx: &Context<'_>) {
-        let backoff = SimSpan::from_millis(self.settings.retry_backoff.initial_ms);
-        self.membership.offsets_not_before = ctx.now + backoff;
-        self.wake_by(ctx.now + backoff);
+        self.membership.offsets_not_before = self.retry_at(ctx);
+        self.wake_by(self.retry_at(ctx));
     }
 
     /// `poll()` commits every `auto.commit.interval.ms`.
@@ -182,7 +158,7 @@ impl Consumer {
         let Some(interval_ms) = self.settings.auto_commit_interval_ms else {
             return;
         };
-        if self.assigned.is_empty() {
+        if self.subscription.assigned().is_empty() {
             return;
         }
         if self.application.commit_at <= ctx.now {
@@ -213,15 +189,13 @@ impl Consumer {
             return false;
         }
         let offsets: Vec<(PartitionIndex, u64)> = self
-            .assigned
+            .subscription
+            .assigned()
             .iter()
             .filter_map(|assigned| Some((assigned.partition, assigned.next_offset()?)))
             .collect();
         if offsets.is_empty() || !self.approach(ctx, coordinator, Lane::Bootstrap) {
             return false;
-        }
-        for assigned in &mut self.assigned {
-            assigned.committed = assigned.next_offset();
         }
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * offsets.len() as u32;
         let ask = ConsumerRequest::Commit(identity, offsets);

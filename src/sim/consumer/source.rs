@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use crate::sim::command::ConsumerFault;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage;
-use crate::sim::consumer::fetcher::Assigned;
 use crate::sim::extension::groups::{SourceCommit, SourceConfig};
 use crate::sim::ids::{PartitionIndex, TopicPartition};
 use crate::sim::protocol::consumer::Identity;
@@ -78,7 +77,7 @@ impl Source {
 impl Consumer {
     /// Makes this consumer part of a producer's process, which starts it.
     pub fn attach_source(&mut self, config: SourceConfig) {
-        self.source = Some(Source::new(config, 0));
+        self.source = Some(Box::new(Source::new(config, 0)));
         self.start = SimTime::NEVER;
     }
 
@@ -132,17 +131,17 @@ impl Consumer {
             return false;
         }
         self.application.stage = Stage::Processing { until: ctx.now };
-        self.hand_over(ctx, ctx.now, Vec::new());
+        self.hand_over(ctx, ctx.now, &[]);
         true
     }
 
     /// Passes polled records to the producer at `ready`. Without records, the work is a commit.
-    pub(super) fn hand_over(&mut self, ctx: &mut Context<'_>, ready: SimTime, ranges: Vec<Polled>) {
+    pub(super) fn hand_over(&mut self, ctx: &mut Context<'_>, ready: SimTime, ranges: &[Polled]) {
         let mut identity = self.identity();
         let Some(source) = &mut self.source else {
             return;
         };
-        for range in &ranges {
+        for range in ranges {
             let first = source.first_offsets.entry(range.partition);
             first.or_insert(range.from);
         }
@@ -155,7 +154,7 @@ impl Consumer {
                 records: 0,
                 offsets: BTreeMap::new(),
             });
-            for range in &ranges {
+            for range in ranges {
                 open.records += range.to - range.from;
                 open.offsets.insert(range.partition.name(), range.to);
             }
@@ -168,7 +167,7 @@ impl Consumer {
         source.is_producing = true;
         source.outgoing = Some(Work {
             process: source.process,
-            ranges,
+            ranges: ranges.to_vec(),
             offsets,
             identity,
         });
@@ -202,7 +201,7 @@ impl Consumer {
         };
         let fault = match signal {
             Signal::Started(process) => {
-                *source = Source::new(source.config, process);
+                **source = Source::new(source.config, process);
                 self.start_process(ctx);
                 return self.act(ctx);
             }
@@ -224,9 +223,8 @@ impl Consumer {
             // `seek()` to the committed offsets.
             source.transaction = None;
             self.buffered.clear();
-            for assigned in &mut self.assigned {
-                *assigned = Assigned::new(assigned.partition);
-            }
+            let partitions = self.subscription.partitions();
+            self.subscription.assign(&partitions, false);
             self.back_off_offsets(ctx);
         } else if !source.config.commit.is_transactional()
             && self.settings.auto_commit_interval_ms.is_none()

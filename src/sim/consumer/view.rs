@@ -9,6 +9,16 @@ use crate::sim::view::{AssignedView, ConsumerView, LoopState, ProcessState};
 impl Consumer {
     /// Everything at once.
     pub fn view(&self, now: SimTime) -> ConsumerView {
+        self.view_with(self.assigned_views().collect(), now)
+    }
+
+    /// Changes whenever [`Consumer::assigned_views`] do.
+    pub fn version(&self) -> u64 {
+        self.subscription.version()
+    }
+
+    /// The same, where the views of its partitions are at hand.
+    pub fn view_with(&self, assigned: Vec<AssignedView>, now: SimTime) -> ConsumerView {
         let until = match self.application.stage {
             Stage::Polling => LoopState::Polling,
             Stage::Processing { until } => LoopState::Processing {
@@ -23,7 +33,7 @@ impl Consumer {
             generation: self.membership.generation(),
             application: until,
             last_poll: self.application.last_poll,
-            assigned: self.assigned_views().collect(),
+            assigned,
             buffered_records: self.buffered.iter().map(|b| b.to - b.from).sum(),
             rate: self.micro_records_per_second.map(|rate| rate as f64 / 1e6),
             totals: self.totals,
@@ -32,10 +42,13 @@ impl Consumer {
 
     /// Partitions that it reads, in order.
     pub fn assigned_views(&self) -> impl Iterator<Item = AssignedView> {
-        self.assigned.iter().map(|assigned| AssignedView {
-            partition: assigned.partition,
-            position: assigned.next_offset(),
-        })
+        self.subscription
+            .assigned()
+            .iter()
+            .map(|assigned| AssignedView {
+                partition: assigned.partition,
+                position: assigned.next_offset(),
+            })
     }
 
     /// A metric as the client would report it now.
@@ -48,7 +61,7 @@ impl Consumer {
         }
         let ago = |then: SimTime| Some(now.since(then).as_seconds());
         match metric {
-            ConsumerMetric::AssignedPartitions => Some(self.assigned.len() as f64),
+            ConsumerMetric::AssignedPartitions => Some(self.subscription.assigned().len() as f64),
             ConsumerMetric::LastHeartbeatSecondsAgo => ago(self.membership.last_heartbeat),
             ConsumerMetric::LastPollSecondsAgo => ago(self.application.last_poll),
             metric => self.metrics.read(metric, now),

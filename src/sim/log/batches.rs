@@ -4,15 +4,18 @@
 //! crash can lose a tail; older ones are folded into sums. A topic with `history = "batches"` or
 //! `"records"` keeps all of them, up to [`BATCHES_KEPT_MAX`].
 
-use std::collections::VecDeque;
+mod list;
+mod packed;
 
 use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction::TransactionResult;
+use crate::sim::cache::prefetch_from;
 use crate::sim::config::HistoryDetail;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::log::sums::LogSums;
-
 use crate::sim::time::SimTime;
+
+use list::BatchList;
 
 /// Batches that a log with sums remembers beyond what replicas need: what `--lose-tail` can reach,
 /// and what a new leader's memory of producers is made of.
@@ -26,18 +29,10 @@ pub struct Log {
     detail: HistoryDetail,
     start_offset: u64,
     end_offset: u64,
-    batches: VecDeque<LogBatch>,
+    batches: BatchList,
     records_in: u64,
     bytes_in: u64,
-    folded: Folded,
     sums: LogSums,
-}
-
-/// Whether the limit on remembered batches was hit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Folded {
-    No,
-    Yes,
 }
 
 /// One batch in a log.
@@ -148,6 +143,17 @@ impl LogBatch {
     }
 }
 
+fn reach(batches: impl Iterator<Item = LogBatch>, from: u64, limit_bytes: u64) -> (u64, u64) {
+    let (mut end, mut bytes) = (from, 0);
+    for batch in batches {
+        if bytes > 0 && bytes + u64::from(batch.bytes) > limit_bytes {
+            break;
+        }
+        (end, bytes) = (batch.end_offset(), bytes + u64::from(batch.bytes));
+    }
+    (end, bytes)
+}
+
 impl Log {
     /// An empty log whose first record will get `start_offset`.
     pub fn new(start_offset: u64, detail: HistoryDetail) -> Self {
@@ -155,12 +161,20 @@ impl Log {
             detail,
             start_offset,
             end_offset: start_offset,
-            batches: VecDeque::new(),
+            batches: BatchList::default(),
             records_in: 0,
             bytes_in: 0,
-            folded: Folded::No,
             sums: LogSums::new(start_offset),
         }
+    }
+
+    /// Prefetches the last batch, and where the next one goes.
+    #[inline]
+    pub(crate) fn prefetch_tail(&self) {
+        if let Some(last) = self.batches.back() {
+            prefetch_from(last, 3 * size_of::<LogBatch>());
+        }
+        self.sums.prefetch_tail();
     }
 
     /// First offset kept.
@@ -185,12 +199,17 @@ impl Log {
 
     /// Bytes that a clone of this log copies.
     pub fn bytes_copied(&self) -> usize {
-        size_of::<LogBatch>() * (self.batches.len()) + self.sums.bytes_copied()
+        self.batches.bytes_copied() + self.sums.bytes_copied()
     }
 
     /// The batches still remembered, oldest first.
-    pub fn batches(&self) -> impl Iterator<Item = &LogBatch> {
-        self.batches.iter()
+    pub fn batches(&self) -> impl Iterator<Item = LogBatch> {
+        self.batches.iter_from(0)
+    }
+
+    /// The same as references, which takes more memory while a replica is far behind.
+    pub fn batches_by_reference(&self) -> impl Iterator<Item = &LogBatch> {
+        self.batches.by_reference()
     }
 
     /// Appends at the end; gives the offset of the first record. Whatever every replica has below
@@ -201,26 +220,34 @@ impl Log {
         self.records_in += u64::from(batch.records);
         self.bytes_in += u64::from(batch.bytes);
         self.sums.append(batch.records, batch.bytes);
-        self.batches.push_back(batch);
+        self.batches.push(batch);
         self.fold(replicated);
         batch.base_offset
     }
 
     /// The batches still remembered that end behind an offset, oldest first.
-    pub fn batches_from(&self, offset: u64) -> impl Iterator<Item = &LogBatch> {
-        let first = self
-            .batches
-            .partition_point(|batch| batch.end_offset() <= offset);
-        self.batches.range(first..)
+    pub fn batches_from(&self, offset: u64) -> impl Iterator<Item = LogBatch> {
+        self.batches.iter_from(self.batches.count_up_to(offset))
+    }
+
+    /// The index of the first batch that ends behind an offset; `None` if the offset is before all
+    /// that are remembered.
+    #[inline]
+    fn first_behind(&self, offset: u64) -> Option<usize> {
+        if offset >= self.end_offset {
+            return Some(self.batches.len());
+        }
+        let index = self.batches.count_up_to(offset);
+        (index > 0 || offset >= self.oldest_remembered()).then_some(index)
     }
 
     /// Takes the batches before `offset`, which lies between two of them: the cleaner looks at
     /// their records one by one.
     pub fn take_below(&mut self, offset: u64) -> Vec<LogBatch> {
-        let count = self
-            .batches
-            .partition_point(|batch| batch.end_offset() <= offset);
-        self.batches.drain(..count).collect()
+        let count = self.batches.count_up_to(offset);
+        let taken = self.batches().take(count).collect();
+        self.batches.remove_first(count);
+        taken
     }
 
     /// Deletes everything before an offset, which lies between two batches; says how many records
@@ -228,7 +255,7 @@ impl Log {
     pub fn delete_before(&mut self, offset: u64) -> u64 {
         let gone = offset.saturating_sub(self.start_offset);
         self.start_offset = self.start_offset.max(offset);
-        let _deleted = self.take_below(offset);
+        self.batches.remove_first(self.batches.count_up_to(offset));
         gone
     }
 
@@ -237,19 +264,13 @@ impl Log {
         self.sums.clean(end_offset, kept);
     }
 
-    /// The offset up to which `limit_bytes` reach from `from`, at least one batch, and the bytes.
-    pub fn reach(&self, from: u64, limit_bytes: u64) -> (u64, u64) {
-        let first = self
-            .batches
-            .partition_point(|batch| batch.end_offset() <= from);
-        let (mut end, mut bytes) = (from, 0);
-        for batch in self.batches.range(first..) {
-            if bytes > 0 && bytes + u64::from(batch.bytes) > limit_bytes {
-                break;
-            }
-            (end, bytes) = (batch.end_offset(), bytes + u64::from(batch.bytes));
+    /// The offset up to which `limit_bytes` reach from `from` in the batch with index `first`, at
+    /// least one batch, and the bytes.
+    fn reach(&self, (from, first): (u64, usize), limit_bytes: u64) -> (u64, u64) {
+        match self.batches.recent_from(first) {
+            Some(recent) => reach(recent, from, limit_bytes),
+            None => reach(self.batches.iter_from(first), from, limit_bytes),
         }
-        (end, bytes)
     }
 
     /// What a consumer's fetch takes from `from` on, below `to`: the offset that it ends before,
@@ -263,10 +284,9 @@ impl Log {
         if from >= to {
             return (from, 0);
         }
-        let (mut end, mut bytes) = if from < self.oldest_remembered() {
-            self.sums.reach(from, to, limit_bytes)
-        } else {
-            self.reach(from, limit_bytes)
+        let (mut end, mut bytes) = match self.first_behind(from) {
+            Some(first) => self.reach((from, first), limit_bytes),
+            None => self.sums.reach(from, to, limit_bytes),
         };
         if end > to {
             let before = self.sums.bytes_before(from);
@@ -282,20 +302,20 @@ impl Log {
     /// batch across the cut loses its later records only, and bytes in proportion.
     pub fn truncate(&mut self, offset: u64) -> Vec<LogBatch> {
         let (mut gone, mut gone_bytes) = (Vec::new(), 0);
-        while let Some(last) = self.batches.back_mut() {
+        while let Some(&last) = self.batches.back() {
             if last.end_offset() <= offset {
                 break;
             }
+            self.batches.pop();
             if last.base_offset >= offset {
-                gone.push(*last);
+                gone.push(last);
                 gone_bytes += u64::from(last.bytes);
                 self.end_offset = last.base_offset;
-                self.batches.pop_back();
             } else {
                 let (head, tail) = last.split(offset);
                 gone.push(tail);
                 gone_bytes += u64::from(tail.bytes);
-                *last = head;
+                self.batches.push(head);
                 self.end_offset = offset;
             }
         }
@@ -309,7 +329,7 @@ impl Log {
         for batch in batches {
             self.end_offset = batch.end_offset();
             self.sums.append(batch.records, batch.bytes);
-            self.batches.push_back(*batch);
+            self.batches.push(*batch);
         }
     }
 
@@ -326,9 +346,7 @@ impl Log {
 
     /// The lowest offset that a lost tail can reach back to.
     pub fn oldest_remembered(&self) -> u64 {
-        self.batches
-            .front()
-            .map_or(self.end_offset, |batch| batch.base_offset)
+        self.batches.first_offset().unwrap_or(self.end_offset)
     }
 
     fn fold(&mut self, replicated: u64) {
@@ -338,9 +356,9 @@ impl Log {
         };
         // As many stay below the end that all replicas have: whoever cuts back to there finds what
         // producers wrote last.
-        while self.batches.len() > keep && self.batches[keep - 1].end_offset() <= replicated {
-            self.batches.pop_front();
-            self.folded = Folded::Yes;
+        self.batches.trim(keep, replicated);
+        if self.detail == HistoryDetail::Sums {
+            self.batches.pack();
         }
     }
 }
@@ -389,9 +407,10 @@ mod tests {
         let mut log = Log::new(0, HistoryDetail::Sums);
         log.append(batch(10), 0);
         log.append(batch(10), 0);
-        assert_eq!(log.reach(0, 1), (10, 1000));
-        assert_eq!(log.reach(0, 2000), (20, 2000));
-        assert_eq!(log.reach(20, 2000), (20, 0));
+        let read = |from, limit| log.read((from, 20), limit, FetchMinimum::OneBatch);
+        assert_eq!(read(0, 1), (10, 1000));
+        assert_eq!(read(0, 2000), (20, 2000));
+        assert_eq!(read(20, 2000), (20, 0));
     }
 
     #[test]

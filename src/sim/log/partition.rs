@@ -6,6 +6,7 @@
 
 mod lines;
 mod memory;
+mod prefetch;
 mod producer_state;
 mod replica;
 mod stale;
@@ -13,9 +14,12 @@ mod usage;
 
 use std::collections::VecDeque;
 
+use smallvec::SmallVec;
+
 use crate::kafka::compression::decompression_time_ns;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{StoredCompression, TopicSettings};
+use crate::sim::Sparse;
 use crate::sim::config::HistoryDetail;
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::batches::{Content, Log, LogBatch};
@@ -23,7 +27,6 @@ use crate::sim::log::compaction::{CleanRecord, Compaction};
 use crate::sim::log::leader_epochs::LeaderEpochs;
 use crate::sim::log::segments::{Retention, Segments};
 use crate::sim::log::transactions::producer_states::ProducerStates;
-use crate::sim::protocol::consumer::CallId;
 use crate::sim::protocol::request::{Part, RequestId};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -34,61 +37,63 @@ pub use producer_state::{ProducerState, Verdict, next_sequence};
 pub use replica::{Reassignment, Replica, Source};
 pub use stale::StaleLeader;
 
-/// One partition.
+/// One partition. Its fields are in the order in which they are prefetched.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Partition {
-    /// Its topic.
-    pub topic: TopicIndex,
-    /// Its number in the topic.
-    pub number: u32,
-    /// Topic configuration.
-    pub settings: TopicSettings,
-    /// Whether `min.insync.replicas` is capped at the replica count and also holds back the high
-    /// watermark, as from 3.7 (KIP-966).
-    pub has_strict_min_isr: bool,
-    /// All replicas, in assignment order.
-    pub replicas: Vec<Replica>,
-    /// The log.
-    pub log: Log,
-    /// Where each leader epoch began in it.
-    pub epochs: LeaderEpochs,
-    /// What replicas hold that this log lacks.
-    lines: Vec<Line>,
-    lines_made: u32,
-    /// Its segments, where the topic is not compacted.
-    pub segments: Segments,
-    /// Its segments, and what the cleaner left, where the topic is compacted.
-    pub compaction: Option<Compaction>,
     /// First offset that is not yet committed.
     pub high_watermark: u64,
     /// The broker that serves as leader, with its epoch, once it applied its election.
     pub serving: Option<(BrokerIndex, u32)>,
+    /// Whether `min.insync.replicas` is capped at the replica count and also holds back the high
+    /// watermark, as from 3.7 (KIP-966).
+    pub has_strict_min_isr: bool,
+    /// Whether replicas that are not in sync get records at a limited rate only.
+    pub is_throttled: bool,
+    /// Its topic.
+    pub topic: TopicIndex,
+    /// Transactional producers, once there is one.
+    pub(crate) transactions: Option<Box<ProducerStates>>,
     /// Brokers that were deposed and have not heard of it.
     pub stale: Vec<StaleLeader>,
     /// In-sync replicas as the leader knows them committed.
     pub isr: Vec<BrokerIndex>,
     /// In-sync replicas that the leader asked the controller for, while it waits for the response.
     pub pending_isr: Option<Vec<BrokerIndex>>,
-    /// Where it moves to.
-    pub reassignment: Option<Reassignment>,
-    /// Whether replicas that are not in sync get records at a limited rate only.
-    pub is_throttled: bool,
     /// Brokers that hold a replica no more and have not heard of it.
     leaving: Vec<BrokerIndex>,
     /// acks=all requests that wait for the high watermark.
-    pub purgatory: Vec<Waiting>,
-    /// Fetches of consumers that wait for the high watermark to move.
-    pub readers: Vec<CallId>,
-    /// Errors that commands want answered next.
-    pub injected: VecDeque<ErrorCode>,
+    pub purgatory: Purgatory,
+    /// All replicas, in assignment order.
+    pub replicas: SmallVec<[Replica; 3]>,
+    /// The log.
+    pub log: Log,
+    /// Topic configuration.
+    pub settings: TopicSettings,
     /// How long decompressing takes of what was appended so far.
     decompression: Decompression,
-    producers: Vec<Option<ProducerState>>,
+    /// Its segments, where the topic is not compacted.
+    pub segments: Segments,
+    /// Its segments, and what the cleaner left, where the topic is compacted.
+    pub compaction: Option<Box<Compaction>>,
+    producers: Producers,
+    /// Errors that commands want answered next.
+    pub injected: VecDeque<ErrorCode>,
+    /// Its number in the topic.
+    pub number: u32,
+    /// Where it moves to.
+    pub reassignment: Option<Reassignment>,
+    /// Where each leader epoch began in it.
+    pub epochs: LeaderEpochs,
+    /// What replicas hold that this log lacks.
+    lines: Vec<Line>,
+    lines_made: u32,
     /// Producer ids whose state is only counted: when they last wrote, to a second, and how many.
     retired: VecDeque<(SimTime, u64)>,
-    /// Transactional producers, once there is one.
-    pub(crate) transactions: Option<Box<ProducerStates>>,
 }
+
+/// Producer states by producer index.
+type Producers = Sparse<ProducerState, 0>;
 
 /// How long decompressing takes a consumer, on average over all that was appended.
 ///
@@ -98,6 +103,9 @@ struct Decompression {
     stored_bytes: u64,
     nanos: u64,
 }
+
+/// The requests that wait at one leader of a partition.
+pub type Purgatory = SmallVec<[Waiting; 2]>;
 
 /// A request waiting for replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -140,7 +148,7 @@ impl Partition {
             lines_made: 0,
             segments: Segments::default(),
             compaction: (settings.cleanup_policy.compacts() && detail == HistoryDetail::Records)
-                .then(Compaction::default),
+                .then(Box::default),
             high_watermark: start_offset,
             serving: replicas.first().map(|&leader| (leader, 0)),
             stale: Vec::new(),
@@ -149,11 +157,10 @@ impl Partition {
             reassignment: None,
             is_throttled: false,
             leaving: Vec::new(),
-            purgatory: Vec::new(),
-            readers: Vec::new(),
+            purgatory: Purgatory::new(),
             injected: VecDeque::new(),
             decompression: Decompression::default(),
-            producers: Vec::new(),
+            producers: Producers::default(),
             retired: VecDeque::new(),
             transactions: None,
         }
@@ -165,11 +172,13 @@ impl Partition {
     }
 
     /// Whether this broker serves as leader.
+    #[inline]
     pub fn is_led_by(&self, broker: BrokerIndex) -> bool {
         self.serving.is_some_and(|(leader, _)| leader == broker)
     }
 
     /// The replica on a broker.
+    #[inline]
     pub fn replica_mut(&mut self, broker: BrokerIndex) -> Option<&mut Replica> {
         self.replicas
             .iter_mut()
@@ -177,6 +186,7 @@ impl Partition {
     }
 
     /// The replica on a broker.
+    #[inline]
     pub fn replica(&self, broker: BrokerIndex) -> Option<&Replica> {
         self.replicas
             .iter()
@@ -184,6 +194,7 @@ impl Partition {
     }
 
     /// How far the replica on a broker is.
+    #[inline]
     pub fn replica_end(&self, broker: BrokerIndex) -> u64 {
         self.replica(broker).map_or(0, |replica| replica.end_offset)
     }
@@ -204,6 +215,7 @@ impl Partition {
     }
 
     /// `min.insync.replicas`, from 3.7 at most the number of replicas.
+    #[inline]
     pub fn effective_min_isr(&self) -> usize {
         if !self.has_strict_min_isr {
             return self.settings.min_insync_replicas as usize;
@@ -228,19 +240,14 @@ impl Partition {
         self.judge_with(&self.producers, producer, part)
     }
 
-    fn judge_with(
-        &self,
-        producers: &[Option<ProducerState>],
-        producer: ProducerIndex,
-        part: &Part,
-    ) -> Verdict {
+    fn judge_with(&self, producers: &Producers, producer: ProducerIndex, part: &Part) -> Verdict {
         if let Some(error) = self.judge_size(part) {
             return Verdict::Refuse(error);
         }
         if part.base_sequence < 0 {
             return Verdict::Append;
         }
-        let latest = producers.get(producer.index()).and_then(Option::as_ref);
+        let latest = producers.get(producer.index());
         let mut states = latest
             .into_iter()
             .flat_map(ProducerState::with_predecessors);
@@ -306,6 +313,9 @@ impl Partition {
             stored_bytes,
             nanos,
         } = self.decompression;
+        if nanos == 0 {
+            return SimSpan::ZERO;
+        }
         let nanos = u128::from(bytes) * u128::from(nanos) / u128::from(stored_bytes.max(1));
         SimSpan::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
     }
@@ -327,8 +337,8 @@ impl Partition {
     /// Producers without transactions that its leader knows.
     pub fn plain_producers(&self) -> impl Iterator<Item = &ProducerState> + '_ {
         self.producers
+            .values()
             .iter()
-            .flatten()
             .flat_map(ProducerState::with_predecessors)
     }
 
@@ -337,19 +347,13 @@ impl Partition {
         let mut expired = Vec::new();
         self.retired
             .retain(|(last_write, _)| now.since(*last_write) < age);
-        for (place, state) in self.producers.iter_mut().enumerate() {
+        self.producers.retain(|index, state| {
             let is_old = |state: &ProducerState| now.since(state.last_write()) >= age;
-            if let Some(state) = state {
-                state.predecessors.retain(|it| !is_old(it));
-            }
-            if state
-                .as_ref()
-                .is_some_and(|it| is_old(it) && it.predecessors.is_empty())
-            {
-                *state = None;
-                expired.push(ProducerIndex(place as u16));
-            }
-        }
+            state.predecessors.retain(|it| !is_old(it));
+            let is_expired = is_old(state) && state.predecessors.is_empty();
+            expired.extend(is_expired.then_some(ProducerIndex(index as u16)));
+            !is_expired
+        });
         expired
     }
 
@@ -418,10 +422,12 @@ impl Partition {
             return only.known_end_offset;
         }
         let pending = self.pending_isr.as_deref().unwrap_or_default();
-        let counts = |replica: &&Replica| {
-            self.isr.contains(&replica.broker) || pending.contains(&replica.broker)
-        };
-        let members = self.replicas.iter().filter(counts);
+        let isr = self.isr.iter().chain(pending);
+        let isr = isr.fold(0_u128, |all, broker| all | 1 << broker.0);
+        let members = self
+            .replicas
+            .iter()
+            .filter(|it| isr >> it.broker.0 & 1 == 1);
         let candidate = members.map(|replica| replica.known_end_offset).min();
         candidate.flatten()
     }

@@ -7,23 +7,20 @@
 //!
 //! Simplification: answers about folded batches may end within a batch, where Kafka's end at one.
 
+mod marks;
+
+use marks::{Mark, Marks};
+
 /// Marks of one log at most; then every second one is given up and marks stand twice as far apart.
 const MARKS_MAX: usize = 2048;
 
 /// Sums over one log.
 #[derive(Clone, Debug)]
 pub struct LogSums {
-    marks: Vec<Mark>,
+    marks: Marks,
     end: Mark,
     /// Records between two marks at least.
     spacing: u64,
-}
-
-/// So many bytes lie before an offset.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Mark {
-    offset: u64,
-    bytes: u64,
 }
 
 impl LogSums {
@@ -34,10 +31,14 @@ impl LogSums {
             bytes: 0,
         };
         Self {
-            marks: vec![start],
+            marks: Marks::new(start),
             end: start,
             spacing: 1,
         }
+    }
+
+    pub fn prefetch_tail(&self) {
+        self.marks.prefetch_tail();
     }
 
     /// A batch was appended.
@@ -49,27 +50,24 @@ impl LogSums {
     fn extend(&mut self, to_offset: u64, bytes: u64) {
         self.end.offset = to_offset.max(self.end.offset);
         self.end.bytes += bytes;
-        let last = self.marks.last().map_or(0, |mark| mark.offset);
-        if self.end.offset - last >= self.spacing {
+        if self.end.offset - self.marks.last().offset >= self.spacing {
             self.mark();
             self.thin();
         }
     }
 
     fn mark(&mut self) {
-        if self.marks.last() != Some(&self.end) {
+        if self.marks.last() != self.end {
             self.marks.push(self.end);
         }
     }
 
     fn thin(&mut self) {
         while self.marks.len() > MARKS_MAX {
-            let mut place = 0;
-            self.marks.retain(|_| {
-                place += 1;
-                place % 2 == 1
+            self.marks.rewrite(|marks| {
+                *marks = marks.iter().copied().step_by(2).collect();
+                self.spacing = (self.end.offset - marks[0].offset) / MARKS_MAX as u64 * 2;
             });
-            self.spacing = (self.end.offset - self.marks[0].offset) / MARKS_MAX as u64 * 2;
             self.spacing = self.spacing.max(1);
         }
     }
@@ -79,9 +77,9 @@ impl LogSums {
         if offset >= self.end.offset {
             return;
         }
-        let kept = self.marks.partition_point(|mark| mark.offset <= offset);
-        self.marks.truncate(kept.max(1));
-        let least = self.marks.last().map_or(0, |mark| mark.bytes);
+        self.marks
+            .rewrite(|marks| marks.truncate(marks.partition_point(|mark| mark.offset <= offset)));
+        let least = self.marks.last().bytes;
         let bytes = self.end.bytes.saturating_sub(gone_bytes).max(least);
         self.end = Mark { offset, bytes };
     }
@@ -89,12 +87,12 @@ impl LogSums {
     /// Of everything before an offset, these records are left, each an offset and its bytes, in
     /// order.
     pub fn clean(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
+        let marks = self.marks.to_vec();
         let mut cleaned = Self {
-            marks: Vec::new(),
-            end: self.marks.first().copied().unwrap_or(self.end),
+            marks: Marks::new(marks[0]),
+            end: marks[0],
             spacing: self.spacing,
         };
-        cleaned.marks.push(cleaned.end);
         for &(offset, bytes) in kept {
             // No bytes lie between this record and the one before.
             cleaned.extend(offset, 0);
@@ -109,11 +107,11 @@ impl LogSums {
             bytes: mark.bytes.saturating_sub(gone).max(cleaned.end.bytes),
             ..mark
         };
-        let above = self.marks.partition_point(|mark| mark.offset <= end_offset);
+        let above = marks.partition_point(|mark| mark.offset <= end_offset);
         let end = shifted(self.end);
-        cleaned
-            .marks
-            .extend(self.marks[above..].iter().copied().map(shifted));
+        for &mark in &marks[above..] {
+            cleaned.marks.push(shifted(mark));
+        }
         cleaned.end = if end.offset > end_offset {
             end
         } else {
@@ -125,14 +123,13 @@ impl LogSums {
 
     /// Bytes that a clone of these sums copies.
     pub fn bytes_copied(&self) -> usize {
-        self.marks.len() * size_of::<Mark>()
+        self.marks.heap_bytes()
     }
 
     /// Bytes before an offset.
     pub fn bytes_before(&self, offset: u64) -> u64 {
-        let after = self.marks.partition_point(|mark| mark.offset <= offset);
-        let low = self.marks[after.max(1) - 1];
-        let high = self.marks.get(after).copied().unwrap_or(self.end);
+        let (low, high) = self.marks.around(|mark| mark.offset <= offset);
+        let high = high.unwrap_or(self.end);
         let records = high.offset.saturating_sub(low.offset).max(1);
         let into = offset.saturating_sub(low.offset).min(records);
         low.bytes + scaled(high.bytes - low.bytes, into, records)
@@ -140,9 +137,8 @@ impl LogSums {
 
     /// The offset up to which so many bytes lie in the log.
     fn offset_at(&self, bytes: u64) -> u64 {
-        let after = self.marks.partition_point(|mark| mark.bytes <= bytes);
-        let low = self.marks[after.max(1) - 1];
-        let high = self.marks.get(after).copied().unwrap_or(self.end);
+        let (low, high) = self.marks.around(|mark| mark.bytes <= bytes);
+        let high = high.unwrap_or(self.end);
         let span = (high.bytes - low.bytes).max(1);
         let into = bytes.saturating_sub(low.bytes).min(span);
         low.offset + scaled(high.offset - low.offset, into, span)
@@ -163,6 +159,9 @@ impl LogSums {
 
 /// `amount` · `part` / `whole`, without overflow.
 fn scaled(amount: u64, part: u64, whole: u64) -> u64 {
+    if part == 0 {
+        return 0;
+    }
     (u128::from(amount) * u128::from(part) / u128::from(whole)) as u64
 }
 

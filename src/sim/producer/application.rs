@@ -10,6 +10,7 @@ mod news;
 mod note;
 mod plain;
 mod polling;
+mod refusals;
 mod replay;
 pub(super) mod source;
 mod thread;
@@ -56,7 +57,7 @@ pub struct Application {
     pub(super) memory_wait_ended: SimTime,
     /// The transactions of its loads, where they are in any.
     pub(super) transactions: Option<TransactionLoop>,
-    pub(super) source: Option<source::Source>,
+    pub(super) source: Option<Box<source::Source>>,
 }
 
 /// A thread that calls `rd_kafka_poll()` every so often.
@@ -121,25 +122,26 @@ pub enum Wish {
 
 /// One generated load, shared by its threads.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Load {
-    pub(in crate::sim::producer) config: LoadConfig,
-    pub(in crate::sim::producer) pace: Pace,
-    /// The present interval, while it is known.
-    step: Option<Step>,
-    pub(in crate::sim::producer) keys: LoadKeys,
+    /// Records begun.
+    pub(in crate::sim::producer) begun: u64,
+    /// How long `send()` takes to compress one record.
+    compression_time: SimSpan,
     /// How much is remembered of its records.
     pub(in crate::sim::producer) detail: HistoryDetail,
+    pub(in crate::sim::producer) keys: LoadKeys,
+    pub(in crate::sim::producer) config: LoadConfig,
+    pub(in crate::sim::producer) pace: Pace,
+    churn: Option<work::Churn>,
+    /// The present interval, while it is known.
+    step: Option<Step>,
     /// Records that were read from the topic that this load copies, and the one in hand.
     inbox: VecDeque<Replayed>,
     replayed: Option<Replayed>,
-    /// Records begun.
-    pub(in crate::sim::producer) begun: u64,
     pub(super) threads_done: u32,
-    /// How long `send()` takes to compress one record.
-    compression_time: SimSpan,
     /// Key and value of an average record, once that was needed.
     record_bytes: Option<u64>,
-    churn: Option<work::Churn>,
 }
 
 impl Application {
@@ -301,8 +303,7 @@ impl Application {
             } else {
                 1_000_000
             };
-            if factor_ppm != load.pace.factor_ppm {
-                load.pace.factor_ppm = factor_ppm;
+            if load.pace.throttle(factor_ppm) {
                 load.step = None;
                 let (producer, load) = (self.me, place as u32);
                 ctx.fact(

@@ -1,19 +1,21 @@
 //! What compression makes of a client's batches: their size while they fill, and once closed.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::kafka::compression::{Codec, Curve, Estimate, RatioEstimate};
 use crate::kafka::settings::CompressionType;
 use crate::kafka::size::BATCH_OVERHEAD;
-use crate::sim::config::Config;
+use crate::sim::Sparse;
+use crate::sim::config::{Call, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::workload::payload;
 
 /// How batches of each topic are compressed; nothing at all without a codec.
 #[derive(Clone, Debug, Default)]
 pub struct Compressor {
-    /// By topic; none where the producer sends nothing.
-    topics: Vec<Option<Topic>>,
+    /// By topic, for those that the producer sends to.
+    topics: Sparse<Topic>,
 }
 
 #[derive(Clone, Debug)]
@@ -36,17 +38,31 @@ impl Compressor {
                 curve: payload::curve(config, me, TopicIndex(index), codec)?,
             })
         };
-        let topics = 0..config.topics.len() as u16;
-        Self {
-            topics: topics.map(topic).collect(),
+        let producer = &config.producers[me.index()];
+        let scripted = producer.script.iter().filter_map(|step| match &step.call {
+            Call::Produce(record) => Some(record.topic),
+            _ => None,
+        });
+        let used: BTreeSet<_> = producer
+            .loads
+            .iter()
+            .map(|it| it.topic)
+            .chain(scripted)
+            .collect();
+        let mut topics = Sparse::default();
+        for index in used {
+            if let Some(topic) = topic(index.0) {
+                topics.get_or_insert_with(index.index(), || topic);
+            }
         }
+        Self { topics }
     }
 
     /// Goes on with the ratios of an earlier client of the same process, which shares them
     /// (`CompressionRatioEstimator` is static).
     pub fn follow(&mut self, earlier: &Self) {
-        for (topic, earlier) in self.topics.iter_mut().zip(&earlier.topics) {
-            if let (Some(topic), Some(earlier)) = (topic, earlier)
+        for (index, topic) in self.topics.iter_mut() {
+            if let Some(earlier) = earlier.topics.get(index)
                 && topic.codec == earlier.codec
             {
                 topic.ratio = earlier.ratio;
@@ -63,7 +79,7 @@ impl Compressor {
     /// A batch with so many bytes before compression, header included, is closed: gives its bytes,
     /// and learns how well it compressed.
     pub fn close(&mut self, topic: TopicIndex, plain: u32) -> u32 {
-        let Some(topic) = self.topics.get_mut(topic.index()).and_then(Option::as_mut) else {
+        let Some(topic) = self.topics.get_mut(topic.index()) else {
             return plain;
         };
         let records = plain.saturating_sub(BATCH_OVERHEAD);
@@ -75,7 +91,7 @@ impl Compressor {
     /// A batch was too large for its broker: batches of this topic are taken not to shrink at all,
     /// until they are seen to (`CompressionRatioEstimator.resetEstimation`).
     pub fn forget(&mut self, topic: TopicIndex) {
-        if let Some(topic) = self.topics.get_mut(topic.index()).and_then(Option::as_mut) {
+        if let Some(topic) = self.topics.get_mut(topic.index()) {
             topic.ratio = RatioEstimate::INITIAL;
         }
     }
@@ -90,6 +106,6 @@ impl Compressor {
     }
 
     fn topic(&self, topic: TopicIndex) -> Option<&Topic> {
-        self.topics.get(topic.index())?.as_ref()
+        self.topics.get(topic.index())
     }
 }

@@ -7,12 +7,16 @@
 
 use std::collections::VecDeque;
 
+use smallvec::SmallVec;
+
 use crate::kafka::transport::ClientTransport;
+use crate::sim::cache::prefetch_from;
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::operation::Address;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Handshake;
+use crate::sim::runtime::network::{Network, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::symptom::Logins;
 use crate::sim::time::SimTime;
@@ -26,9 +30,12 @@ pub struct Connections {
     pub(super) transport: ClientTransport,
     pub(super) logins: Logins,
     list: Vec<Connection>,
-    /// By slot: the answer to [`Connections::oldest_question`], but for slots in `touched`.
-    asked: Vec<SimTime>,
-    touched: Vec<Slot>,
+    /// Slots that may have changed since `busy` and `idlest` were brought up to date.
+    touched: SmallVec<[Slot; 8]>,
+    /// Those that wait for anything, with the time of their oldest request or connection attempt.
+    busy: SmallVec<[(Slot, SimTime); 4]>,
+    /// The idle connection that was used least recently, and when.
+    idlest: Option<(u64, Slot)>,
     brokers: usize,
 }
 
@@ -39,12 +46,12 @@ pub type Slot = u16;
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub struct Connection {
+    /// Bytes written so far.
+    pub written: u64,
     /// Requests without response, oldest first.
     pub in_flight: VecDeque<InFlight>,
     /// When the last request is fully written.
     pub writable_at: SimTime,
-    /// Bytes written so far.
-    pub written: u64,
     /// How many of them the broker is known to have read.
     pub read: u64,
     /// Bytes that the socket buffers at both ends hold together.
@@ -139,8 +146,9 @@ impl Connections {
             transport,
             logins: Logins::default(),
             list: vec![none; brokers * 2],
-            asked: vec![SimTime::NEVER; brokers * 2],
-            touched: Vec::new(),
+            touched: SmallVec::new(),
+            busy: SmallVec::new(),
+            idlest: None,
             brokers,
         }
     }
@@ -164,11 +172,31 @@ impl Connections {
     }
 
     /// One of them, to change it.
+    #[inline]
     pub fn get_mut(&mut self, slot: Slot) -> &mut Connection {
+        if self.touched.last() != Some(&slot) {
+            self.touch(slot);
+        }
+        &mut self.list[slot as usize]
+    }
+
+    #[inline(never)]
+    fn touch(&mut self, slot: Slot) {
         if !self.touched.contains(&slot) {
             self.touched.push(slot);
         }
-        &mut self.list[slot as usize]
+    }
+
+    #[inline]
+    pub(super) fn prefetch(&self, slot: Slot) {
+        prefetch_from(&self.get(slot).written, size_of::<Connection>());
+    }
+
+    /// Prefetches the connection and the link to a broker.
+    #[inline]
+    pub(super) fn prefetch_sending(&self, network: &Network, broker: BrokerIndex) {
+        self.prefetch(self.slot_of(broker));
+        network.prefetch(network.client(self.me, broker), Some(Way::Forth));
     }
 
     /// The connection to a broker from metadata.
@@ -206,12 +234,44 @@ impl Connections {
 
     /// When the oldest request without response was sent, or the oldest connect without outcome.
     pub fn oldest_question(&mut self) -> Option<SimTime> {
-        for slot in self.touched.drain(..) {
-            let asked = self.list[slot as usize].asked();
-            self.asked[slot as usize] = asked.unwrap_or(SimTime::NEVER);
-        }
-        let oldest = self.asked.iter().min().copied();
+        self.settle();
+        let oldest = self.busy.iter().map(|it| it.1).min();
         oldest.filter(|&asked| asked != SimTime::NEVER)
+    }
+
+    /// The connections of which one times out first: the busy ones, and the longest idle one.
+    pub(super) fn timing_out(&mut self) -> impl Iterator<Item = &Connection> {
+        self.settle();
+        let busy = self.busy.iter().map(|it| it.0);
+        busy.chain(self.idlest.map(|it| it.1))
+            .map(|slot| self.get(slot))
+    }
+
+    #[inline]
+    fn settle(&mut self) {
+        while let Some(slot) = self.touched.pop() {
+            self.settle_slot(slot);
+        }
+    }
+
+    fn settle_slot(&mut self, slot: Slot) {
+        let connection = &self.list[slot as usize];
+        if let Some(index) = self.busy.iter().position(|it| it.0 == slot) {
+            self.busy.swap_remove(index);
+        }
+        let blocked = || connection.is_waiting().then_some(SimTime::NEVER);
+        if let Some(asked) = connection.asked().or_else(blocked) {
+            self.busy.push((slot, asked));
+        }
+        let idle = |(slot, it): (Slot, &Connection)| it.is_idle().then_some((it.used_ms, slot));
+        let own = idle((slot, connection));
+        self.idlest = match self.idlest {
+            Some(idlest) if idlest.1 == slot && own != Some(idlest) => {
+                self.iter().filter_map(idle).min()
+            }
+            Some(idlest) => Some(own.map_or(idlest, |own| own.min(idlest))),
+            None => own,
+        };
     }
 }
 
@@ -276,9 +336,13 @@ impl Connection {
         setup.min(request.or_else(write).unwrap_or(u64::MAX))
     }
 
+    fn is_idle(&self) -> bool {
+        self.state == ConnectionState::Ready && self.in_flight.is_empty()
+    }
+
     /// When it has idled for too long, on the client's clock; never while it is not idle.
     pub fn idle_deadline_ms(&self, connections_max_idle_ms: u64) -> u64 {
-        if self.state == ConnectionState::Ready && self.in_flight.is_empty() {
+        if self.is_idle() {
             self.used_ms.saturating_add(connections_max_idle_ms)
         } else {
             u64::MAX

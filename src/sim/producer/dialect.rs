@@ -68,6 +68,9 @@ pub trait Dialect: Sized {
     fn time_out(&mut self, ctx: &mut Context<'_>, on: BlockedOn, call: &SendCall)
     -> Arc<Exception>;
 
+    /// So many more calls were refused in the same way, without being made one by one.
+    fn count_refusals(&mut self, now: SimTime, exception: &Exception, calls: u64);
+
     /// A transactional call begins.
     fn transact(&mut self, ctx: &mut Context<'_>, call: &Call) -> Transacted;
 

@@ -16,6 +16,7 @@ mod metadata;
 mod metrics;
 mod network;
 mod partitioner;
+mod prefetch;
 mod responses;
 mod retry_backoff;
 mod round_robin;
@@ -111,6 +112,14 @@ impl Dialect for Client {
         };
         self.note_thrown(&exception);
         exception
+    }
+
+    fn count_refusals(&mut self, now: SimTime, exception: &Exception, calls: u64) {
+        if exception.class.is_java(ExceptionClass::Kafka) {
+            let is_exhausted = exception.class.is_java(ExceptionClass::BufferExhausted);
+            self.metrics
+                .sends_failed(calls, is_exhausted, now.as_millis());
+        }
     }
 
     fn transact(&mut self, ctx: &mut Context<'_>, call: &Call) -> Transacted {

@@ -15,6 +15,7 @@
 //! - A message that came back and is sent again together with others makes one batch on the wire
 //!   and several stretches in the log.
 
+mod alarms;
 mod batch;
 mod build;
 mod connect;
@@ -26,6 +27,7 @@ mod library;
 mod metadata;
 mod partitioning;
 mod plain;
+mod prefetch;
 mod produce;
 mod reports;
 mod responses;
@@ -36,12 +38,14 @@ mod toppar;
 mod transaction;
 mod view;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::RdkafkaProducerSettings;
 use crate::kafka::transport::ClientTransport;
+use crate::sim::Sparse;
 use crate::sim::config::Config;
 use crate::sim::fact::Exception;
 use crate::sim::fact::exception::Remedy;
@@ -53,8 +57,10 @@ use crate::sim::producer::connections::Connections;
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
+use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::{SimSpan, SimTime};
 
+use alarms::Alarms;
 use batch::Batches;
 use idempotence::ProducerIds;
 use metadata::Metadata;
@@ -70,7 +76,10 @@ const SCAN_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 /// A librdkafka producer, from `rd_kafka_new()` to its end.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Rdkafka {
+    /// When one of its threads next does something.
+    wakes_at: SimTime,
     me: ProducerIndex,
     rank: Rank,
     /// `client.id`.
@@ -78,12 +87,15 @@ pub struct Rdkafka {
     settings: RdkafkaProducerSettings,
     /// Partitions of known topics.
     toppars: Vec<Toppar>,
+    /// Those with messages that wait, and those that no thread has found empty since.
+    active: IndexSet,
     /// By topic.
-    topics: Vec<Topic>,
+    topics: Sparse<Topic>,
     batches: Batches,
     compressor: Compressor,
     /// By broker.
     threads: Vec<BrokerThread>,
+    alarms: Alarms,
     connections: Connections,
     metadata: Metadata,
     producer_ids: ProducerIds,
@@ -101,12 +113,10 @@ pub struct Rdkafka {
     fatal: Option<Arc<Exception>>,
     /// When it was made.
     start: SimTime,
-    /// When one of its threads next does something.
-    wakes_at: SimTime,
     woken: Vec<Woken>,
     counts: Counts,
     /// By partition: the number of this client's first message, after those of earlier clients.
-    first_ordinals: Vec<u64>,
+    first_ordinals: BTreeMap<PartitionIndex, u64>,
 }
 
 /// The two counters of the queue: what is queued, in flight, or reported and not yet served.
@@ -157,7 +167,7 @@ impl Rdkafka {
         (incarnation, now): (u16, SimTime),
         (transport, time): (ClientTransport, ThreadTime),
     ) -> Self {
-        let (brokers, topics) = (config.brokers.len(), config.topics.len());
+        let brokers = config.brokers.len();
         let rank = Rank::producer(config, me);
         let codec = Codec {
             compression: settings.compression,
@@ -169,10 +179,12 @@ impl Rdkafka {
             rank,
             client_id: settings.client_id.as_str().into(),
             toppars: Vec::new(),
-            topics: vec![Topic::default(); topics],
+            active: IndexSet::default(),
+            topics: Sparse::default(),
             batches: Batches::default(),
             compressor: Compressor::new(config, me, codec),
             threads: vec![BrokerThread::new(now, settings); brokers],
+            alarms: Alarms::default(),
             connections: Connections::new((me, rank), brokers, transport),
             metadata: Metadata::new(now),
             producer_ids: ProducerIds::new(settings, now),
@@ -180,7 +192,7 @@ impl Rdkafka {
             queue: QueueCount::default(),
             reports: Reports::default(),
             time,
-            statistics: Statistics::new((brokers, topics), settings.statistics_interval_ms, now),
+            statistics: Statistics::new(brokers, settings.statistics_interval_ms, now),
             draws: Draws {
                 partition: stream(Purpose::Sticky),
                 retry_backoff: stream(Purpose::RetryBackoff),
@@ -194,7 +206,7 @@ impl Rdkafka {
             wakes_at: now,
             woken: Vec::new(),
             counts: Counts::default(),
-            first_ordinals: Vec::new(),
+            first_ordinals: BTreeMap::new(),
             settings: settings.clone(),
         }
     }
@@ -204,12 +216,38 @@ impl Rdkafka {
     pub fn follow(&mut self, earlier: &Self) {
         self.connections.go_on_counting_from(&earlier.connections);
         self.first_ordinals.clone_from(&earlier.first_ordinals);
-        for toppar in &earlier.toppars {
-            let place = toppar.partition.index();
-            if self.first_ordinals.len() <= place {
-                self.first_ordinals.resize(place + 1, 0);
+        let used = earlier.toppars.iter().filter(|it| it.next_ordinal > 0);
+        self.first_ordinals
+            .extend(used.map(|it| (it.partition, it.next_ordinal)));
+    }
+
+    /// The topics that it has produced to.
+    fn used_topics(&self) -> Vec<TopicIndex> {
+        let topics = self.topics.iter();
+        topics.map(|it| TopicIndex(it.0 as u16)).collect()
+    }
+
+    fn active_toppars(&self) -> impl Iterator<Item = &Toppar> + Clone {
+        self.active
+            .iter()
+            .map(|place| &self.toppars[place as usize])
+    }
+
+    /// Whether any message waits for a broker's thread.
+    fn has_queued(&self, broker: BrokerIndex) -> bool {
+        let mut places = self.threads[broker.index()].active.iter();
+        places.any(|place| self.toppars[place as usize].queued.messages > 0)
+    }
+
+    /// A partition gets messages or a thread, which visits it until it finds it empty.
+    #[inline]
+    fn activate(&mut self, place: u32) {
+        let toppar = &mut self.toppars[place as usize];
+        if !std::mem::replace(&mut toppar.is_active, true) {
+            self.active.insert(place);
+            if let Some(broker) = toppar.thread {
+                self.threads[broker.index()].active.insert(place);
             }
-            self.first_ordinals[place] = toppar.next_ordinal;
         }
     }
 
@@ -228,13 +266,13 @@ impl Rdkafka {
 
     /// A broker's thread looks again at once.
     fn wake_thread(&mut self, broker: BrokerIndex, now: SimTime) {
-        self.threads[broker.index()].wakes_at = now;
+        self.alarms.set(broker, now);
         self.wake_by(now);
     }
 
     fn wake_all_threads(&mut self, now: SimTime) {
-        for thread in &mut self.threads {
-            thread.wakes_at = now;
+        for broker in 0..self.threads.len() as u16 {
+            self.alarms.set(BrokerIndex(broker), now);
         }
         self.wake_by(now);
     }

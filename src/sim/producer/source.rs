@@ -22,7 +22,7 @@ impl Producer {
 
     pub(super) fn start_source(&mut self, ctx: &mut Context<'_>) {
         if let Some(application) = self.application.as_mut().filter(|_| self.has_source) {
-            application.source = Some(Source::new(self.incarnation));
+            application.source = Some(Box::new(Source::new(self.incarnation)));
             signal(ctx, self.me, Signal::Started(self.incarnation));
         }
     }
@@ -40,7 +40,7 @@ impl Producer {
     }
 
     fn source(&self) -> Option<&Source> {
-        self.application.as_ref()?.source.as_ref()
+        self.application.as_ref()?.source.as_deref()
     }
 
     /// Whether the process with this number is still alive.

@@ -4,7 +4,7 @@ use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopi
 use crate::kafka::rdkafka_partitioner::Choice;
 use crate::sim::config::{ClientConfig, Pacing};
 use crate::sim::fact::Node;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::Producer;
 use crate::sim::producer::application::{Application, Thread, Waiting};
 use crate::sim::producer::connections::Connections;
@@ -181,18 +181,16 @@ impl Producer {
         }
     }
 
-    /// Batches and bytes for each partition, in flight included, added to `sums`.
-    pub fn add_queued(&self, sums: &mut [(u32, u64)]) {
+    /// Names the partition and the bytes of each batch, in flight or not.
+    pub fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
         let client = match &self.client {
             Some(Library::Java(client)) => client,
-            Some(Library::Rdkafka(client)) => return client.add_queued(sums),
+            Some(Library::Rdkafka(client)) => return client.for_each_queued(add),
             None => return,
         };
         for (id, batch) in client.accumulator.batches.in_use() {
             let partition = client.accumulator.queues[batch.queue as usize].partition;
-            let (batches, bytes) = &mut sums[partition.index()];
-            *batches += 1;
-            *bytes += u64::from(client.accumulator.size_of(id).1);
+            add(partition, client.accumulator.size_of(id).1.into());
         }
     }
 }

@@ -6,14 +6,18 @@
 
 use std::sync::Arc;
 
+use smallvec::SmallVec;
+
 use crate::kafka::api::Api;
 use crate::kafka::error::ErrorCode;
-use crate::kafka::settings::{Assignor, FetchSettings, OffsetReset, TopicCreation};
+use crate::kafka::settings::{Assignor, OffsetReset, TopicCreation};
+use crate::sim::cache::prefetch_from;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::network::Lane;
 use crate::sim::runtime::pool::Pool;
+use crate::sim::runtime::queue::Timer;
 use crate::sim::time::SimSpan;
 
 /// A call's place in the slab, and how often that place was used.
@@ -21,6 +25,12 @@ use crate::sim::time::SimSpan;
 pub struct CallId {
     slot: u32,
     uses: u32,
+}
+
+impl CallId {
+    pub(crate) const fn timer(self) -> Timer {
+        Timer::Fetch(self.slot)
+    }
 }
 
 /// One TCP connection of a consumer.
@@ -169,12 +179,19 @@ pub struct Join {
 }
 
 /// A `Fetch` request and its response.
+///
+/// It covers every partition in the fetch session of its connection (KIP-227), but lists only those
+/// that join. A partition leaves the session when a response has records or an error for it.
 #[derive(Clone, Debug)]
 pub struct Fetch {
-    /// Its limits.
-    pub limits: FetchSettings,
-    /// Partitions asked for.
-    pub parts: Vec<FetchPart>,
+    /// Whether it starts a new session.
+    pub is_full: bool,
+    /// Its number among the consumer's fetches.
+    pub turn: u64,
+    /// The broker's session, once the broker has read the request.
+    pub session: Option<u32>,
+    /// In the request, the partitions that join; in the response, those that leave.
+    pub parts: SmallVec<[FetchPart; 1]>,
     /// Offsets within the response that the application is not given: control records, and of
     /// committed consumers aborted ones. Stretches in order, partition after partition.
     pub hidden: Vec<(PartitionIndex, u64, u64)>,
@@ -185,6 +202,10 @@ pub struct Fetch {
 pub struct FetchPart {
     /// Which.
     pub partition: PartitionIndex,
+    /// Its index in the session, which it keeps when it leaves.
+    pub slot: u32,
+    /// The turn of its last fetch, and its index in the assignment. The lowest is read first.
+    pub order: (u64, u32),
     /// First offset wanted.
     pub from: u64,
     /// Offset after the last record in the response.
@@ -198,6 +219,23 @@ pub struct FetchPart {
     pub high_watermark: u64,
     /// What went wrong.
     pub error: Option<ErrorCode>,
+}
+
+impl FetchPart {
+    /// A partition from which nothing has been read yet.
+    pub fn new(partition: PartitionIndex, (slot, order): (u32, (u64, u32)), from: u64) -> Self {
+        Self {
+            partition,
+            slot,
+            order,
+            from,
+            to: from,
+            bytes: 0,
+            decompression: SimSpan::ZERO,
+            high_watermark: 0,
+            error: None,
+        }
+    }
 }
 
 /// What a broker answers.
@@ -258,14 +296,21 @@ pub struct MemberInfo {
 /// All calls in flight.
 #[derive(Clone, Debug, Default)]
 pub struct Calls {
-    slots: Pool<(u32, Option<Call>)>,
+    slots: Pool<Slot>,
+}
+
+#[derive(Clone, Debug, Default)]
+#[repr(C, align(64))]
+struct Slot {
+    uses: u32,
+    call: Option<Call>,
 }
 
 impl Calls {
     /// A new call.
     pub fn open(&mut self, wire: ConnectionId, ask: ConsumerRequest) -> CallId {
         let slot = self.slots.acquire(Default::default);
-        let (uses, call) = &mut self.slots[slot];
+        let Slot { uses, call } = &mut self.slots[slot];
         *uses += 1;
         *call = Some(Call {
             wire,
@@ -277,20 +322,26 @@ impl Calls {
     }
 
     /// The call, while it is in flight.
+    #[inline]
     pub fn get(&self, id: CallId) -> Option<&Call> {
-        let (uses, call) = &self.slots[id.slot];
+        let Slot { uses, call } = &self.slots[id.slot];
         call.as_ref().filter(|_| *uses == id.uses)
+    }
+
+    #[inline]
+    pub fn prefetch(&self, id: CallId) {
+        prefetch_from(&self.slots[id.slot].uses, size_of::<Slot>());
     }
 
     /// The call, to write its response.
     pub fn get_mut(&mut self, id: CallId) -> Option<&mut Call> {
-        let (uses, call) = &mut self.slots[id.slot];
+        let Slot { uses, call } = &mut self.slots[id.slot];
         call.as_mut().filter(|_| *uses == id.uses)
     }
 
     /// Ends a call: gives it back if it was in flight.
     pub fn take(&mut self, id: CallId) -> Option<Call> {
-        let (uses, call) = &mut self.slots[id.slot];
+        let Slot { uses, call } = &mut self.slots[id.slot];
         if *uses != id.uses {
             return None;
         }

@@ -9,11 +9,13 @@ use std::sync::Arc;
 use crate::kafka::api::Api;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
+use crate::sim::cache::{prefetch_at, prefetch_from};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::transaction::{Transact, TxnAsk};
 use crate::sim::runtime::event::Channel;
 use crate::sim::runtime::pool::Pool;
+use crate::sim::runtime::queue::Timer;
 use crate::sim::time::SimTime;
 
 /// A request's place in the slab, and how often that place was used.
@@ -21,6 +23,12 @@ use crate::sim::time::SimTime;
 pub struct RequestId {
     slot: u32,
     uses: u32,
+}
+
+impl RequestId {
+    pub(crate) const fn timer(self) -> Timer {
+        Timer::Purgatory(self.slot)
+    }
 }
 
 /// Which API.
@@ -40,19 +48,32 @@ pub enum ApiKey {
 
 /// One request and, later, its response.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Request {
-    /// On which connection.
-    pub channel: Channel,
-    /// To whom.
-    pub broker: BrokerIndex,
+    uses: u32,
+    holders: u8,
     /// Which API.
     pub api: ApiKey,
+    /// Produce: `acks` as on the wire, 0, 1 or -1.
+    pub acks: i8,
+    /// To whom.
+    pub broker: BrokerIndex,
+    /// Produce with acks=all: batches that still wait for replicas.
+    pub waiting: u16,
+    /// On which connection.
+    pub channel: Channel,
     /// Bytes of the request on the wire.
     pub bytes: u32,
-    /// Bytes written to its connection up to its end.
-    pub stream_end: u64,
     /// Produce: bytes of a response to all its batches.
     pub response_bytes: u32,
+    /// `throttle_time_ms` of the response.
+    pub throttle_ms: u32,
+    /// Produce: how long the broker may wait for replicas, in milliseconds.
+    pub timeout_ms: u32,
+    /// Produce: one batch a partition.
+    pub parts: Vec<Part>,
+    /// Bytes written to its connection up to its end.
+    pub stream_end: u64,
     /// When the client handed it to its socket.
     pub sent: SimTime,
     /// When the broker had it whole.
@@ -61,12 +82,6 @@ pub struct Request {
     pub appended: SimTime,
     /// When the broker answered.
     pub answered: SimTime,
-    /// Produce: `acks` as on the wire, 0, 1 or -1.
-    pub acks: i8,
-    /// Produce: how long the broker may wait for replicas, in milliseconds.
-    pub timeout_ms: u32,
-    /// Produce: one batch a partition.
-    pub parts: Vec<Part>,
     /// Metadata: the topics asked for.
     pub topics: Vec<TopicIndex>,
     /// Metadata: those of them that the client may not describe.
@@ -75,17 +90,22 @@ pub struct Request {
     pub image: Option<Arc<Image>>,
     /// `InitProducerId`: the id and epoch given, unless the client is not authorized.
     pub producer_id: Option<(i64, i16)>,
-    /// Produce with acks=all: batches that still wait for replicas.
-    pub waiting: u16,
-    /// `throttle_time_ms` of the response.
-    pub throttle_ms: u32,
     /// What a transactional producer asks with it, and is answered.
     pub transaction: Option<Box<Transact>>,
-    holders: u8,
-    uses: u32,
 }
 
 impl Request {
+    #[inline]
+    pub(crate) fn prefetch(&self) {
+        prefetch_from(&self.uses, size_of::<Self>());
+    }
+
+    #[inline]
+    pub(crate) fn prefetch_parts(&self) {
+        prefetch_at(&self.parts, 0);
+        prefetch_at(&self.parts, 1);
+    }
+
     /// Whether the broker sends no response: a Produce with `acks=0`.
     pub fn is_unanswered(&self) -> bool {
         self.api == ApiKey::Produce && self.acks == 0
@@ -214,6 +234,11 @@ impl Requests {
         if request.holders == 0 {
             self.slots.release(id.slot);
         }
+    }
+
+    /// The most requests that were ever in flight at once.
+    pub fn slots(&self) -> usize {
+        self.slots.capacity()
     }
 
     /// Requests that somebody holds: a leak shows here.

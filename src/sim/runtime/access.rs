@@ -16,12 +16,14 @@ use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{Config, Peer};
 use crate::sim::environment::{ClientIndex, Environment};
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, ConsumerIndex};
 use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 
 #[derive(Clone, Debug)]
 pub struct Access {
     clients: BTreeMap<ClientIndex, Identity>,
+    /// By consumer; every fetch response needs it.
+    receive_windows: Arc<[u32]>,
     broker_certificates: Vec<Validity>,
     /// In command order; the last rule that matches applies.
     addresses: Vec<(Address, Peer, Option<AddressFault>)>,
@@ -58,8 +60,12 @@ impl Access {
             (client, identity)
         };
         let broker = config.brokers.first().map_or(&[][..], |first| &first.given);
+        let clients: BTreeMap<_, _> = ClientIndex::all(config).map(identity).collect();
+        let consumers = (0..config.consumers.len() as u16).map(ConsumerIndex);
+        let transports = consumers.map(|it| clients[&ClientIndex::Consumer(it)].transport);
         Self {
-            clients: ClientIndex::all(config).map(identity).collect(),
+            receive_windows: transports.map(|it| it.buffers.receive_window).collect(),
+            clients,
             broker_certificates: vec![Validity::Valid; config.brokers.len()],
             addresses: Vec::new(),
             authorizer: environment
@@ -82,6 +88,10 @@ impl Access {
     /// A client's transport at the start of the run.
     pub(crate) fn transport(&self, client: ClientIndex) -> ClientTransport {
         self.clients[&client].transport
+    }
+
+    pub(crate) fn receive_window(&self, consumer: ConsumerIndex) -> u32 {
+        self.receive_windows[consumer.index()]
     }
 
     pub(crate) fn address_fault(&self, client: Peer, address: Address) -> Option<AddressFault> {

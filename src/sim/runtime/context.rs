@@ -26,6 +26,8 @@ use crate::sim::workload::{KeyTables, KeyTallies};
 pub struct Context<'a> {
     /// The moment that the actor lives in: the event's, or later when it runs ahead.
     pub now: SimTime,
+    /// Whether the run is large enough to gain from prefetching.
+    pub prefetches: bool,
     /// The run's configuration.
     pub config: &'a Config,
     /// All links.

@@ -13,7 +13,10 @@ mod transmit;
 
 pub use link::Arrival;
 
+use smallvec::SmallVec;
+
 use crate::kafka::transport::BrokerTransport;
+use crate::sim::cache::prefetch_at;
 use crate::sim::command::LinkFault;
 use crate::sim::config::{Config, LATENCY_MIN, Peer};
 use crate::sim::environment::{ClientIndex, Environment};
@@ -52,6 +55,11 @@ pub struct Network {
     directions: Vec<Direction>,
     /// The controller, brokers, consumers, then producers.
     hosts: Vec<Host>,
+    has_limited_hosts: bool,
+    /// Whether any sender has ever waited for its window.
+    has_closed_windows: bool,
+    faults: Faults,
+    seed: u64,
     transports: Vec<BrokerTransport>,
     brokers: usize,
     producers: usize,
@@ -64,7 +72,14 @@ pub struct Network {
     /// Clones that have no machine yet.
     absent: Vec<Peer>,
     /// By producer: when what is on its way to it arrives.
-    inbound: Vec<Vec<SimTime>>,
+    inbound: Vec<SmallVec<[SimTime; 3]>>,
+}
+
+/// Whether any link has ever had a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Faults {
+    Never,
+    Possible,
 }
 
 /// A place for one connection at a time on a link.
@@ -100,10 +115,15 @@ impl Network {
             .brokers
             .iter()
             .map(|it| BrokerTransport::of(&it.given));
+        let hosts: Vec<_> = bandwidths.map(Host::new).collect();
         let mut network = Self {
-            links: Vec::new(),
-            directions: Vec::new(),
-            hosts: bandwidths.map(Host::new).collect(),
+            links: Vec::with_capacity(hosts.len() * brokers),
+            directions: Vec::with_capacity(hosts.len() * brokers * 2),
+            has_limited_hosts: hosts.iter().any(|host| host.bandwidth.is_some()),
+            has_closed_windows: false,
+            hosts,
+            faults: Faults::Never,
+            seed: config.seed,
             transports: transports.collect(),
             brokers,
             producers,
@@ -111,7 +131,7 @@ impl Network {
             first_consumer: 0,
             first_clone: 0,
             absent: Vec::new(),
-            inbound: vec![Vec::new(); producers],
+            inbound: vec![SmallVec::new(); producers],
         };
         for producer in (0..producers as u16).map(ProducerIndex) {
             network.add_client(config, ClientIndex::Producer(producer));
@@ -128,8 +148,8 @@ impl Network {
         for link in network.links.iter_mut().filter(|link| link.has_client()) {
             let mut rules = environment.idle_timeouts.iter().rev();
             let rule = rules.find(|(a, b, _)| joins(*a, *b, link.ends));
-            link.idle_timeout = rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO);
-            link.configured_idle_timeout = link.idle_timeout;
+            link.set_idle_timeout(rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO));
+            link.configured_idle_timeout = link.idle_timeout();
         }
         for _ in 0..config.added.producers {
             network.add_clone(config);
@@ -140,7 +160,7 @@ impl Network {
     /// Keeps places for the links of one more clone.
     pub fn add_clone(&mut self, config: &Config) {
         let clone = ProducerIndex(self.inbound.len() as u16);
-        self.inbound.push(Vec::new());
+        self.inbound.push(SmallVec::new());
         self.absent.push(Peer::Producer(clone));
         let host = self.host_of(ClientIndex::Producer(clone));
         self.hosts
@@ -157,10 +177,11 @@ impl Network {
             let [from, to] = [original, clone].map(|it| self.client(it, broker).0 as usize);
             let from = &self.links[from];
             let state = (from.configured, from.now, from.passing, from.stopped);
-            let middlebox = (from.idle_timeout, from.configured_idle_timeout);
+            let middlebox = (from.idle_timeout(), from.configured_idle_timeout);
             let to = &mut self.links[to];
             (to.configured, to.now, to.passing, to.stopped) = state;
-            (to.idle_timeout, to.configured_idle_timeout) = middlebox;
+            to.set_idle_timeout(middlebox.0);
+            to.configured_idle_timeout = middlebox.1;
         }
     }
 
@@ -183,8 +204,7 @@ impl Network {
             let over = config.links.iter().rev().find(|it| joins(it.a, it.b, ends));
             let mut link = over.map_or(config.link, |over| over.link);
             link.latency = link.latency.max(LATENCY_MIN);
-            self.directions
-                .extend(Direction::both(config.seed, self.links.len() as u32));
+            self.directions.extend([Direction::NEW, Direction::NEW]);
             self.links.push(Link::new(
                 ends,
                 [host as u32, 1 + u32::from(broker.0)],
@@ -198,6 +218,7 @@ impl Network {
         self.transports[broker.index()]
     }
 
+    #[inline]
     pub fn producer_socket(&self, channel: Channel) -> Socket {
         Socket {
             link: self.client(channel.producer, channel.broker(self.brokers)),
@@ -206,6 +227,7 @@ impl Network {
         }
     }
 
+    #[inline]
     pub fn consumer_socket(&self, wire: ConnectionId) -> Socket {
         Socket {
             link: self.consumer(wire.consumer, wire.broker()),
@@ -214,6 +236,7 @@ impl Network {
         }
     }
 
+    #[inline]
     pub fn fetcher_socket(&self, fetcher: Fetcher) -> Socket {
         let Fetcher {
             follower,
@@ -240,6 +263,7 @@ impl Network {
     }
 
     /// The link between a producer and a broker.
+    #[inline]
     pub fn client(&self, producer: ProducerIndex, broker: BrokerIndex) -> LinkIndex {
         let first = match producer.index().checked_sub(self.producers) {
             None => producer.index() * self.brokers,
@@ -249,6 +273,7 @@ impl Network {
     }
 
     /// The link between two brokers.
+    #[inline]
     pub fn replica(&self, a: BrokerIndex, b: BrokerIndex) -> LinkIndex {
         let (low, high) = (a.min(b), a.max(b));
         let base = self.producers * self.brokers;
@@ -262,17 +287,33 @@ impl Network {
     }
 
     /// The link between a consumer and a broker.
+    #[inline]
     pub fn consumer(&self, consumer: ConsumerIndex, broker: BrokerIndex) -> LinkIndex {
         let first = self.first_consumer + consumer.index() * self.brokers;
         LinkIndex((first + broker.index()) as u32)
     }
 
+    /// Prefetches a link, and the direction in which something will be sent.
+    #[inline]
+    pub fn prefetch(&self, link: LinkIndex, way: Option<Way>) {
+        prefetch_at(&self.links, link.0 as usize);
+        if let Some(way) = way {
+            prefetch_at(&self.directions, link.0 as usize * 2 + way as usize);
+        }
+    }
+
+    pub fn prefetch_inbound(&self, producer: ProducerIndex) {
+        prefetch_at(&self.inbound, producer.index());
+    }
+
     /// A message will reach this producer at `at`.
+    #[inline]
     pub fn expect(&mut self, producer: ProducerIndex, at: SimTime) {
         self.inbound[producer.index()].push(at);
     }
 
     /// A message that was expected at `at` is there, or will not come.
+    #[inline]
     pub fn expected(&mut self, producer: ProducerIndex, at: SimTime) {
         let inbound = &mut self.inbound[producer.index()];
         if let Some(place) = inbound.iter().position(|&other| other == at) {
@@ -281,6 +322,7 @@ impl Network {
     }
 
     /// When the first message on its way to this producer arrives.
+    #[inline]
     pub fn first_inbound(&self, producer: ProducerIndex) -> SimTime {
         self.inbound[producer.index()]
             .iter()
@@ -301,11 +343,13 @@ impl Network {
     }
 
     /// One-way latency without load, for small messages outside the data path.
+    #[inline]
     pub fn latency(&self, link: LinkIndex) -> SimSpan {
         self.links[link.0 as usize].now.latency
     }
 
     /// What becomes of a message that is due to arrive now.
+    #[inline]
     pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {
         self.links[stream.0.link.0 as usize].arrive(stream, now, message)
     }
@@ -357,6 +401,9 @@ impl Network {
     /// How a link is.
     pub fn state(&self, link: LinkIndex) -> LinkState {
         let link = &self.links[link.0 as usize];
+        if self.faults == Faults::Never {
+            return LinkState::Up;
+        }
         match link.passing {
             Passing::Cut => LinkState::Cut,
             Passing::Refusing => LinkState::Refusing,
@@ -387,6 +434,7 @@ impl Network {
         now: SimTime,
     ) -> Vec<(Way, SimTime)> {
         use LinkChange::{Apply, Revert};
+        self.faults = Faults::Possible;
         let link = &mut self.links[index.0 as usize];
         if link.passing == Passing::Open {
             link.stopped = now;
@@ -426,7 +474,7 @@ impl Network {
         for index in self.between(a, b) {
             let link = &mut self.links[index.0 as usize];
             if link.has_client() {
-                link.idle_timeout = timeout(link.configured_idle_timeout);
+                link.set_idle_timeout(timeout(link.configured_idle_timeout));
                 is_found = true;
             }
         }

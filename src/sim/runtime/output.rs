@@ -4,10 +4,12 @@
 //! chains the entities' digests by rank. So it proves the order that matters and does not depend
 //! on who ran ahead of whom. Looking at the engine never enters it.
 
+use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
 use crate::sim::extension::Occurrence;
-use crate::sim::fact::{Fact, Flow, Stamped};
+use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::symptom::{Symptom, Symptoms};
 use crate::sim::time::SimTime;
@@ -42,6 +44,8 @@ pub struct Outbox {
     pending: Output,
     occurrences: Vec<(SimTime, Rank, Occurrence)>,
     drained_occurrences: Vec<(SimTime, Occurrence)>,
+    /// Refusals that have no fact of their own: those to be drained, and those of the last drain.
+    repeated_refusals: [BTreeMap<(ProducerIndex, ErrorClass), u64>; 2],
     pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
     /// Entities from this rank on are in the digest only once they have said something.
@@ -61,6 +65,7 @@ impl Outbox {
             pending: Output::default(),
             occurrences: Vec::new(),
             drained_occurrences: Vec::new(),
+            repeated_refusals: Default::default(),
             symptoms: Symptoms::default(),
             entities: vec![Entity::default(); ranks],
             first_added: ranks,
@@ -110,6 +115,16 @@ impl Outbox {
         }
     }
 
+    pub fn repeated_refusals(&mut self, producer: ProducerIndex, class: ErrorClass, calls: u64) {
+        *self.repeated_refusals[0]
+            .entry((producer, class))
+            .or_default() += calls;
+    }
+
+    pub fn drained_refusals(&self) -> &BTreeMap<(ProducerIndex, ErrorClass), u64> {
+        &self.repeated_refusals[1]
+    }
+
     /// The occurrences that the last [`Outbox::drain`] released.
     pub fn drained_occurrences(&self) -> &[(SimTime, Occurrence)] {
         &self.drained_occurrences
@@ -138,6 +153,7 @@ impl Outbox {
         out.facts.clear();
         out.flows.clear();
         out.traces.clear();
+        self.repeated_refusals[1] = std::mem::take(&mut self.repeated_refusals[0]);
         out.cuts = std::mem::take(&mut self.pending.cuts);
         std::mem::swap(&mut self.pending.flows, &mut out.flows);
         std::mem::swap(&mut self.pending.traces, &mut out.traces);

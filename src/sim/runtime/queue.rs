@@ -3,9 +3,19 @@
 //!
 //! The running number belongs to the entity, not to the queue: a global counter would depend on
 //! how far somebody ran ahead of the others, and so on how a run is sliced.
+//!
+//! Events of the next milliseconds wait unsorted in a timing wheel, and are sorted a slot at a time
+//! shortly before they are due. Everything else waits in a heap.
+
+mod timers;
+mod wheel;
 
 use std::cmp::Ordering;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, VecDeque};
+
+pub use timers::Timer;
+use timers::Timers;
+use wheel::Wheel;
 
 use crate::sim::time::SimTime;
 
@@ -21,14 +31,25 @@ impl Rank {
     pub const COMMAND: Self = Self((1 << RANK_BITS) - 1);
 }
 
-/// Events in order. `pop` and `push` cost O(log n).
+/// Events that are sorted in advance, so that [`EventQueue::upcoming`] can name them.
+const LOOKAHEAD: usize = 12;
+/// How far past the next event that reaches at most, in slots.
+const LOOKAHEAD_SLOTS: u64 = 16;
+/// An event that would move more sorted events than this goes to the heap instead.
+const INSERTION_MAX: usize = 64;
+
+/// Events in order.
 #[derive(Clone, Debug)]
 pub struct EventQueue<E> {
+    /// Events of the slots that the wheel has passed, in order.
+    sorted: VecDeque<Entry<E>>,
+    wheel: Wheel<E>,
     heap: BinaryHeap<Entry<E>>,
+    timers: Timers<E>,
     numbers: Vec<u64>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 struct Entry<E> {
     /// Moment, rank and number, most significant first: one comparison decides.
     key: u128,
@@ -42,11 +63,17 @@ const RANK_BITS: u32 = 24;
 /// A running number starts again after 10¹² events of one entity.
 const NUMBER_MAX: u64 = (1 << NUMBER_BITS) - 1;
 
-impl<E> EventQueue<E> {
+/// The key of no event.
+const NEVER: u128 = u128::MAX;
+
+impl<E: Copy> EventQueue<E> {
     /// An empty queue for entities with ranks below `ranks`.
     pub fn new(ranks: usize) -> Self {
         Self {
+            sorted: VecDeque::new(),
+            wheel: Wheel::new(),
             heap: BinaryHeap::new(),
+            timers: Timers::new(),
             numbers: vec![0; ranks],
         }
     }
@@ -57,43 +84,142 @@ impl<E> EventQueue<E> {
     }
 
     /// Schedules `event` at `at`, in the name of the entity `rank`.
+    #[inline]
     pub fn push(&mut self, at: SimTime, rank: Rank, event: E) {
-        let number = &mut self.numbers[rank.0 as usize];
-        *number += 1;
-        let number = *number;
+        let number = self.next_number(rank);
         self.push_numbered(at, rank, number, event);
     }
 
+    /// Like [`EventQueue::push`], for an event that makes the timer's earlier ones pointless. They
+    /// may be dropped, so that timeouts which rarely expire do not pile up.
+    pub fn push_latest(&mut self, timer: Timer, (at, rank): (SimTime, Rank), event: E) {
+        let entry = Entry::new(at, rank, self.next_number(rank), event);
+        if self.wheel.reaches(at) {
+            self.insert(entry);
+        } else {
+            self.timers.set(timer, entry);
+        }
+    }
+
     /// Schedules `event` under an explicit number, for the ranks above all entities.
+    #[inline]
     pub fn push_numbered(&mut self, at: SimTime, rank: Rank, number: u64, event: E) {
-        let order = u64::from(rank.0) << NUMBER_BITS | (number & NUMBER_MAX);
-        let key = u128::from(at.as_nanos()) << u64::BITS | u128::from(order);
-        self.heap.push(Entry { key, event });
+        self.insert(Entry::new(at, rank, number, event));
+    }
+
+    fn next_number(&mut self, rank: Rank) -> u64 {
+        let number = &mut self.numbers[rank.0 as usize];
+        *number += 1;
+        *number
+    }
+
+    fn insert(&mut self, entry: Entry<E>) {
+        if !self.wheel.reaches(entry.at()) {
+            return self.heap.push(entry);
+        }
+        if !self.wheel.has_passed(entry.at()) {
+            return self.wheel.push(entry);
+        }
+        let earlier = self.sorted.iter().take(INSERTION_MAX);
+        match earlier.take_while(|it| it.key < entry.key).count() {
+            0 => self.sorted.push_front(entry),
+            INSERTION_MAX => self.heap.push(entry),
+            index => self.sorted.insert(index, entry),
+        }
     }
 
     /// Events that are scheduled.
     pub fn len(&self) -> usize {
-        self.heap.len()
+        self.sorted.len() + self.wheel.len() + self.heap.len() + self.timers.len()
     }
 
-    /// When the next event is due.
+    /// No event is due before this time.
     pub fn next_at(&self) -> Option<SimTime> {
-        self.heap.peek().map(Entry::at)
+        let near = self.sorted.front().map(|it| it.key);
+        let near = near.or_else(|| self.wheel.first_key()).unwrap_or(NEVER);
+        let key = near.min(self.first_distant());
+        (key != NEVER).then(|| time_of(key))
+    }
+
+    /// The event that will probably be taken after so many others.
+    #[inline]
+    pub fn upcoming(&self, after: usize) -> Option<&E> {
+        self.sorted.get(after).map(|entry| &entry.event)
+    }
+
+    pub fn prefetch_timer(&self, timer: Timer) {
+        self.timers.prefetch(timer);
     }
 
     /// Takes the next event, unless it is due after `limit`.
     #[inline]
     pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, E)> {
-        if self.heap.peek()?.at() > limit {
-            return None;
+        if self.sorted.len() < LOOKAHEAD {
+            self.sort_more(limit);
         }
-        self.heap.pop().map(|entry| (entry.at(), entry.event))
+        let distant = self.first_distant();
+        let entry = match self.sorted.front() {
+            Some(first) if first.key < distant && first.at() > limit => None,
+            Some(first) if first.key < distant => self.sorted.pop_front(),
+            _ => self.pop_distant(limit),
+        };
+        entry.map(|entry| (entry.at(), entry.event))
+    }
+
+    #[inline]
+    fn first_distant(&self) -> u128 {
+        let heap = self.heap.peek().map_or(NEVER, |it| it.key);
+        heap.min(self.timers.first_key())
+    }
+
+    /// Turns the wheel until enough events are sorted, or the next ones are far off.
+    fn sort_more(&mut self, limit: SimTime) {
+        while self.sorted.len() < LOOKAHEAD {
+            let (until, slack) = match self.sorted.front() {
+                Some(first) => (first.at(), LOOKAHEAD_SLOTS),
+                None => (limit.min(time_of(self.first_distant())), 0),
+            };
+            if !self.wheel.turn((until, slack), &mut self.sorted) {
+                break;
+            }
+        }
+    }
+
+    #[inline(never)]
+    fn pop_distant(&mut self, limit: SimTime) -> Option<Entry<E>> {
+        loop {
+            self.sort_more(limit);
+            let near = self.sorted.front().map_or(NEVER, |it| it.key);
+            let key = near.min(self.first_distant());
+            if key == NEVER || time_of(key) > limit {
+                return None;
+            }
+            if key == near {
+                return self.sorted.pop_front();
+            }
+            if key != self.timers.first_key() {
+                return self.heap.pop();
+            }
+            if let Some(entry) = self.timers.pop() {
+                return Some(entry);
+            }
+        }
     }
 }
 
+fn time_of(key: u128) -> SimTime {
+    SimTime::from_nanos((key >> u64::BITS) as u64)
+}
+
 impl<E> Entry<E> {
+    fn new(at: SimTime, rank: Rank, number: u64, event: E) -> Self {
+        let order = u64::from(rank.0) << NUMBER_BITS | (number & NUMBER_MAX);
+        let key = u128::from(at.as_nanos()) << u64::BITS | u128::from(order);
+        Self { key, event }
+    }
+
     fn at(&self) -> SimTime {
-        SimTime::from_nanos((self.key >> u64::BITS) as u64)
+        time_of(self.key)
     }
 }
 
@@ -123,6 +249,7 @@ impl<E> Ord for Entry<E> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use std::collections::{BTreeMap, BTreeSet};
 
     #[test]
     fn equal_times_keep_the_order_of_ranks_and_then_of_scheduling() {
@@ -146,7 +273,53 @@ mod tests {
         assert_eq!(queue.next_at(), Some(SimTime::from_millis(5)));
     }
 
+    #[test]
+    fn a_timer_that_is_set_again_and_again_takes_one_place() {
+        let mut queue = EventQueue::new(1);
+        for number in 0..1_000 {
+            let at = SimTime::from_millis(30_000 + number);
+            queue.push_latest(Timer::Purgatory(0), (at, Rank(0)), number);
+        }
+        assert_eq!(queue.len(), 1);
+        let last = (SimTime::from_millis(30_999), 999);
+        assert_eq!(queue.pop_until(SimTime::NEVER), Some(last));
+        assert_eq!(queue.pop_until(SimTime::NEVER), None);
+    }
+
     proptest! {
+        /// Delays range from ties to a minute, so every structure of the queue takes part.
+        #[test]
+        fn any_mix_of_pushes_and_pops_agrees_with_a_sorted_set(
+            steps in prop::collection::vec((0_u32..37, any::<u64>(), 0_u32..4, 0..8), 0..2_000),
+        ) {
+            let mut queue = EventQueue::new(4);
+            let mut expected = BTreeSet::<(SimTime, u32, usize)>::new();
+            let (mut now, mut latest) = (0, BTreeMap::new());
+            for (id, (bits, draw, rank, kind)) in steps.into_iter().enumerate() {
+                let at = SimTime::from_nanos(now + draw % (1 << bits));
+                if kind == 0 {
+                    let is_current = |id: &usize| expected.iter().any(|(.., it)| it == id);
+                    let popped: Vec<_> = std::iter::from_fn(|| queue.pop_until(at))
+                        .map(|(_, id)| id).filter(is_current).collect();
+                    let later = expected.split_off(&(at, u32::MAX, 0));
+                    let due = std::mem::replace(&mut expected, later);
+                    prop_assert_eq!(popped, due.iter().map(|it| it.2).collect::<Vec<_>>());
+                    now = at.as_nanos();
+                    continue;
+                }
+                expected.insert((at, rank, id));
+                if kind == 1 {
+                    queue.push_latest(Timer::Fetch(rank), (at, Rank(rank)), id);
+                    if let Some(superseded) = latest.insert(rank, (at, rank, id)) {
+                        expected.remove(&superseded);
+                    }
+                } else {
+                    queue.push(at, Rank(rank), id);
+                }
+                prop_assert!(queue.next_at().is_some_and(|next| next <= at));
+            }
+        }
+
         #[test]
         fn events_come_out_sorted_and_none_is_lost(
             times in prop::collection::vec((0_u64..50, 0_u32..4), 0..200),

@@ -67,6 +67,7 @@ impl Simulation {
         }
     }
 
+    #[inline]
     fn hand_over(&mut self, at: SimTime, message: Message, to: Receiver, target: SimTime) {
         match to {
             Receiver::Consumer(consumer) => {
@@ -230,6 +231,7 @@ impl Simulation {
     }
 
     /// `None` for a message about a call that has ended.
+    #[inline]
     fn route(&self, message: Message) -> Option<Route> {
         let between = |(from, to), socket| Route {
             receiver: Receiver::Broker(to),
@@ -272,6 +274,7 @@ impl Simulation {
         })
     }
 
+    #[inline]
     fn producer_route(&self, channel: Channel, way: Way) -> Route {
         let broker = self.broker_of(channel);
         Route {
@@ -285,6 +288,7 @@ impl Simulation {
         }
     }
 
+    #[inline]
     fn consumer_route(&self, wire: ConnectionId, way: Way) -> Route {
         Route {
             receiver: match way {

@@ -46,7 +46,7 @@ impl Simulation {
         };
         let segments = partition
             .compaction
-            .as_ref()
+            .as_deref()
             .map_or(&partition.segments, Compaction::segments);
         let mut bases: Vec<u64> = segments.list().iter().map(|it| it.base_offset).collect();
         bases.retain(|&base| base < replica.end_offset);

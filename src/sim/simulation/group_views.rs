@@ -1,24 +1,102 @@
 //! Views of consumer groups, which combine the coordinator's state with the members' positions.
 
-use crate::sim::ids::{ConsumerIndex, GroupIndex};
+use std::collections::BTreeSet;
+
+use crate::sim::config::Config;
+use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
-use crate::sim::view::{GroupMemberView, GroupView};
-use std::collections::BTreeMap;
+use crate::sim::view::{AssignedView, GroupMemberView, GroupPartitionView, GroupView};
+
+/// The configured members of a group, and their topics.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Roster {
+    members: Vec<ConsumerIndex>,
+    topics: BTreeSet<TopicIndex>,
+}
+
+impl Roster {
+    pub(super) fn of_groups(config: &Config) -> Vec<Self> {
+        let mut rosters = vec![Self::default(); config.groups.len()];
+        for (member, consumer) in (0..).map(ConsumerIndex).zip(&config.consumers) {
+            let roster = &mut rosters[consumer.group.index()];
+            roster.members.push(member);
+            roster.topics.extend(&consumer.topics);
+        }
+        rosters
+    }
+}
 
 impl Simulation {
     /// A consumer group.
     pub fn group(&self, index: GroupIndex) -> GroupView {
-        let mut owners = BTreeMap::new();
-        let members = (0_u16..).zip(&self.config.consumers);
-        for (member, _) in members.filter(|(_, config)| config.group == index) {
-            for assigned in self.consumers[usize::from(member)].assigned_views() {
-                owners.insert(
-                    assigned.partition,
-                    (ConsumerIndex(member), assigned.position),
-                );
+        let mut partitions = Vec::new();
+        let members = self.members_of(index);
+        let members = members.map(|it| (it, self.consumers[it.index()].assigned_views()));
+        self.list_group_partitions(index, members, &mut partitions);
+        self.cluster.group_view(&self.config, index, partitions)
+    }
+
+    /// The consumers that are configured to be in a group.
+    pub(crate) fn members_of(&self, group: GroupIndex) -> impl Iterator<Item = ConsumerIndex> {
+        self.rosters[group.index()].members.iter().copied()
+    }
+
+    /// The topics that a group subscribes to or has committed offsets for, some of them twice.
+    pub(super) fn topics_of(&self, group: GroupIndex) -> impl Iterator<Item = TopicIndex> {
+        let subscribed = self.rosters[group.index()].topics.iter();
+        subscribed
+            .chain(self.cluster.committed_topics(group))
+            .copied()
+    }
+
+    /// Replaces `views` with the partitions of a group, in order of topics and numbers.
+    pub(super) fn list_group_partitions(
+        &self,
+        group: GroupIndex,
+        members: impl Iterator<Item = (ConsumerIndex, impl Iterator<Item = AssignedView>)>,
+        views: &mut Vec<GroupPartitionView>,
+    ) {
+        let view = |partition: PartitionIndex| GroupPartitionView {
+            partition,
+            owner: None,
+            committed: None,
+            position: None,
+            high_watermark: self.cluster.partition(partition).high_watermark,
+        };
+        let (image, topics) = (
+            self.cluster.controller().image(),
+            &self.rosters[group.index()].topics,
+        );
+        views.clear();
+        views.extend(
+            topics
+                .iter()
+                .flat_map(|&it| image.partitions_of(it))
+                .map(view),
+        );
+        let (subscribed, mut hint) = (views.len(), 0);
+        for (partition, offset) in self.cluster.committed(group) {
+            let found = find(&views[..subscribed], partition, &mut hint);
+            if found.is_none() {
+                views.push(view(partition));
+            }
+            let index = found.unwrap_or(views.len() - 1);
+            views[index].committed = Some(offset);
+        }
+        if views.len() > subscribed {
+            views.sort_by_key(|it| it.partition.name());
+        }
+        for (member, assigned) in members {
+            for AssignedView {
+                partition,
+                position,
+            } in assigned
+            {
+                if let Some(index) = find(views, partition, &mut hint) {
+                    (views[index].owner, views[index].position) = (Some(member), position);
+                }
             }
         }
-        self.cluster.group_view(&self.config, index, &owners)
     }
 
     /// The `group.instance.id` of a static member.
@@ -32,4 +110,18 @@ impl Simulation {
             self.consumers[member.index()].client_id().to_owned()
         })
     }
+}
+
+/// The index of a partition in sorted views. `first` remembers where the last topic began.
+fn find(views: &[GroupPartitionView], wanted: PartitionIndex, first: &mut usize) -> Option<usize> {
+    let name = wanted.name();
+    let guess = *first + name.number as usize;
+    if views.get(guess).is_some_and(|it| it.partition == wanted) {
+        return Some(guess);
+    }
+    let index = views
+        .binary_search_by_key(&name, |it| it.partition.name())
+        .ok()?;
+    *first = index.saturating_sub(name.number as usize);
+    Some(index)
 }

@@ -28,8 +28,8 @@ use crate::sim::tracking::key_places::KeyHistory;
 use crate::sim::tracking::read_order::GroupReads;
 use crate::sim::tracking::records::{KeyId, Noted};
 use crate::sim::view::{
-    BrokerRole, BrokerView, ConsumerView, ElectionOutcome, KeyCount, PartitionView, ProducerTotals,
-    ProducerView, RdkafkaFigure, TransactionView, TransactionalClientView, TransactionalEntry,
+    BrokerRole, BrokerView, ConsumerView, ElectionOutcome, KeyCount, ProducerTotals, ProducerView,
+    RdkafkaFigure, TransactionView, TransactionalClientView, TransactionalEntry,
 };
 use crate::sim::workload::KeyTally;
 use std::collections::BTreeSet;
@@ -134,17 +134,10 @@ impl Simulation {
     /// A broker.
     pub fn broker(&self, index: BrokerIndex) -> BrokerView {
         let broker = self.cluster.broker(index);
-        let image = self.cluster.controller().image();
-        // Internal topics do not count: nobody configured them.
-        let topics = self.config.topics.len();
-        let partitions = image.partitions.iter().zip(self.cluster.partitions());
-        let leaders = partitions
-            .filter(|(state, known)| state.leader == Some(index) && known.topic.index() < topics)
-            .count();
         BrokerView {
             index,
             state: self.cluster.state_of(index),
-            leaders: leaders as u32,
+            leaders: self.cluster.leader_count(index),
             requests: broker.requests_in_hand(),
             disk_backlog: broker.disk_backlog(self.now),
             request_time: broker.time_of_a_request(),
@@ -156,55 +149,6 @@ impl Simulation {
             } else {
                 BrokerRole::Broker
             },
-        }
-    }
-
-    /// A partition.
-    pub fn partition(&self, index: PartitionIndex) -> PartitionView {
-        let mut queued = vec![(0, 0); self.partition_count()];
-        for producer in &self.producers {
-            producer.add_queued(&mut queued);
-        }
-        self.partition_with(index, queued[index.index()])
-    }
-
-    /// All partitions, at the price of one look at every accumulator.
-    pub fn partition_views(&self) -> Vec<PartitionView> {
-        let mut queued = vec![(0, 0); self.partition_count()];
-        for producer in &self.producers {
-            producer.add_queued(&mut queued);
-        }
-        self.partitions()
-            .map(|index| self.partition_with(index, queued[index.index()]))
-            .collect()
-    }
-
-    fn partition_with(&self, index: PartitionIndex, queued: (u32, u64)) -> PartitionView {
-        let partition = self.cluster.partition(index);
-        let state = self.cluster.controller().image().partition(index);
-        PartitionView {
-            index,
-            topic: partition.topic,
-            number: partition.number,
-            leader: state.leader,
-            leader_epoch: state.epoch,
-            office: partition.serving,
-            isr: state.isr.clone(),
-            min_isr: partition.effective_min_isr(),
-            elr: state.elr.clone(),
-            last_known_leader: state.last_known_leader,
-            replicas: partition.assignment().collect(),
-            adding: partition.adding(),
-            removing: partition.removing(),
-            log_start_offset: partition.log.start_offset(),
-            log_end_offset: partition.log.end_offset(),
-            high_watermark: partition.high_watermark,
-            last_stable_offset: partition.last_stable_offset(),
-            records_in: partition.log.records_in(),
-            records_kept: partition.records_kept(),
-            bytes_in: partition.log.bytes_in(),
-            queued_batches: queued.0,
-            queued_bytes: queued.1,
         }
     }
 
@@ -442,7 +386,7 @@ impl Simulation {
             let clean = clean.map(|record| (record.producer, record.ordinal));
             let dirty = partition.log.batches().flat_map(|batch| {
                 let ordinals = batch.first_ordinal..batch.first_ordinal + u64::from(batch.records);
-                ordinals.map(|ordinal| (batch.producer, ordinal))
+                ordinals.map(move |ordinal| (batch.producer, ordinal))
             });
             let dirty = dirty.filter(|(producer, _)| *producer != ProducerIndex::NOBODY);
             for (producer, ordinal) in clean.chain(dirty) {
@@ -496,7 +440,7 @@ impl Simulation {
             self.log_line(index, record.offset, identity)
         });
         let batches = partition.log.batches();
-        let of_batch = |batch: &LogBatch| {
+        let of_batch = |batch: LogBatch| {
             let (first, producer) = (batch.first_ordinal, batch.producer);
             let offsets = batch.base_offset..batch.end_offset();
             let records = offsets.zip(first..);
@@ -537,7 +481,7 @@ impl Simulation {
     /// The batches of a partition's log, as far as they are remembered, oldest first; markers of
     /// transactions are among them, and what the cleaner left is not.
     pub fn log_batches(&self, index: PartitionIndex) -> impl Iterator<Item = &LogBatch> {
-        self.cluster.partition(index).log.batches()
+        self.cluster.partition(index).log.batches_by_reference()
     }
 
     /// When its client took each record that the log remembers, by offset; nothing of records that

@@ -8,12 +8,16 @@
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::Simulation;
 
-/// A producer or consumer without what it buffers, in bytes.
-const CLIENT_BYTES: usize = 24 << 10;
-/// A broker with its connections, in bytes.
-const BROKER_BYTES: usize = 8 << 10;
+/// A producer or consumer without what it buffers, and each of its brokers, in bytes: links,
+/// connections, sockets and metrics.
+const PRODUCER_BYTES: (usize, usize) = (8 << 10, 1_600);
+const CONSUMER_BYTES: (usize, usize) = (4 << 10, 1_000);
+/// A broker, and each of its fetchers, in bytes.
+const BROKER_BYTES: (usize, usize) = (8 << 10, 700);
 /// A partition without its log, in bytes.
-const PARTITION_BYTES: usize = 1 << 10;
+const PARTITION_BYTES: usize = 1_500;
+/// A partition at one of its producers, with that producer's state at the leader, in bytes.
+const QUEUE_BYTES: usize = 400;
 /// A batch in an accumulator, in bytes.
 const BATCH_BYTES: usize = 160;
 /// A message in a queue of librdkafka, in bytes.
@@ -22,6 +26,14 @@ const MESSAGE_BYTES: usize = 24;
 const IN_FLIGHT_BYTES: usize = 256;
 
 impl Simulation {
+    /// Becomes a clone of `other`. The largest parts are freed first, so that both are never in
+    /// memory.
+    pub(crate) fn restore(&mut self, other: &Self) {
+        self.producers.clear();
+        self.consumers.clear();
+        *self = other.clone();
+    }
+
     /// Bytes that a clone of this state does not share with it, within a factor of two or so.
     pub fn bytes_copied(&self) -> usize {
         let partitions = self.cluster.partitions();
@@ -29,7 +41,10 @@ impl Simulation {
             .iter()
             .map(|partition| PARTITION_BYTES + partition.log.bytes_copied())
             .sum();
-        let clients = self.producers.len() + self.consumers.len();
+        let brokers = self.config.brokers.len();
+        let actors = |count, (fixed, each): (usize, usize)| count * (fixed + each * brokers);
+        let loads = self.config.producers.iter().flat_map(|it| &it.loads);
+        let queues: usize = loads.map(|it| self.partitions_of(it.topic) as usize).sum();
         let buffered: usize = (0..self.producers.len() as u16)
             .map(|place| {
                 let view = self.producer(ProducerIndex(place));
@@ -38,8 +53,11 @@ impl Simulation {
             })
             .sum();
         logs + buffered
-            + clients * CLIENT_BYTES
-            + self.config.brokers.len() * BROKER_BYTES
-            + self.queue.len() * IN_FLIGHT_BYTES
+            + actors(self.producers.len(), PRODUCER_BYTES)
+            + actors(self.consumers.len(), CONSUMER_BYTES)
+            + actors(brokers, BROKER_BYTES)
+            + queues * QUEUE_BYTES
+            + self.key_tallies.bytes()
+            + (self.queue.len() + self.requests.slots()) * IN_FLIGHT_BYTES
     }
 }

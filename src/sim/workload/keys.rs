@@ -117,11 +117,7 @@ impl KeyTable {
             KeyChoice::Weighted(weights) => alias_table(weights),
             KeyChoice::Uniform | KeyChoice::Cycle => Vec::new(),
         };
-        let cell = |place| {
-            let itself = (u32::MAX, place as u32);
-            let (threshold, other) = alias.get(place).copied().unwrap_or(itself);
-            Cell { threshold, other }
-        };
+        let cell = |(threshold, other)| Cell { threshold, other };
         let hashed: Vec<_> = keys.keys.iter().map(|key| hash.hash(key)).collect();
         let target = |key: &HashedKey| {
             let payload = payload_bytes(Some(key.length), value_bytes, &[]);
@@ -135,7 +131,7 @@ impl KeyTable {
         let payloads = targets.iter().map(|target| target.size.payload);
         Self {
             payload_max: payloads.max().unwrap_or(0),
-            cells: (0..targets.len()).map(cell).collect(),
+            cells: alias.into_iter().map(cell).collect(),
             targets,
             hashed,
             cycles: if is_cycle {
@@ -150,17 +146,21 @@ impl KeyTable {
 
     /// Keys in it; none means that records have no key.
     pub fn len(&self) -> usize {
-        self.cells.len()
+        self.targets.len()
     }
 
     /// Whether records have no key.
     pub fn is_empty(&self) -> bool {
-        self.cells.is_empty()
+        self.targets.is_empty()
     }
 
     /// A key.
     pub fn hashed(&self, key: u32) -> Option<HashedKey> {
         self.hashed.get(key as usize).copied()
+    }
+
+    pub(crate) fn prefetch(&self, key: u32) {
+        crate::sim::cache::prefetch_at(&self.hashed, key as usize);
     }
 
     /// The largest payload of all keys.
@@ -184,15 +184,30 @@ impl KeySource {
     /// The next key, by its place in the table.
     #[inline]
     pub fn draw(&mut self) -> u32 {
-        let count = self.table.cells.len() as u32;
         if self.table.cycles == Cycling::InTurn {
             let key = self.next;
-            self.next = (key + self.stride) % count.max(1);
+            self.next = (key + self.stride) % (self.table.len() as u32).max(1);
             return key;
         }
         let bits = self.draws.bits();
+        self.key_for(bits)
+    }
+
+    /// The key that the next draw gives.
+    #[inline]
+    pub fn peek(&self) -> u32 {
+        match self.table.cycles {
+            Cycling::InTurn => self.next,
+            Cycling::Drawn => self.key_for(self.draws.clone().bits()),
+        }
+    }
+
+    #[inline]
+    fn key_for(&self, bits: u64) -> u32 {
+        let count = self.table.len() as u32;
         let place = (((bits >> 32) * u64::from(count)) >> 32) as u32;
         let Some(cell) = self.table.cells.get(place as usize) else {
+            // All keys are equally likely.
             return place;
         };
         // A coin that no processor could predict.

@@ -17,9 +17,11 @@ pub struct Pace {
     rate: Rate,
     threads: u64,
     /// Rate factor of a throttle, in parts per million.
-    pub factor_ppm: u32,
+    factor_ppm: u32,
     /// The time that each record takes its thread at least.
-    pub interval_min: SimSpan,
+    interval_min: SimSpan,
+    /// From when on the rate stays the same, and the interval then.
+    steady: (SimTime, u128),
 }
 
 /// An interval that holds up to a moment.
@@ -34,12 +36,35 @@ pub struct Step {
 impl Pace {
     /// The pace of each of `threads` threads that share a rate.
     pub fn new(rate: &Rate, threads: u32) -> Self {
-        Self {
+        let mut pace = Self {
             rate: rate.clone(),
             threads: u64::from(threads.max(1)),
             factor_ppm: 1_000_000,
             interval_min: SimSpan::ZERO,
-        }
+            steady: (SimTime::NEVER, 0),
+        };
+        pace.find_steady();
+        pace
+    }
+
+    /// Scales the rate, and returns whether that changes anything.
+    pub fn throttle(&mut self, factor_ppm: u32) -> bool {
+        let before = std::mem::replace(&mut self.factor_ppm, factor_ppm);
+        self.find_steady();
+        before != factor_ppm
+    }
+
+    pub fn limit_interval(&mut self, interval_min: SimSpan) {
+        self.interval_min = interval_min;
+        self.find_steady();
+    }
+
+    fn find_steady(&mut self) {
+        let from = match &self.rate {
+            Rate::Max => SimTime::ZERO,
+            Rate::Steps(steps) => steps.last().map_or(SimTime::ZERO, |it| it.from + it.ramp),
+        };
+        self.steady = (from, self.compute_step(from).interval);
     }
 
     /// Another rate from `now` on.
@@ -49,6 +74,7 @@ impl Pace {
             micro_records_per_second,
             ramp: SimSpan::ZERO,
         }]);
+        self.find_steady();
     }
 
     /// Millionths of records per second that all threads together try at `now`.
@@ -61,7 +87,17 @@ impl Pace {
     }
 
     /// The interval of one thread at `now`.
+    #[inline]
     pub fn step(&self, now: SimTime) -> Step {
+        let (from, interval) = self.steady;
+        if now < from {
+            return self.compute_step(now);
+        }
+        let until = SimTime::NEVER;
+        Step { interval, until }
+    }
+
+    fn compute_step(&self, now: SimTime) -> Step {
         let until = match &self.rate {
             Rate::Max => SimTime::NEVER,
             Rate::Steps(steps) => rate_of(steps, now).1,

@@ -1,6 +1,7 @@
 //! How often each key was sent to a topic, over all loads that draw from the same keys: one list
 //! for a hundred producers, because a count is touched with every record.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::sim::config::{Config, KeyConfig};
@@ -14,7 +15,10 @@ pub type TallyId = u32;
 
 /// All lists.
 #[derive(Clone, Debug, Default)]
-pub struct KeyTallies(Vec<KeyTally>);
+pub struct KeyTallies {
+    all: Vec<KeyTally>,
+    by_topic: BTreeMap<TopicIndex, Vec<TallyId>>,
+}
 
 /// How often each of some keys was sent to one topic.
 #[derive(Clone, Debug)]
@@ -44,30 +48,38 @@ impl KeyTallies {
     }
 
     fn find(&mut self, topic: TopicIndex, keys: &Arc<KeyConfig>) -> TallyId {
-        let known = self
-            .0
-            .iter()
-            .position(|tally| tally.topic == topic && Arc::ptr_eq(&tally.keys, keys));
-        let place = known.unwrap_or_else(|| {
+        let ids = self.by_topic.entry(topic).or_default();
+        let is_it = |id: &TallyId| Arc::ptr_eq(&self.all[*id as usize].keys, keys);
+        ids.iter().copied().find(is_it).unwrap_or_else(|| {
+            let id = self.all.len() as TallyId;
             let is_counted = keys.keys.len() <= COUNTED_KEYS_MAX;
-            self.0.push(KeyTally {
+            self.all.push(KeyTally {
                 topic,
                 keys: Arc::clone(keys),
                 records: vec![0; if is_counted { keys.keys.len() } else { 0 }],
             });
-            self.0.len() - 1
-        });
-        place as TallyId
+            ids.push(id);
+            id
+        })
     }
 
     /// By key: records sent, to count more of them.
     pub fn records_mut(&mut self, id: TallyId) -> &mut [u64] {
-        &mut self.0[id as usize].records
+        &mut self.all[id as usize].records
+    }
+
+    pub(crate) fn prefetch(&self, id: TallyId, key: u32) {
+        crate::sim::cache::prefetch_at(&self.all[id as usize].records, key as usize);
+    }
+
+    pub(crate) fn bytes(&self) -> usize {
+        self.all.iter().map(|it| size_of_val(&*it.records)).sum()
     }
 
     /// The lists of a topic.
     pub fn of_topic(&self, topic: TopicIndex) -> impl Iterator<Item = &KeyTally> {
-        self.0.iter().filter(move |tally| tally.topic == topic)
+        let ids = self.by_topic.get(&topic).into_iter().flatten();
+        ids.map(|&id| &self.all[id as usize])
     }
 }
 

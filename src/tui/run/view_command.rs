@@ -15,7 +15,7 @@ use crate::sim::time::SimTime;
 use crate::tui::model::Detail;
 use crate::tui::msg::{Completion, Trouble};
 use crate::tui::pane::Pane;
-use crate::tui::seek::EVENTS_SLICE;
+use crate::tui::seek;
 use crate::tui::view::View;
 
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
@@ -112,11 +112,16 @@ pub(super) fn backfill(run: &mut Run, budget: Duration) -> bool {
 
 /// Replaces the session by its replay, unless that misses the deadline.
 fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
+    // The estimate is rough, but a hopeless attempt would copy a large cluster twice.
+    let soonest = Instant::now() + session.replay_time(session.now().since(SimTime::ZERO)) / 4;
+    if deadline.is_some_and(|it| it < soonest) {
+        return false;
+    }
     let mut copy = session.clone();
     if !copy.approach(SimTime::ZERO) {
         return false;
     }
-    while copy.advance_to(session.now(), EVENTS_SLICE).progress == Progress::BudgetSpent {
+    while seek::slice(&mut copy, session.now()) == Progress::BudgetSpent {
         if deadline.is_some_and(|it| it <= Instant::now()) {
             return false;
         }

@@ -36,6 +36,7 @@ fn director(request: &Request) -> Director {
         Session::open(scenario, crate::session::Memory::Snapshots),
         journal,
         request,
+        &AtomicBool::new(false),
     )
 }
 

@@ -99,7 +99,9 @@ pub(crate) fn answer(
     for topic in topics {
         let of_topic = simulation.partitions();
         let of_topic = of_topic.filter(|index| index.name().topic == topic);
-        let views: Vec<_> = of_topic.map(|index| simulation.partition(index)).collect();
+        let views: Vec<_> = of_topic
+            .map(|index| simulation.partition_state(index))
+            .collect();
         let factor = views.first().map_or(0, |view| view.replicas.len());
         if factor > brokers.len() {
             return Err(format!(

@@ -71,7 +71,7 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
     let partitions = simulation.partitions();
     let views = partitions
         .filter(|partition| partition.name().topic == topic)
-        .map(|partition| simulation.partition(partition));
+        .map(|partition| simulation.partition_state(partition));
     let mut text = String::new();
     for view in views.filter(is_shown) {
         describe_partition(simulation, (name_of(simulation, topic), &view), &mut text);
@@ -84,7 +84,7 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
         .partitions()
         .filter(|partition| partition.name().topic == topic);
     let views: Vec<_> = partitions
-        .map(|index| simulation.partition(index))
+        .map(|index| simulation.partition_state(index))
         .collect();
     let (Some(first), Some(settings)) = (views.first(), simulation.topic_settings(topic)) else {
         return String::new();

@@ -146,7 +146,8 @@ table! {
             "Largest lag of any consumer group in the partition."
             => value(|run, it| {
                 let lag = |group: &GroupView| {
-                    group.partitions.iter().find(|view| view.partition.name() == it.name())?.lag()
+                    let all = &group.partitions;
+                    all[all.binary_search_by_key(&it.name(), |it| it.partition.name()).ok()?].lag()
                 };
                 Some(run.groups.iter().filter_map(lag).max()? as f64)
             });

@@ -61,7 +61,8 @@ table! {
 }
 
 fn sum(run: &Reading<'_>, group: &GroupView, count: impl Fn(&ConsumerView) -> u64) -> f64 {
-    let members = run.consumers.iter().filter(|it| it.group == group.index);
+    let members = run.simulation.members_of(group.index);
+    let members = members.filter_map(|it| run.consumers.get(it.index()));
     members.map(count).sum::<u64>() as f64
 }
 
@@ -72,8 +73,8 @@ pub(super) fn combined(
     metric: ConsumerMetric,
 ) -> Option<f64> {
     let mut values = Bucket::EMPTY;
-    for member in run.consumers.iter().filter(|it| it.group == group) {
-        values.push(run.simulation.consumer_metric(member.index, metric));
+    for member in run.simulation.members_of(group) {
+        values.push(run.simulation.consumer_metric(member, metric));
     }
     let mean = values.mean()?;
     Some(match metric.kind() {

@@ -3,27 +3,36 @@
 use std::sync::Arc;
 
 use super::pressure::RATE_INTERVAL;
+use crate::insight::metrics::reading::Reading;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::PartitionView;
 
-/// Beyond this many columns, or cells in all of them (12 MiB), the resolution halves.
+/// Beyond this many columns, or cells in all of them (6 MiB), the resolution halves.
 const COLUMNS_MAX: usize = 256;
-const CELLS_MAX: usize = 1 << 19;
+const CELLS_MAX: usize = 3 << 17;
 const COLUMNS_MIN: usize = 8;
+/// Columns share their cells in chunks of this many, as long as none of them changes.
+const CHUNK: usize = 32;
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Cell {
-    records: u64,
+    /// Twice the records, plus one while the partition is offline.
+    records_and_offline: u64,
     bytes: u64,
-    is_offline: bool,
+}
+
+impl Cell {
+    const fn records(self) -> u64 {
+        self.records_and_offline >> 1
+    }
 }
 
 /// The counters of all partitions at one time, shared by snapshots.
 #[derive(Clone, Debug, Default)]
 struct Column {
     at: SimTime,
-    cells: Arc<[Cell]>,
+    chunks: Arc<Vec<Arc<[Cell; CHUNK]>>>,
+    len: usize,
 }
 
 /// What a partition received per second.
@@ -44,13 +53,15 @@ pub(crate) struct Traffic {
     history: Vec<Column>,
     resolution: SimSpan,
     recent: [Column; 2],
+    current: Column,
 }
 
 impl Traffic {
-    pub(super) fn sample(&mut self, partitions: &[PartitionView], now: SimTime) {
+    pub(super) fn sample(&mut self, reading: &Reading<'_>, now: SimTime) {
+        self.current.update(reading, now);
         if now.since(self.recent[1].at) >= RATE_INTERVAL {
             self.recent.swap(0, 1);
-            self.recent[1] = Column::of(partitions, now);
+            self.recent[1] = self.current.clone();
         }
         if self
             .history
@@ -59,8 +70,8 @@ impl Traffic {
         {
             return;
         }
-        self.history.push(Column::of(partitions, now));
-        let limit = (CELLS_MAX / partitions.len().max(1)).clamp(COLUMNS_MIN, COLUMNS_MAX);
+        self.history.push(self.current.clone());
+        let limit = (CELLS_MAX / reading.partitions.len().max(1)).clamp(COLUMNS_MIN, COLUMNS_MAX);
         if self.history.len() > limit {
             self.history = self.history.drain(..).step_by(2).collect();
             self.resolution = self.history[1].at.since(self.history[0].at);
@@ -86,38 +97,43 @@ impl Traffic {
 }
 
 impl Column {
-    fn of(partitions: &[PartitionView], at: SimTime) -> Self {
-        let count = partitions.iter().map(|view| view.index.index() + 1).max();
-        let mut cells = vec![Cell::default(); count.unwrap_or(0)];
-        for view in partitions {
-            cells[view.index.index()] = Cell {
-                records: view.records_in,
+    fn update(&mut self, reading: &Reading<'_>, at: SimTime) {
+        self.at = at;
+        if reading.changed.len() == reading.partitions.len() {
+            // Some may have been deleted.
+            (self.chunks, self.len) = Default::default();
+        }
+        for &position in reading.changed {
+            let view = &reading.partitions[position as usize];
+            let cell = Cell {
+                records_and_offline: view.records_in << 1 | u64::from(view.leader.is_none()),
                 bytes: view.bytes_in,
-                is_offline: view.leader.is_none(),
             };
+            if self.cell(view.index) != Some(cell) {
+                let (chunks, index) = (Arc::make_mut(&mut self.chunks), view.index.index());
+                self.len = self.len.max(index + 1);
+                chunks.resize_with(self.len.div_ceil(CHUNK), Arc::default);
+                Arc::make_mut(&mut chunks[index / CHUNK])[index % CHUNK] = cell;
+            }
         }
-        Self {
-            at,
-            cells: cells.into(),
-        }
+    }
+
+    fn cell(&self, partition: PartitionIndex) -> Option<Cell> {
+        let index = partition.index();
+        (index < self.len).then(|| self.chunks[index / CHUNK][index % CHUNK])
     }
 }
 
 impl Interval<'_> {
     /// `None` if the partition did not exist yet.
     pub(crate) fn rates(self, partition: PartitionIndex) -> Option<Rates> {
-        let after = self.1.cells.get(partition.index())?;
-        let before = self
-            .0
-            .cells
-            .get(partition.index())
-            .copied()
-            .unwrap_or_default();
+        let after = self.1.cell(partition)?;
+        let before = self.0.cell(partition).unwrap_or_default();
         let seconds = self.1.at.since(self.0.at).as_seconds();
         Some(Rates {
-            records: after.records.saturating_sub(before.records) as f64 / seconds,
+            records: after.records().saturating_sub(before.records()) as f64 / seconds,
             bytes: after.bytes.saturating_sub(before.bytes) as f64 / seconds,
-            is_offline: after.is_offline,
+            is_offline: after.records_and_offline & 1 == 1,
         })
     }
 }

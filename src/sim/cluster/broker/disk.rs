@@ -111,7 +111,7 @@ impl Cluster {
         let broker = &mut self.brokers[at.index()];
         broker.disk.space = Space::Full;
         if !matches!(broker.process, Process::Down | Process::Starting) {
-            broker.is_halting = true;
+            (broker.is_halting, self.has_exit_causes) = (true, true);
             let event = Event::LogDirectoryFailed {
                 broker: at,
                 incarnation: broker.incarnation,
@@ -152,6 +152,7 @@ impl Cluster {
         let is_full = size <= self.disk_used(at);
         let disk = &mut self.brokers[at.index()].disk;
         (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
+        self.has_exit_causes = true;
         if is_full {
             self.fill_disk(ctx, at);
         }

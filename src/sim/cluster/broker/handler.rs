@@ -3,6 +3,8 @@
 //! Source: `SocketServer.Processor`, `KafkaApis.handleProduceRequest`, `ReplicaManager`,
 //! `DelayedProduce`.
 
+use smallvec::SmallVec;
+
 use crate::kafka::error::ErrorCode;
 use crate::kafka::wire::{
     API_VERSIONS_RESPONSE_BYTES, PRODUCER_ID_RESPONSE_BYTES, TopicMetadataSize,
@@ -14,7 +16,7 @@ use crate::sim::cluster::broker::{Process, authorize};
 use crate::sim::config::{Config, MovedLeader};
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log::partition::Waiting;
+use crate::sim::log::partition::{Purgatory, Waiting};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::TxnAnswer;
@@ -195,7 +197,6 @@ impl Cluster {
         let leader = partition.serving.map(|(leader, _)| leader);
         let has_enough = partition.maximal_isr() >= partition.effective_min_isr();
         let high_watermark = partition.high_watermark;
-        let mut purgatory = std::mem::take(&mut partition.purgatory);
         let verdict = |waiting: &Waiting, broker| {
             if leader == Some(broker) {
                 committed(waiting, high_watermark, has_enough)
@@ -203,8 +204,7 @@ impl Cluster {
                 Some(End::Failed(ErrorCode::NotLeaderOrFollower))
             }
         };
-        let done = leave(ctx, &mut purgatory, verdict);
-        self.partitions[index.index()].purgatory = purgatory;
+        let done = leave(ctx, &mut partition.purgatory, verdict);
         for request in done {
             let at = ctx.requests.get(request).broker;
             self.respond_to_produce(ctx, at, request);
@@ -435,10 +435,10 @@ fn committed(waiting: &Waiting, high_watermark: u64, has_enough: bool) -> Option
 /// Takes what is done out of a purgatory; gives the requests that wait for nothing else.
 fn leave(
     ctx: &mut Context<'_>,
-    purgatory: &mut Vec<Waiting>,
+    purgatory: &mut Purgatory,
     verdict: impl Fn(&Waiting, BrokerIndex) -> Option<End>,
-) -> Vec<RequestId> {
-    let mut done = Vec::new();
+) -> SmallVec<[RequestId; 4]> {
+    let mut done = SmallVec::new();
     purgatory.retain(|waiting| {
         let request = ctx.requests.get_mut(waiting.request);
         let Some(end) = verdict(waiting, request.broker) else {

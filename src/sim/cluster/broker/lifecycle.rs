@@ -214,6 +214,7 @@ impl Cluster {
             return self.say(ctx, at);
         }
         self.brokers[at.index()].process = Process::ShuttingDown;
+        self.has_exit_causes = true;
         self.say(ctx, at);
         if self.is_controlled(ctx) {
             self.transfer_leadership(ctx, at);

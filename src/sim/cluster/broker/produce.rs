@@ -68,8 +68,9 @@ impl Cluster {
             self.respond_to_produce(ctx, at, id);
         } else {
             let deadline = ctx.now + SimSpan::from_millis(u64::from(request.timeout_ms));
+            let event = Event::PurgatoryExpired(id);
             ctx.queue
-                .push(deadline, Rank::broker(at), Event::PurgatoryExpired(id));
+                .push_latest(id.timer(), (deadline, Rank::broker(at)), event);
         }
         self.kick_followers(ctx, at, id);
         if !ctx.config.consumers.is_empty() {

@@ -11,6 +11,12 @@
 //! Simplification: a waiting fetch is not renewed as long as no partition joins; nothing that can
 //! be observed depends on it.
 
+mod connections;
+
+use std::collections::BTreeSet;
+
+use smallvec::SmallVec;
+
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::cluster::broker::isr::IsrChange;
@@ -21,6 +27,7 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Fetcher, Message};
 use crate::sim::runtime::network::Way;
+use crate::sim::runtime::pool::ones;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -31,20 +38,21 @@ const FETCH_RESPONSE_BYTES: u32 = 60;
 
 /// One fetcher thread.
 #[derive(Clone, Debug, Default)]
+#[repr(C, align(64))]
 pub struct FetcherState {
     turn: u32,
     state: Fetching,
     /// When the request that waits at the leader came there.
     arrived: SimTime,
+    bytes: u64,
+    /// What is on its way.
+    taking: SmallVec<[Taken; 2]>,
+    /// Partitions with records that the follower lacks.
+    dirty: SmallVec<[PartitionIndex; 2]>,
     /// Partitions that the next request brings in.
     joining: Vec<PartitionIndex>,
     /// Partitions that the request in flight brings in.
     brought: Vec<PartitionIndex>,
-    /// Partitions with records that the follower lacks.
-    dirty: Vec<PartitionIndex>,
-    /// What is on its way.
-    taking: Vec<Taken>,
-    bytes: u64,
     /// Where the follower has to cut logs before it can go on.
     diverging: Vec<(PartitionIndex, u64)>,
 }
@@ -72,6 +80,15 @@ enum Fetching {
 }
 
 impl FetcherState {
+    pub(super) fn prefetch(&self) {
+        crate::sim::cache::prefetch_from(&self.turn, size_of::<Self>());
+    }
+
+    /// The first partitions of the response in flight, or of the last one.
+    pub(super) fn taking(&self) -> impl Iterator<Item = PartitionIndex> {
+        self.taking.iter().take(4).map(|it| it.partition)
+    }
+
     /// A fetcher whose request waits at the leader since the beginning.
     pub(crate) fn parked() -> Self {
         Self {
@@ -84,8 +101,7 @@ impl FetcherState {
 impl Cluster {
     /// A produce request appended to partitions: their followers have something to fetch.
     pub(crate) fn kick_followers(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, id: RequestId) {
-        for place in 0..ctx.requests.get(id).parts.len() {
-            let part = &ctx.requests.get(id).parts[place];
+        for part in &ctx.requests.get(id).parts {
             if part.base_offset.is_some() {
                 self.mark_dirty(part.partition, at);
             }
@@ -95,11 +111,11 @@ impl Cluster {
 
     /// All waiting fetches at a leader that have something to take are answered.
     pub(crate) fn serve_fetchers_of(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
-        for follower in 0..self.brokers.len() as u16 {
-            let fetcher = self.fetcher_place(BrokerIndex(follower), leader);
-            let state = &self.fetchers[fetcher];
+        for follower in ones(self.brokers[leader.index()].lagging).map(|it| BrokerIndex(it as u16))
+        {
+            let state = &self.fetchers[self.fetcher_place(follower, leader)];
             if state.state == Fetching::Parked && !state.dirty.is_empty() {
-                self.serve(ctx, BrokerIndex(follower), leader);
+                self.serve(ctx, follower, leader);
             }
         }
     }
@@ -107,7 +123,7 @@ impl Cluster {
     /// Every follower of this partition has something to fetch from its leader.
     pub(crate) fn mark_dirty(&mut self, index: PartitionIndex, leader: BrokerIndex) {
         let brokers = self.brokers.len();
-        let partition = &mut self.partitions[index.index()];
+        let partition = self.partitions.untracked(index.index());
         if let [only] = partition.replicas.as_slice()
             && only.broker == leader
         {
@@ -120,6 +136,7 @@ impl Cluster {
                 replica.fetch_pending = true;
                 let place = replica.broker.index() * brokers + leader.index();
                 self.fetchers[place].dirty.push(index);
+                self.brokers[leader.index()].lagging |= 1 << replica.broker.0;
             }
         }
     }
@@ -134,7 +151,7 @@ impl Cluster {
         follower: BrokerIndex,
         partitions: &[PartitionIndex],
     ) {
-        let mut leaders = Vec::new();
+        let (mut leaders, mut joined) = (Vec::new(), BTreeSet::new());
         for &index in partitions {
             let Some(state) = self.brokers[follower.index()].image.find(index) else {
                 continue;
@@ -151,11 +168,12 @@ impl Cluster {
             replica.fetch_pending = false;
             let place = self.fetcher_place(follower, leader);
             let joining = &mut self.fetchers[place].joining;
-            if !joining.contains(&index) {
-                joining.push(index);
-            }
             if !leaders.contains(&leader) {
                 leaders.push(leader);
+                joined.extend(joining.iter().map(|&it| (leader, it)));
+            }
+            if joined.insert((leader, index)) {
+                joining.push(index);
             }
         }
         for leader in leaders {
@@ -190,9 +208,8 @@ impl Cluster {
             let replica = self.partitions[index.index()].replica(follower);
             matches!(replica.map(|r| r.source), Some(Source::Joining(from, _)) if from == leader)
         };
-        let brought: Vec<_> = joining.into_iter().filter(still).collect();
         let state = &mut self.fetchers[place];
-        state.brought.extend(brought);
+        state.brought.extend(joining.into_iter().filter(still));
         state.state = Fetching::UnderWay;
         let fetcher = self.fetcher(follower, leader);
         let (socket, way) = (
@@ -284,7 +301,7 @@ impl Cluster {
 
     /// The leader notes how far a follower is (`Replica.updateFetchStateOrThrow`).
     fn note_fetch(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher, index: PartitionIndex) {
-        let partition = &mut self.partitions[index.index()];
+        let partition = self.partitions.untracked(index.index());
         let end_offset = partition.log.end_offset();
         let is_led = partition.is_led_by(fetcher.leader);
         let Some(replica) = partition.replica_mut(fetcher.follower) else {
@@ -310,7 +327,12 @@ impl Cluster {
         if end_offset > self.partitions[index.index()].replica_end(fetcher.follower) {
             self.mark_dirty(index, fetcher.leader);
         }
-        if self.partitions[index.index()].advance_high_watermark() {
+        if self
+            .partitions
+            .untracked(index.index())
+            .advance_high_watermark()
+        {
+            self.partitions.touch(index.index());
             self.check_purgatory(ctx, index);
         }
     }
@@ -334,10 +356,10 @@ impl Cluster {
         let place = self.fetcher_place(follower, leader);
         let limits = self.brokers[follower.index()].settings.replication;
         let dirty = std::mem::take(&mut self.fetchers[place].dirty);
-        let (mut taking, mut left, mut bytes) = (Vec::new(), Vec::new(), 0);
+        let (mut taking, mut left, mut bytes) = (SmallVec::new(), SmallVec::new(), 0);
         for index in dirty {
             let may_send = self.may_send(ctx, (follower, leader), index);
-            let partition = &mut self.partitions[index.index()];
+            let partition = self.partitions.untracked(index.index());
             let Some(replica) = partition.replica_mut(follower) else {
                 continue;
             };
@@ -364,6 +386,9 @@ impl Cluster {
             }
         }
         let state = &mut self.fetchers[place];
+        if left.is_empty() {
+            self.brokers[leader.index()].lagging &= !(1 << follower.0);
+        }
         state.dirty = left;
         if taking.is_empty() && state.diverging.is_empty() {
             return;
@@ -472,7 +497,7 @@ impl Cluster {
             return;
         }
         for taken in &self.fetchers[place].taking {
-            let partition = &mut self.partitions[taken.partition.index()];
+            let partition = self.partitions.untracked(taken.partition.index());
             let source = partition.replica(follower).map(|replica| replica.source);
             if !matches!(source, Some(Source::Fetching(from, _)) if from == leader) {
                 continue;
@@ -497,112 +522,6 @@ impl Cluster {
         let waits = matches!(source.map(|r| r.source), Some(Source::Joining(..)));
         if waits && self.brokers[follower.index()].is_serving() {
             self.follow(ctx, follower, &[index]);
-        }
-    }
-
-    // === Connections between brokers end
-
-    /// A broker's process is gone: what is on its way to and from it does not count any more. Who
-    /// fetched from it tries again until it is told otherwise.
-    pub(crate) fn drop_fetchers(&mut self, broker: BrokerIndex) {
-        for other in (0..self.brokers.len() as u16).map(BrokerIndex) {
-            self.drop_fetcher(broker, other);
-            self.drop_fetcher(other, broker);
-        }
-        for index in self.brokers[broker.index()].replica_of.clone() {
-            if let Some(replica) = self.partitions[index.index()].replica_mut(broker) {
-                replica.source = Source::Nobody;
-            }
-        }
-    }
-
-    fn drop_fetcher(&mut self, follower: BrokerIndex, leader: BrokerIndex) {
-        let place = self.fetcher_place(follower, leader);
-        let was_parked = self.fetchers[place].state == Fetching::Parked;
-        let turn = self.fetchers[place].turn + 1;
-        let mut joining = Vec::new();
-        for &index in &self.brokers[follower.index()].replica_of {
-            let partition = &mut self.partitions[index.index()];
-            let high_watermark = partition.high_watermark_at(leader);
-            let Some(replica) = partition.replica_mut(follower) else {
-                continue;
-            };
-            let (Source::Fetching(from, epoch) | Source::Joining(from, epoch)) = replica.source
-            else {
-                continue;
-            };
-            if from == leader {
-                if was_parked {
-                    // A follower that waits has heard of the high watermark.
-                    let known = high_watermark.min(replica.end_offset);
-                    replica.high_watermark = replica.high_watermark.max(known);
-                }
-                replica.source = Source::Joining(leader, epoch);
-                replica.fetch_pending = false;
-                joining.push(index);
-            }
-        }
-        self.fetchers[place] = FetcherState {
-            turn,
-            joining,
-            ..FetcherState::default()
-        };
-    }
-
-    /// A broker is there (again): those that wait for it come.
-    pub(crate) fn welcome_fetchers(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
-        for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
-            self.start_fetcher(ctx, follower, leader);
-        }
-    }
-
-    fn start_fetcher(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
-        let state = &self.fetchers[self.fetcher_place(follower, leader)];
-        let waits = state.state == Fetching::Idle && !state.joining.is_empty();
-        if waits && self.brokers[follower.index()].is_serving() {
-            self.send_fetch(ctx, follower, leader);
-        }
-    }
-
-    /// The link between two brokers lost what was on it, or held it for longer than a fetcher
-    /// waits (`replica.socket.timeout.ms`): both fetchers connect anew after a pause.
-    pub fn on_replica_link_restored(
-        &mut self,
-        ctx: &mut Context<'_>,
-        (a, b): (BrokerIndex, BrokerIndex),
-    ) {
-        for (follower, leader) in [(a, b), (b, a)] {
-            self.drop_fetcher(follower, leader);
-            let settings = self.brokers[follower.index()].settings.replication;
-            let at = ctx.now + SimSpan::from_millis(settings.fetch_backoff_ms.max(1));
-            let event = Event::FetcherStarted(self.fetcher(follower, leader));
-            ctx.queue.push(at, Rank::broker(follower), event);
-        }
-    }
-
-    /// A broker goes on after a pause, in which its timers ran out unheard: the fetches that wait
-    /// at it are renewed, and its own go out.
-    pub(crate) fn wake_fetchers(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
-            let state = &self.fetchers[self.fetcher_place(follower, broker)];
-            if state.state == Fetching::Parked && !state.joining.is_empty() {
-                self.bring_in(ctx, follower, broker);
-            }
-        }
-        let mut left_out = self.brokers[broker.index()].replica_of.clone();
-        left_out.retain(|index| {
-            let replica = self.partitions[index.index()].replica(broker);
-            matches!(replica.map(|r| r.source), Some(Source::Joining(..)))
-        });
-        self.follow(ctx, broker, &left_out);
-        self.serve_fetchers_of(ctx, broker);
-    }
-
-    /// A fetcher connects anew.
-    pub(crate) fn on_fetcher_started(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
-        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
-        if self.fetchers[place].turn == fetcher.turn {
-            self.start_fetcher(ctx, fetcher.follower, fetcher.leader);
         }
     }
 

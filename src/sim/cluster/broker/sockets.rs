@@ -6,6 +6,9 @@
 
 use std::collections::VecDeque;
 
+use smallvec::SmallVec;
+
+use crate::sim::cache::prefetch_at;
 use crate::sim::protocol::consumer::ConnectionId;
 use crate::sim::runtime::event::Channel;
 use crate::sim::time::{SimSpan, SimTime};
@@ -21,7 +24,7 @@ pub trait Key: Copy + PartialEq {
 /// The open connections of all producers or all consumers, whose requests are `R`.
 #[derive(Clone, Debug)]
 pub struct Sockets<K, R> {
-    by_client: Vec<Vec<Socket<K, R>>>,
+    by_client: Vec<SmallVec<[Socket<K, R>; 1]>>,
 }
 
 #[derive(Clone, Debug)]
@@ -35,6 +38,8 @@ pub struct Socket<K, R> {
     last_used: SimTime,
     /// Bytes of `acks=0` requests read since the last TCP window update.
     pub unreported: u32,
+    /// A consumer's fetch session.
+    pub session: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,7 +92,7 @@ impl<K, R> Default for Sockets<K, R> {
 impl<K: Key, R> Sockets<K, R> {
     pub fn open(&mut self, key: K, now: SimTime) {
         if self.by_client.len() <= key.client() {
-            self.by_client.resize_with(key.client() + 1, Vec::new);
+            self.by_client.resize_with(key.client() + 1, SmallVec::new);
         }
         self.by_client[key.client()].push(Socket {
             key,
@@ -97,9 +102,22 @@ impl<K: Key, R> Sockets<K, R> {
             peer: PeerState::Open,
             last_used: now,
             unreported: 0,
+            session: None,
         });
     }
 
+    #[inline]
+    pub fn prefetch(&self, key: K) {
+        prefetch_at(&self.by_client, key.client());
+        prefetch_at(&self.by_client, key.client() + 1);
+    }
+
+    pub fn get(&self, key: K) -> Option<&Socket<K, R>> {
+        let mut sockets = self.by_client.get(key.client())?.iter();
+        sockets.find(|socket| socket.key == key)
+    }
+
+    #[inline]
     pub fn get_mut(&mut self, key: K) -> Option<&mut Socket<K, R>> {
         let mut sockets = self.by_client.get_mut(key.client())?.iter_mut();
         sockets.find(|socket| socket.key == key)
@@ -126,7 +144,9 @@ impl<K: Key, R> Sockets<K, R> {
     pub fn close_all(&mut self, matches: impl Fn(&Socket<K, R>) -> bool) -> Vec<Socket<K, R>> {
         let mut closed = Vec::new();
         for sockets in &mut self.by_client {
-            closed.extend(sockets.extract_if(.., |socket| matches(socket)));
+            while let Some(index) = sockets.iter().position(&matches) {
+                closed.push(sockets.remove(index));
+            }
         }
         closed
     }

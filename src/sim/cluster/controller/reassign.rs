@@ -219,16 +219,16 @@ impl Cluster {
     /// Moves that the controller has completed: who is no longer wanted goes when it hears of it.
     pub(crate) fn settle_reassignments(&mut self) {
         let image = self.controller.image.clone();
-        for (partition, state) in self.partitions.iter_mut().zip(&image.partitions) {
-            let Some(reassignment) = &partition.reassignment else {
+        for (index, state) in image.partitions.iter().enumerate() {
+            let Some(reassignment) = &self.partitions[index].reassignment else {
                 continue;
             };
             let target = reassignment.target.clone();
             let is_done = target.iter().all(|broker| state.isr.contains(broker))
                 && state.isr.iter().all(|member| target.contains(member));
             if is_done {
-                partition.reassignment = None;
-                partition.arrange(&target);
+                self.partitions[index].reassignment = None;
+                self.partitions[index].arrange(&target);
             }
         }
     }

@@ -86,7 +86,7 @@ impl Cluster {
             return Err(SUBSCRIBED.into());
         }
         let committed = &mut self.groups[index.index()].committed;
-        committed.retain(|partition, _| !partitions.contains(partition));
+        committed.retain(|partition| !partitions.contains(partition));
         Ok(())
     }
 

@@ -111,12 +111,10 @@ impl Peers {
     }
 
     fn iter(&self) -> impl Iterator<Item = (PeerCallId, &PeerCall)> {
-        (0..)
-            .zip(self.slots.iter())
-            .filter_map(|(slot, (uses, call))| {
-                let id = PeerCallId { slot, uses: *uses };
-                Some((id, call.as_ref()?))
-            })
+        self.slots.iter().filter_map(|(slot, (uses, call))| {
+            let id = PeerCallId { slot, uses: *uses };
+            Some((id, call.as_ref()?))
+        })
     }
 }
 

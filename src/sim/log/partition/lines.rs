@@ -60,7 +60,7 @@ impl Line {
 impl Partition {
     /// The remembered batches that a replica holds, oldest first.
     pub fn batches_of(&self, replica: &Replica) -> Vec<LogBatch> {
-        let shared: Vec<_> = self.log.batches().copied().collect();
+        let shared: Vec<_> = self.log.batches().collect();
         let mut held: Vec<_> = up_to(&shared, self.shared_end(replica)).into();
         held.extend(self.line(replica).iter().flat_map(|line| &line.batches));
         up_to(&held, replica.end_offset).into()

@@ -3,6 +3,8 @@
 //! Simplification: a log does not say when its batches were appended; a leader that makes its
 //! memory of one takes the moment of each producer's last batch from before.
 
+use std::collections::BTreeMap;
+
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicPartition};
 use crate::sim::log::batches::{Content, LogBatch, Stamp};
@@ -10,7 +12,7 @@ use crate::sim::log::transactions::producer_states::Marker;
 use crate::sim::protocol::request::Part;
 use crate::sim::time::SimTime;
 
-use super::{Partition, ProducerState};
+use super::{Partition, ProducerState, Producers};
 
 /// Earlier producer ids of one application that are kept in full; older ones are only counted.
 const PREDECESSORS_MAX: usize = 8;
@@ -21,31 +23,21 @@ impl Partition {
     pub(super) fn recall_producers(&mut self) {
         let (oldest, end_offset) = (self.log.oldest_remembered(), self.log.end_offset());
         let mut producers = std::mem::take(&mut self.producers);
-        let last_at = |state: &Option<ProducerState>| {
-            let state = state.as_ref();
-            state.map_or(SimTime::ZERO, ProducerState::last_write)
-        };
-        let last: Vec<_> = producers.iter().map(last_at).collect();
-        for slot in &mut producers {
-            if let Some(state) = slot {
-                state.forget_from(oldest.min(end_offset));
-                state.predecessors.retain_mut(|it| {
-                    it.forget_from(oldest.min(end_offset));
-                    !it.is_empty()
-                });
-            }
-            if slot
-                .as_ref()
-                .is_some_and(|it| it.is_empty() && it.predecessors.is_empty())
-            {
-                *slot = None;
-            }
-        }
+        let last_writes = producers.iter().map(|(index, it)| (index, it.last_write()));
+        let last: BTreeMap<_, _> = last_writes.collect();
+        producers.retain(|_, state| {
+            state.forget_from(oldest.min(end_offset));
+            state.predecessors.retain_mut(|it| {
+                it.forget_from(oldest.min(end_offset));
+                !it.is_empty()
+            });
+            !state.is_empty() || !state.predecessors.is_empty()
+        });
         let is_remembered =
             |stamp: Stamp| stamp.base_sequence >= 0 && stamp.content == Content::Plain;
         for batch in self.log.batches().filter(|b| is_remembered(b.stamp)) {
-            let part = part_of(self, batch);
-            let last_at = last.get(batch.producer.index()).copied();
+            let part = part_of(self, &batch);
+            let last_at = last.get(&batch.producer.index()).copied();
             let place = (batch.base_offset, last_at.unwrap_or(SimTime::ZERO));
             remember(&mut producers, batch.producer, &part, place);
         }
@@ -133,17 +125,14 @@ fn part_of(partition: &Partition, batch: &LogBatch) -> Part {
 /// A leader remembers a batch that it appended. If that displaces the state of an earlier producer
 /// id, returns when that one last wrote.
 pub(super) fn remember(
-    producers: &mut Vec<Option<ProducerState>>,
+    producers: &mut Producers,
     producer: ProducerIndex,
     part: &Part,
     (base_offset, now): (u64, SimTime),
 ) -> Option<SimTime> {
-    if producers.len() <= producer.index() {
-        producers.resize(producer.index() + 1, None);
-    }
     let new = || ProducerState::new((part.producer_id, part.epoch));
     let is_it = |state: &ProducerState| state.producer_id() == part.producer_id;
-    let mut state = producers[producer.index()].get_or_insert_with(new);
+    let mut state = producers.get_or_insert_with(producer.index(), new);
     let mut displaced = None;
     if is_it(state) {
         // Nearly every batch.

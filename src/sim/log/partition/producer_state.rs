@@ -3,6 +3,7 @@
 //! Source: `ProducerStateEntry`, `ProducerAppendInfo`.
 
 use crate::kafka::error::ErrorCode;
+use crate::sim::cache::prefetch_from;
 use crate::sim::protocol::request::Part;
 use crate::sim::time::SimTime;
 
@@ -11,6 +12,7 @@ const BATCHES_RETAINED: usize = 5;
 
 /// What the leader remembers of one producer (`ProducerStateEntry`).
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct ProducerState {
     producer_id: i64,
     /// When its last batch was appended.
@@ -54,6 +56,10 @@ impl ProducerState {
             batches: [Remembered::default(); BATCHES_RETAINED],
             predecessors: Vec::new(),
         }
+    }
+
+    pub(super) fn prefetch(&self) {
+        prefetch_from(&self.producer_id, size_of::<Self>());
     }
 
     pub(super) fn with_predecessors(&self) -> impl Iterator<Item = &Self> {

@@ -13,7 +13,7 @@ use crate::sim::protocol::request::Part;
 use crate::sim::time::SimTime;
 
 use super::memory::{batch_of, remember};
-use super::{Partition, ProducerState, Replica, Verdict, Waiting};
+use super::{Partition, Producers, Purgatory, Replica, Verdict};
 
 /// What such a leader knows.
 #[derive(Clone, Debug)]
@@ -29,10 +29,10 @@ pub struct StaleLeader {
     /// The ISR that it had asked for when it fell, and may have got: it waits for these too.
     pending_isr: Vec<BrokerIndex>,
     /// acks=all requests that wait at it.
-    pub purgatory: Vec<Waiting>,
+    pub purgatory: Purgatory,
     /// By replica: the end of its log as its fetches said.
     known_ends: Vec<(BrokerIndex, Option<u64>)>,
-    producers: Vec<Option<ProducerState>>,
+    producers: Producers,
 }
 
 impl StaleLeader {
@@ -136,7 +136,7 @@ impl Partition {
     }
 
     /// The acks=all requests that wait at this leader, rightly so or not.
-    pub fn purgatory_at(&mut self, broker: BrokerIndex) -> &mut Vec<Waiting> {
+    pub fn purgatory_at(&mut self, broker: BrokerIndex) -> &mut Purgatory {
         let stale = self.stale.iter_mut().find(|leader| leader.broker == broker);
         match stale {
             Some(leader) => &mut leader.purgatory,

@@ -13,7 +13,10 @@ const RETIREMENT_STEP: SimSpan = SimSpan::from_seconds(1);
 impl Partition {
     /// Bytes of one replica. One that lags has the share of the log that its offsets make up.
     pub(crate) fn replica_bytes(&self, broker: BrokerIndex) -> u64 {
-        let clean = self.compaction.as_ref().map_or(0, Compaction::clean_bytes);
+        let clean = self
+            .compaction
+            .as_deref()
+            .map_or(0, Compaction::clean_bytes);
         let bytes = clean
             + self
                 .written_segments()
@@ -35,7 +38,7 @@ impl Partition {
 
     fn written_segments(&self) -> &Segments {
         self.compaction
-            .as_ref()
+            .as_deref()
             .map_or(&self.segments, Compaction::segments)
     }
 

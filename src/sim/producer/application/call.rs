@@ -237,6 +237,9 @@ impl Application {
             self.wait_and_retry(ctx, place);
         } else {
             self.apply(ctx, place, policy);
+            if call.started == ctx.now {
+                self.repeat_refusal(ctx, client, place, (exception, policy));
+            }
         }
     }
 

@@ -127,7 +127,7 @@ impl Application {
     fn report(&mut self, ctx: &mut Context<'_>, completion: Completion) {
         if let Some(source) = &mut self.source {
             signal(ctx, self.me, Signal::Done(completion, source.sent));
-            *source = Source::new(source.process);
+            **source = Source::new(source.process);
             self.threads[0].next_at = SimTime::NEVER;
         }
     }

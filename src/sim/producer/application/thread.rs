@@ -15,15 +15,16 @@ use crate::sim::workload::{KeyHash, KeySource, KeyTable, Pace, Step};
 
 /// One thread.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Thread {
+    /// When it acts next: calls, gives up waiting, or says that it still waits.
+    pub next_at: SimTime,
     /// Its load; none for the script's thread.
     pub load: Option<usize>,
     /// Its number within the load.
     pub number: u32,
     /// What it waits for.
     pub waiting: Waiting,
-    /// When it acts next: calls, gives up waiting, or says that it still waits.
-    pub next_at: SimTime,
     /// When the next record of an open load arrives.
     pub arrives_at: SimTime,
     /// The record it is about to send, or sends.

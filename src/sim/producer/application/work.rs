@@ -49,7 +49,7 @@ impl Application {
             load.compression_time = SimSpan::from_nanos(compression_time_ns(codec, bytes));
             // Records of an open load arrive whatever the thread does.
             if load.config.pacing == Pacing::Closed {
-                load.pace.interval_min = load.compression_time;
+                load.pace.limit_interval(load.compression_time);
                 load.step = None;
             }
         }

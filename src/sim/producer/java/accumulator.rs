@@ -5,10 +5,12 @@
 use std::collections::VecDeque;
 
 use crate::kafka::size::{FillingBatch, RecordSize};
+use crate::sim::cache::prefetch;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::producer::compressor::Compressor;
 use crate::sim::producer::java::batch::{BatchId, Batches, LeaderOfRetry, Origin, Stage};
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
+use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::SimTime;
 
 /// All partitions' deques and their batches.
@@ -16,6 +18,8 @@ use crate::sim::time::SimTime;
 pub struct Accumulator {
     /// One for each partition that the client has metadata for.
     pub queues: Vec<Queue>,
+    /// Those that have a batch, queued or in flight.
+    active: IndexSet,
     /// What a look at each queue reads.
     fronts: Vec<Front>,
     /// How large the open batch of each queue is by now.
@@ -245,7 +249,9 @@ impl Accumulator {
 
     /// Writes into every open batch what it grew to.
     pub fn settle_all(&mut self) {
-        (0..self.queues.len() as u32).for_each(|queue| self.settle(queue));
+        for queue in self.active.rotated(0) {
+            self.settle(queue);
+        }
     }
 
     /// Records and bytes of a batch, whether it is open or not; the bytes of one that was never
@@ -260,11 +266,30 @@ impl Accumulator {
         }
     }
 
+    pub(super) fn prefetch(&self, queue: u32) {
+        let (queue, tail) = (&self.queues[queue as usize], &self.tails[queue as usize]);
+        prefetch(&queue.deque);
+        prefetch(&queue.sequences);
+        prefetch(tail);
+    }
+
+    /// Makes room for so many more queues.
+    pub(super) fn reserve(&mut self, queues: usize) {
+        self.queues.reserve(queues);
+        self.fronts.reserve(queues);
+        self.tails.reserve(queues);
+    }
+
     /// A partition that the client learnt of.
     pub fn add_queue(&mut self, queue: Queue) {
         self.queues.push(queue);
         self.fronts.push(Front::NEW);
         self.tails.push(Tail::NONE);
+    }
+
+    /// The queues that have a batch, queued or in flight.
+    pub(super) fn active(&self) -> &IndexSet {
+        &self.active
     }
 
     /// What a look at each queue reads, in their order.
@@ -304,6 +329,7 @@ impl Accumulator {
         };
         queue.is_used = true;
         queue.deque.push_back(id);
+        self.active.insert(place);
         self.note_head(place);
         size.written()
     }
@@ -395,6 +421,7 @@ impl Accumulator {
                 .count();
         }
         queue.deque.insert(at, id);
+        self.active.insert(place);
         self.note_head(place);
     }
 
@@ -416,13 +443,15 @@ impl Accumulator {
             queue.deque.remove(at);
             self.note_head(place);
         }
+        let queue = &self.queues[place as usize];
+        if queue.deque.is_empty() && queue.unfinished.is_empty() {
+            self.active.remove(place);
+        }
     }
 
     /// Whether nothing is queued or in flight.
     pub fn is_empty(&self) -> bool {
-        self.queues
-            .iter()
-            .all(|queue| queue.deque.is_empty() && queue.unfinished.is_empty())
+        self.active.as_slice().is_empty()
     }
 }
 

@@ -175,6 +175,10 @@ impl Batches {
         &self.slots[id]
     }
 
+    pub(super) fn prefetch(&self, id: BatchId) {
+        self.slots.prefetch(id);
+    }
+
     /// A batch, to change it.
     #[inline]
     pub fn get_mut(&mut self, id: BatchId) -> &mut Batch {
@@ -188,9 +192,7 @@ impl Batches {
 
     /// All batches in use with their places.
     pub fn in_use(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
-        (0..)
-            .zip(self.slots.iter())
-            .filter(|(_, batch)| batch.stage != Stage::Free)
+        self.slots.iter()
     }
 
     /// Whether the batch with this serial, or a part of it, is still to be completed.

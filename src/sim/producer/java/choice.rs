@@ -6,14 +6,14 @@
 //!
 //! Source: `KafkaProducer.partition`, `RecordAccumulator.append`.
 
-use crate::kafka::partition_load::{Leadership, PartitionLoad};
+use crate::kafka::partition_load::Leadership;
 use crate::kafka::settings::{JavaProducerSettings, PartitionerClass};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::{Route, SendCall};
 use crate::sim::producer::java::accumulator::Accumulator;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::metadata::{ClientMetadata, Standing};
-use crate::sim::producer::java::partitioner::Sticky;
+use crate::sim::producer::java::partitioner::{Backlog, Sticky};
 use crate::sim::producer::java::round_robin::RoundRobin;
 use crate::sim::producer::java::sticky_by_batch::StickyByBatch;
 use crate::sim::runtime::context::Context;
@@ -76,8 +76,9 @@ impl Client {
     fn stick(&mut self, ctx: &Context<'_>, topic: TopicIndex) -> u32 {
         let threshold = self.settings.batch_size;
         let me = self.me;
-        let sticky = self.sticky[topic.index()]
-            .get_or_insert_with(|| Sticky::new(threshold, draws_of(ctx, me, topic)));
+        let sticky = self.sticky.get_or_insert_with(topic.index(), || {
+            Box::new(Sticky::new(threshold, draws_of(ctx, me, topic)))
+        });
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
         sticky.choose(seen.partitions(topic))
     }
@@ -88,7 +89,7 @@ impl Client {
             return false;
         }
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
-        let sticky = self.sticky[call.topic.index()].as_mut();
+        let sticky = self.sticky.get_mut(call.topic.index());
         sticky.is_some_and(|sticky| sticky.moves_on(true, seen.partitions(call.topic)))
     }
 
@@ -99,14 +100,14 @@ impl Client {
         }
         let is_full = self.accumulator.is_last_batch_full(queue);
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
-        if let Some(sticky) = &mut self.sticky[call.topic.index()] {
+        if let Some(sticky) = self.sticky.get_mut(call.topic.index()) {
             sticky.note_appended(bytes, is_full, seen.partitions(call.topic));
         }
     }
 
     /// Whether there are load tables, which every look of the sender rebuilds.
     pub(super) fn weighs_partitions(&self) -> bool {
-        self.sticky.iter().any(Option::is_some)
+        !self.sticky.is_empty()
     }
 
     /// The sender looked at all queues: rebuilds the load tables of adaptive partitioning. A topic
@@ -116,18 +117,14 @@ impl Client {
         let partitioner = &self.settings.partitioner;
         let is_adaptive = partitioner.adaptive && partitioner.class == PartitionerClass::BuiltIn;
         let timeout_ms = partitioner.availability_timeout_ms;
-        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
-        for topic in 0..self.sticky.len() {
-            let Some(sticky) = &mut self.sticky[topic] else {
-                continue;
-            };
-            let topic = TopicIndex(topic as u16);
-            let queues = &self.metadata.topic(topic).queues;
-            let queues = queues.iter().map(|&at| {
-                let leader = self.accumulator.front(at).leader;
-                (&self.accumulator.queues[at as usize], leader)
-            });
-            if !is_adaptive || !queues.clone().all(|(queue, _)| queue.is_used) {
+        let accumulator = &self.accumulator;
+        for (topic, sticky) in self.sticky.iter_mut() {
+            let places = &self.metadata.topic(TopicIndex(topic as u16)).queues;
+            let unchecked = places.iter().skip(sticky.used);
+            sticky.used += unchecked
+                .take_while(|&&place| accumulator.queues[place as usize].is_used)
+                .count();
+            if !is_adaptive || sticky.used < places.len() {
                 sticky.forget_weights();
                 continue;
             }
@@ -138,14 +135,23 @@ impl Client {
                     timeout_ms > 0 && ready.saturating_sub(drained) > timeout_ms
                 })
             };
-            let loads = queues.zip(seen.partitions(topic));
-            let loads = loads.map(|((queue, leader), leadership)| PartitionLoad {
-                number: queue.number,
-                queue_size: queue.deque.len() as u32,
-                leadership,
-                is_late: is_late(leader),
-            });
-            sticky.weigh(&loads.collect::<Vec<_>>());
+            sticky.weigh(accumulator.active().iter().filter_map(|place| {
+                let queue = &accumulator.queues[place as usize];
+                let is_own = places.get(queue.number as usize) == Some(&place);
+                is_own.then(|| Backlog {
+                    number: queue.number,
+                    batches: queue.deque.len() as u32,
+                    is_late: is_late(accumulator.front(place).leader),
+                })
+            }));
+        }
+    }
+
+    /// Leaders or partitions are about to change, which the sender's last look must not see.
+    pub(super) fn fix_weights(&mut self) {
+        let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
+        for (topic, sticky) in self.sticky.iter_mut() {
+            sticky.fix_weights(seen.partitions(TopicIndex(topic as u16)));
         }
     }
 
@@ -163,8 +169,11 @@ impl Client {
     fn ask(&mut self, ctx: &Context<'_>, call: &SendCall, count: u32) -> u32 {
         let class = &self.settings.partitioner.class;
         let (me, topic) = (self.me, call.topic);
-        let partitioner = self.class_partitioners[topic.index()]
-            .get_or_insert_with(|| ClassPartitioner::new(class, || draws_of(ctx, me, topic)));
+        let partitioner = self
+            .class_partitioners
+            .get_or_insert_with(topic.index(), || {
+                ClassPartitioner::new(class, || draws_of(ctx, me, topic))
+            });
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
         match (partitioner, call.route) {
             (ClassPartitioner::RoundRobin(round), _) => round.choose(seen.partitions(topic)),
@@ -189,7 +198,7 @@ impl Client {
             return false;
         };
         let seen = Seen::by(&self.metadata, &self.accumulator, &self.settings);
-        match &mut self.class_partitioners[call.topic.index()] {
+        match self.class_partitioners.get_mut(call.topic.index()) {
             Some(ClassPartitioner::StickyByBatch(sticky)) => {
                 sticky.on_new_batch(previous, seen.partitions(call.topic));
             }

@@ -4,11 +4,15 @@
 //! of the sender thread, `responses` what comes back, `network` connections and their timeouts.
 //! What concerns waiting application threads is left in `woken` for them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use smallvec::SmallVec;
 
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::transport::ClientTransport;
+use crate::sim::Sparse;
 use crate::sim::config::Config;
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
@@ -34,7 +38,12 @@ use crate::sim::time::SimTime;
 /// A Java client, from construction to `close()` or the end of its process.
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_field_names, reason = "`client.id` is Kafka's own name")]
+#[repr(C, align(64))]
 pub struct Client {
+    /// No batch expires before this moment of the client's clock.
+    pub(crate) expiry_not_before_ms: u64,
+    /// Until when the sender sleeps.
+    pub(crate) sleep: Sleep,
     pub(crate) me: ProducerIndex,
     pub(crate) rank: Rank,
     pub(crate) client_id: Arc<str>,
@@ -46,20 +55,15 @@ pub struct Client {
     pub(crate) idempotence: Idempotence,
     /// Of a transactional client.
     pub(crate) transaction: Option<Box<TransactionManager>>,
-    pub(crate) metrics: ClientMetrics,
     /// By topic.
-    pub(crate) sticky: Vec<Option<Sticky>>,
+    pub(crate) sticky: Sparse<Box<Sticky>>,
     /// By topic, of clients with a class: their own or, before 3.3, the default one.
-    pub(crate) class_partitioners: Vec<Option<ClassPartitioner>>,
+    pub(crate) class_partitioners: Sparse<ClassPartitioner>,
     /// By broker: the queues of the partitions that it leads, in partition order.
     pub(crate) led_by: Vec<Led>,
     /// Flushes in flight, and whether the client closes.
     pub(crate) flushes: u32,
     pub(crate) closing: Closing,
-    /// Until when the sender sleeps.
-    pub(crate) sleep: Sleep,
-    /// No batch expires before this moment of the client's clock.
-    pub(crate) expiry_not_before_ms: u64,
     /// No connection, and no request, times out before this moment of the client's clock.
     pub(crate) timeout_not_before_ms: u64,
     /// When a new batch last woke the sender for a look that would have found nothing.
@@ -77,10 +81,8 @@ pub struct Client {
     pub(crate) woken: Vec<Woken>,
     pub(crate) counts: Counts,
     /// By partition: the ordinal of this client's first record, after those of earlier clients.
-    pub(crate) first_ordinals: Vec<u64>,
-    /// Reused while draining.
-    pub(crate) drained: Vec<BatchId>,
-    pub(crate) topics_drained: Vec<(TopicIndex, (u32, u32))>,
+    pub(crate) first_ordinals: BTreeMap<PartitionIndex, u64>,
+    pub(crate) metrics: ClientMetrics,
 }
 
 /// Whether the sender's last look left anything that it could not send though it was time, or that
@@ -97,7 +99,7 @@ pub enum Left {
 #[derive(Clone, Debug, Default)]
 pub struct Led {
     /// Places of queues.
-    pub queues: Vec<u32>,
+    pub queues: SmallVec<[u32; 4]>,
     /// Where the next drain starts.
     pub cursor: usize,
 }
@@ -162,12 +164,12 @@ impl Client {
             accumulator: Accumulator::new(Compressor::new(config, me, codec)),
             pool: BufferPool::new(settings.buffer_memory, settings.batch_size),
             connections: Connections::new((me, Rank::producer(config, me)), brokers, transport),
-            metadata: ClientMetadata::new(config.topics.len()),
+            metadata: ClientMetadata::new(),
             idempotence: Idempotence::new(settings.idempotence),
             transaction: TransactionManager::new(&settings, config.transactions.version),
-            metrics: ClientMetrics::new(&settings, config.topics.len(), brokers),
-            sticky: vec![None; config.topics.len()],
-            class_partitioners: vec![None; config.topics.len()],
+            metrics: ClientMetrics::new(&settings, brokers),
+            sticky: Sparse::default(),
+            class_partitioners: Sparse::default(),
             led_by: vec![Led::default(); brokers],
             flushes: 0,
             closing: Closing::No,
@@ -187,9 +189,7 @@ impl Client {
             fatal: None,
             woken: Vec::new(),
             counts: Counts::default(),
-            first_ordinals: Vec::new(),
-            drained: Vec::new(),
-            topics_drained: Vec::new(),
+            first_ordinals: BTreeMap::new(),
             settings,
         }
     }
@@ -218,6 +218,8 @@ impl Client {
     /// A response of a broker that lags behind never takes partitions away again.
     pub(crate) fn learn_partitions(&mut self, topic: TopicIndex, partitions: &[PartitionIndex]) {
         let known = self.metadata.topic(topic).queues.len();
+        self.accumulator
+            .reserve(partitions.len().saturating_sub(known));
         for &partition in partitions.iter().skip(known) {
             // Batches wait by name: those for a deleted partition go to its recreated topic.
             let mut queues = self.accumulator.queues.iter();
@@ -228,11 +230,7 @@ impl Client {
                 continue;
             }
             let mut queue = Queue::new(partition);
-            queue.next_ordinal = self
-                .first_ordinals
-                .get(partition.index())
-                .copied()
-                .unwrap_or(0);
+            queue.next_ordinal = self.first_ordinals.get(&partition).copied().unwrap_or(0);
             self.accumulator.add_queue(queue);
             let place = self.accumulator.queues.len() as u32 - 1;
             self.metadata.topic_mut(topic).queues.push(place);
@@ -265,13 +263,9 @@ impl Client {
         self.first_ordinals.clone_from(&earlier.first_ordinals);
         let compressor = &mut self.accumulator.compressor;
         compressor.follow(&earlier.accumulator.compressor);
-        for queue in &earlier.accumulator.queues {
-            let place = queue.partition.index();
-            if self.first_ordinals.len() <= place {
-                self.first_ordinals.resize(place + 1, 0);
-            }
-            self.first_ordinals[place] = queue.next_ordinal;
-        }
+        let used = earlier.accumulator.queues.iter().filter(|it| it.is_used);
+        self.first_ordinals
+            .extend(used.map(|it| (it.partition, it.next_ordinal)));
     }
 
     /// Forgets the partitions of a topic that was deleted; their batches wait without a leader.
@@ -283,8 +277,8 @@ impl Client {
             for place in std::mem::take(&mut state.queues) {
                 self.accumulator.front_mut(place).leader = None;
             }
-            self.sticky[topic.index()] = None;
-            self.class_partitioners[topic.index()] = None;
+            self.sticky.remove(topic.index());
+            self.class_partitioners.remove(topic.index());
         }
         state.deletions == deletions
     }

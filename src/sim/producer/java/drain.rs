@@ -2,6 +2,8 @@
 //!
 //! Source: `RecordAccumulator.drainBatchesForOneNode`, `Sender.sendProduceRequest`.
 
+use smallvec::SmallVec;
+
 use crate::kafka::settings::CompressionType;
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::wire::{
@@ -48,29 +50,24 @@ impl Client {
     /// the head of every partition that it leads goes along.
     pub(super) fn drain_to(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> Drain {
         let now_ms = ctx.now.as_millis();
-        let mut batches = std::mem::take(&mut self.drained);
+        let mut batches = SmallVec::new();
         let lap = self.drain(ctx, broker, &mut batches);
         let records = batches
             .iter()
             .map(|&id| u64::from(self.accumulator.batches.get(id).records));
         self.metrics.node_drained(records.sum(), now_ms);
-        let outcome = if batches.is_empty() {
+        if batches.is_empty() {
             lap
         } else {
             self.send_request(ctx, broker, &batches);
             self.what_is_left(broker)
-        };
-        batches.clear();
-        self.drained = batches;
-        outcome
+        }
     }
 
     fn what_is_left(&self, broker: BrokerIndex) -> Drain {
-        let led = &self.led_by[broker.index()].queues;
-        if led
-            .iter()
-            .all(|&place| self.accumulator.front(place).head().is_none())
-        {
+        let active = self.accumulator.active().iter();
+        let mut fronts = active.map(|place| self.accumulator.front(place));
+        if fronts.all(|front| front.leader != Some(broker) || front.head().is_none()) {
             Drain::NoneLeft
         } else {
             Drain::SomeLeft
@@ -83,32 +80,34 @@ impl Client {
         &mut self,
         ctx: &Context<'_>,
         broker: BrokerIndex,
-        drained: &mut Vec<BatchId>,
+        drained: &mut SmallVec<[BatchId; 16]>,
     ) -> Drain {
         let mut lap = Drain::Nothing;
         let now_ms = ctx.now.as_millis();
-        let count = self.led_by[broker.index()].queues.len();
+        let led = &mut self.led_by[broker.index()];
+        let Some(&start) = led.queues.get(led.cursor) else {
+            return lap;
+        };
+        // After a whole lap the cursor rests on the partition that was visited last.
+        led.cursor = led.cursor.checked_sub(1).unwrap_or(led.queues.len() - 1);
         let mut bytes = 0_u64;
         let (mut topic, mut group) = (None, Drained::default());
-        for step in 0..count {
-            let led = &self.led_by[broker.index()];
-            let place = led.queues[led.cursor];
-            let picked = self.pick(place, bytes, now_ms);
-            if matches!(picked, Pick::Stop) {
-                break;
+        for place in self.accumulator.active().rotated(start) {
+            if self.accumulator.front(place).leader != Some(broker) {
+                continue;
             }
-            // After a whole lap the cursor rests on the partition that was visited last.
-            if step + 1 < count {
-                let led = &mut self.led_by[broker.index()];
-                led.cursor = (led.cursor + 1) % count;
-            }
-            let head = match picked {
+            let head = match self.pick(place, bytes, now_ms) {
                 Pick::Take(head) => head,
                 Pick::HeldBack => {
                     lap = Drain::HeldBack;
                     continue;
                 }
-                Pick::Skip | Pick::Stop => continue,
+                Pick::Skip => continue,
+                Pick::Stop => {
+                    let led = &mut self.led_by[broker.index()];
+                    led.cursor = led.queues.partition_point(|&other| other < place);
+                    break;
+                }
             };
             self.idempotence.assign(&mut self.accumulator, head);
             self.accumulator.drain_head(place, ctx.now);
@@ -174,6 +173,7 @@ impl Client {
                 answer: TxnAnswer::Done,
             }));
         }
+        request.parts.reserve_exact(batches.len());
         for &batch_id in batches {
             let batch = self.accumulator.batches.get(batch_id);
             let codec = self.settings.compression.codec;
@@ -210,8 +210,9 @@ impl Client {
     }
 
     /// Bytes of a request on the wire; notes those of its response too.
-    fn measure(&mut self, ctx: &mut Context<'_>, id: RequestId, batches: &[BatchId]) -> u32 {
-        let mut topics = std::mem::take(&mut self.topics_drained);
+    fn measure(&self, ctx: &mut Context<'_>, id: RequestId, batches: &[BatchId]) -> u32 {
+        // The name's bytes and the partitions of each.
+        let mut topics = SmallVec::<[(TopicIndex, (u32, u32)); 4]>::new();
         let mut bytes = 0_u32;
         for &batch in batches {
             let batch = self.accumulator.batches.get(batch);
@@ -243,8 +244,6 @@ impl Client {
             response_bytes += with - produce_response_bytes(naming, &[]);
         }
         ctx.requests.get_mut(id).response_bytes = response_bytes;
-        topics.clear();
-        self.topics_drained = topics;
         bytes
     }
 

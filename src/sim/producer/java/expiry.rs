@@ -49,7 +49,8 @@ impl Client {
 
     /// Batches that can expire, queue by queue: those in flight, then those that wait.
     fn waiting_batches(&self) -> impl Iterator<Item = BatchId> {
-        self.accumulator.queues.iter().flat_map(|queue| {
+        self.accumulator.active().iter().flat_map(|place| {
+            let queue = &self.accumulator.queues[place as usize];
             let on_wire = queue
                 .unfinished
                 .iter()

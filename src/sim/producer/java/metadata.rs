@@ -2,6 +2,7 @@
 
 use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::settings::MetadataSettings;
+use crate::sim::Sparse;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::runtime::rng::Stream;
@@ -11,7 +12,7 @@ use std::sync::Arc;
 /// A client's metadata.
 #[derive(Clone, Debug)]
 pub struct ClientMetadata {
-    topics: Vec<TopicState>,
+    topics: Sparse<TopicState>,
     /// Brokers from the last response; none means that bootstrap addresses are used.
     pub nodes: Vec<BrokerIndex>,
     /// By broker: where the last response that named it said that it stands.
@@ -91,9 +92,9 @@ pub enum InFlightUpdate {
 
 impl ClientMetadata {
     /// Nothing known; the first update is due at once.
-    pub fn new(topics: usize) -> Self {
+    pub fn new() -> Self {
         Self {
-            topics: vec![TopicState::default(); topics],
+            topics: Sparse::default(),
             nodes: Vec::new(),
             standings: Vec::new(),
             version: 0,
@@ -110,7 +111,15 @@ impl ClientMetadata {
 
     /// A topic.
     pub fn topic(&self, topic: TopicIndex) -> &TopicState {
-        &self.topics[topic.index()]
+        static UNUSED: TopicState = TopicState {
+            used_ms: None,
+            is_new: false,
+            queues: Vec::new(),
+            is_known: false,
+            deletions: 0,
+            denied_at: SimTime::ZERO,
+        };
+        self.topics.get(topic.index()).unwrap_or(&UNUSED)
     }
 
     /// A topic, to learn its partitions.
@@ -149,7 +158,7 @@ impl ClientMetadata {
 
     /// How many topics are known.
     pub fn topics_known(&self) -> u32 {
-        self.topics.iter().filter(|topic| topic.is_known).count() as u32
+        self.topics.iter().filter(|it| it.1.is_known).count() as u32
     }
 
     /// `send()` touches a topic: unknown ones are fetched at once.
@@ -168,7 +177,7 @@ impl ClientMetadata {
 
     /// A waiting `send()` asks for another look at its topic.
     pub fn request_topic(&mut self, topic: TopicIndex) {
-        if self.topics[topic.index()].is_new {
+        if self.topic(topic).is_new {
             if self.pending == Pending::Nothing {
                 self.pending = Pending::NewTopics;
             }
@@ -220,7 +229,6 @@ impl ClientMetadata {
         self.drop_idle(now_ms, settings.max_idle_ms);
         self.topics
             .iter()
-            .enumerate()
             .filter(|(_, topic)| topic.used_ms.is_some() && (topic.is_new || !is_partial))
             .map(|(place, _)| TopicIndex(place as u16))
             .collect()
@@ -248,7 +256,7 @@ impl ClientMetadata {
             News::Newer => 0,
             News::Nothing => self.equivalent_responses.saturating_add(1),
         };
-        let left = self.topics.iter().any(|topic| topic.is_new);
+        let left = self.topics.values().iter().any(|topic| topic.is_new);
         self.pending = if left {
             Pending::NewTopics
         } else {
@@ -273,14 +281,14 @@ impl ClientMetadata {
         self.version += 1;
         self.pending = Pending::Everything;
         self.attempt_started_ms = None;
-        for topic in &mut self.topics {
+        for topic in self.topics.values_mut() {
             topic.is_known = false;
         }
     }
 
     /// Forgets topics that nobody used for `metadata.max.idle.ms`.
     fn drop_idle(&mut self, now_ms: u64, max_idle_ms: u64) {
-        for topic in &mut self.topics {
+        for topic in self.topics.values_mut() {
             if topic
                 .used_ms
                 .is_some_and(|used| now_ms.saturating_sub(used) > max_idle_ms)
@@ -310,7 +318,7 @@ mod tests {
     #[test]
     fn a_topic_that_send_meets_for_the_first_time_is_fetched_at_once() {
         let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
-        let mut metadata = ClientMetadata::new(1);
+        let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
         metadata.not_before_ms = 500;
         metadata.touch(TOPIC, 100);
@@ -321,7 +329,7 @@ mod tests {
     #[test]
     fn without_anything_to_ask_metadata_is_refreshed_by_age() {
         let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
-        let mut metadata = ClientMetadata::new(1);
+        let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
         metadata.last_success_ms = Some(1000);
         assert_eq!(metadata.due_ms(&settings), 301_000);
@@ -334,7 +342,7 @@ mod tests {
         assert_eq!(standing(Some("b")), Standing::OtherRack);
         assert_eq!(standing(None), Standing::Unknown);
         assert_eq!(Standing::of(None, Some("a")), Standing::Unknown);
-        let mut metadata = ClientMetadata::new(1);
+        let mut metadata = ClientMetadata::new();
         metadata.learn_nodes([(BrokerIndex(2), Standing::OtherRack)].into_iter());
         let standings = [0, 2, 9].map(|broker| metadata.standing(BrokerIndex(broker)));
         assert_eq!(
@@ -345,7 +353,7 @@ mod tests {
 
     #[test]
     fn a_rebootstrap_forgets_topics() {
-        let mut metadata = ClientMetadata::new(1);
+        let mut metadata = ClientMetadata::new();
         metadata.topic_mut(TOPIC).is_known = true;
         metadata.rebootstrap();
         assert_eq!(metadata.partitions(TOPIC), None);

@@ -9,11 +9,16 @@ use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopi
 use crate::kafka::metric_window::{Figures, Group, MetricWindow, Sensor};
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::size::upper_bound_estimate;
+use crate::sim::Sparse;
+use crate::sim::cache::{prefetch, prefetch_start};
 use crate::sim::producer::java::batch::Batch;
 
 /// All sensors of one client.
 #[derive(Clone, Debug)]
+#[repr(C)]
 pub struct ClientMetrics {
+    nodes: Vec<Option<Box<NodeMetrics>>>,
+    topics: Sparse<Box<TopicMetrics>>,
     window: MetricWindow,
     record_send: Sensor,
     records_per_request: Sensor,
@@ -33,8 +38,6 @@ pub struct ClientMetrics {
     connection_creation: Sensor,
     connection_close: Sensor,
     wire: Wire,
-    topics: Vec<Option<Box<TopicMetrics>>>,
-    nodes: Vec<Option<Box<NodeMetrics>>>,
 }
 
 /// Batches of one topic that one request takes along, recorded together.
@@ -98,7 +101,7 @@ impl Wire {
 
 impl ClientMetrics {
     /// Sensors without events.
-    pub fn new(settings: &JavaProducerSettings, topics: usize, brokers: usize) -> Self {
+    pub fn new(settings: &JavaProducerSettings, brokers: usize) -> Self {
         let metrics = settings.metrics;
         let (samples, millis) = (metrics.num_samples, metrics.sample_window_ms);
         let window = MetricWindow::of_version(settings.version, samples, millis);
@@ -122,8 +125,40 @@ impl ClientMetrics {
             connection_creation: Sensor::new(window),
             connection_close: Sensor::new(window),
             wire: Wire::new(window),
-            topics: vec![None; topics],
+            topics: Sparse::default(),
             nodes: vec![None; brokers * 2],
+        }
+    }
+
+    /// Prefetches the sensors that every request records with.
+    pub(super) fn prefetch(&self) {
+        for sensor in [
+            &self.record_send,
+            &self.records_per_request,
+            &self.batch_size,
+            &self.compression_rate,
+            &self.record_size,
+            &self.record_queue_time,
+            &self.request_latency,
+            &self.throttle_time,
+            &self.wire.sent,
+            &self.wire.received,
+        ] {
+            prefetch(sensor);
+        }
+        prefetch_start(&self.nodes[self.nodes.len() / 2..]);
+        if let Some(topic) = self.topics.values().first() {
+            prefetch(&topic.record_send);
+            prefetch(&topic.bytes);
+            prefetch(&topic.compression_rate);
+        }
+    }
+
+    pub(super) fn prefetch_node(&self, slot: usize) {
+        if let Some(node) = &self.nodes[slot] {
+            prefetch(&node.wire.sent);
+            prefetch(&node.wire.received);
+            prefetch(&node.request_latency);
         }
     }
 
@@ -162,6 +197,19 @@ impl ClientMetrics {
         self.record_error.record(1.0, now_ms);
     }
 
+    /// So many calls of `send()` failed at once.
+    pub fn sends_failed(&mut self, calls: u64, is_exhausted: bool, now_ms: u64) {
+        let failures = Group {
+            events: calls,
+            sum: calls as f64,
+            max: 1.0,
+        };
+        self.record_error.record_group(&failures, now_ms);
+        if is_exhausted {
+            self.buffer_exhausted.record_group(&failures, now_ms);
+        }
+    }
+
     /// Batches of one topic were put into a request.
     pub fn drained(&mut self, topic: usize, drained: &Drained, now_ms: u64) {
         if drained.records == 0 {
@@ -174,7 +222,9 @@ impl ClientMetrics {
         self.record_queue_time
             .record_group(&drained.queue_time_ms, now_ms);
         let window = self.window;
-        let topic = self.topics[topic].get_or_insert_with(|| Box::new(TopicMetrics::new(window)));
+        let topic = self
+            .topics
+            .get_or_insert_with(topic, || Box::new(TopicMetrics::new(window)));
         topic.record_send.record(drained.records as f64, now_ms);
         topic.bytes.record(drained.bytes.sum, now_ms);
         topic
@@ -193,7 +243,7 @@ impl ClientMetrics {
     /// A batch goes back to be sent again.
     pub fn batch_retried(&mut self, topic: usize, records: u32, now_ms: u64) {
         self.record_retry.record(f64::from(records), now_ms);
-        if let Some(topic) = &mut self.topics[topic] {
+        if let Some(topic) = self.topics.get_mut(topic) {
             topic.record_retry.record(f64::from(records), now_ms);
         }
     }
@@ -206,7 +256,7 @@ impl ClientMetrics {
     /// A batch failed.
     pub fn batch_failed(&mut self, topic: usize, records: u32, now_ms: u64) {
         self.record_error.record(f64::from(records), now_ms);
-        if let Some(topic) = &mut self.topics[topic] {
+        if let Some(topic) = self.topics.get_mut(topic) {
             topic.record_error.record(f64::from(records), now_ms);
         }
     }
@@ -277,7 +327,7 @@ impl ClientMetrics {
             values.look(now_ms, Figures::OfValues);
         }
         self.wire.look(now_ms);
-        for topic in self.topics.iter_mut().flatten() {
+        for topic in self.topics.values_mut() {
             topic.look(now_ms);
         }
         for node in self.nodes.iter_mut().flatten() {
@@ -357,7 +407,7 @@ impl ClientMetrics {
         now_ms: u64,
     ) -> Option<f64> {
         use ProducerTopicMetric as M;
-        let topic = self.topics.get(topic)?.as_deref()?;
+        let topic = self.topics.get(topic)?;
         match metric {
             M::RecordSendRate => topic.record_send.rate(now_ms),
             M::RecordSendTotal => topic.record_send.total(),

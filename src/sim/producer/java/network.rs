@@ -155,11 +155,11 @@ impl Client {
     pub(super) fn refresh_timeout(&mut self, now_ms: u64) {
         let timeout_ms = self.settings.request_timeout_ms;
         let idle_ms = self.settings.connections_max_idle_ms;
-        let of_connection = |(_, connection): (Slot, &Connection)| {
+        let of_connection = |connection: &Connection| {
             let idle_ms = connection.idle_deadline_ms(idle_ms);
             idle_ms.min(connection.deadline_ms(timeout_ms))
         };
-        let first_ms = self.connections.iter().map(of_connection).min();
+        let first_ms = self.connections.timing_out().map(of_connection).min();
         let later_ms = now_ms.saturating_add(timeout_ms.min(idle_ms));
         self.timeout_not_before_ms = first_ms.unwrap_or(u64::MAX).min(later_ms);
     }
@@ -313,6 +313,7 @@ impl Client {
 
     /// Forgets brokers and topics, and starts from `bootstrap.servers` again.
     fn rebootstrap(&mut self, ctx: &mut Context<'_>) {
+        self.fix_weights();
         self.metadata.rebootstrap();
         for place in 0..self.accumulator.queues.len() as u32 {
             self.accumulator.front_mut(place).leader = None;

@@ -16,7 +16,19 @@ pub struct Sticky {
     produced_bytes: u64,
     threshold_bytes: u64,
     load: Option<LoadTable>,
+    /// What the sender saw last, until a choice needs `load` to be made of it.
+    backlogs: Option<Vec<Backlog>>,
+    /// The first so many partitions have been produced to.
+    pub(super) used: usize,
     draws: Stream,
+}
+
+/// The queue of a partition that is not idle.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Backlog {
+    pub(super) number: u32,
+    pub(super) batches: u32,
+    pub(super) is_late: bool,
 }
 
 impl Sticky {
@@ -27,6 +39,8 @@ impl Sticky {
             produced_bytes: 0,
             threshold_bytes: u64::from(threshold_bytes.max(1)),
             load: None,
+            backlogs: None,
+            used: 0,
             draws,
         }
     }
@@ -68,16 +82,38 @@ impl Sticky {
     }
 
     /// The sender looked at all queues: weighs partitions anew (`updatePartitionLoadInfo`).
-    pub fn weigh(&mut self, loads: &[PartitionLoad]) {
-        self.load = LoadTable::new(loads);
+    pub(super) fn weigh(&mut self, backlogs: impl Iterator<Item = Backlog>) {
+        let known = self.backlogs.get_or_insert_default();
+        known.clear();
+        known.extend(backlogs);
+    }
+
+    /// Makes the load table of the sender's last look, with these leaders.
+    pub(super) fn fix_weights(&mut self, partitions: impl Iterator<Item = Leadership>) {
+        let Some(backlogs) = self.backlogs.take() else {
+            return;
+        };
+        let idle = |(number, leadership)| PartitionLoad {
+            number,
+            queue_size: 0,
+            leadership,
+            is_late: false,
+        };
+        let mut loads: Vec<_> = (0..).zip(partitions).map(idle).collect();
+        for backlog in backlogs {
+            let load = &mut loads[backlog.number as usize];
+            (load.queue_size, load.is_late) = (backlog.batches, backlog.is_late);
+        }
+        self.load = LoadTable::new(&loads);
     }
 
     /// Forgets the weights: adaptive partitioning is off, or a partition was never produced to.
     pub fn forget_weights(&mut self) {
-        self.load = None;
+        (self.load, self.backlogs) = (None, None);
     }
 
     fn switch(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
+        self.fix_weights(partitions.clone());
         let draw = self.draws.bits32() & 0x7fff_ffff;
         let number = match &self.load {
             Some(table) => table.pick(draw),
@@ -122,15 +158,14 @@ mod tests {
 
     #[test]
     fn weights_decide_between_all_partitions_until_they_are_forgotten() {
-        let loads = |queue_size| PartitionLoad {
-            number: if queue_size == 0 { 7 } else { 3 },
-            queue_size,
-            leadership: Leadership::Elsewhere,
+        let long = |number| Backlog {
+            number,
+            batches: 1_000_000,
             is_late: false,
         };
         let mut sticky = sticky();
-        sticky.weigh(&[loads(1_000_000), loads(0)]);
-        assert_eq!(sticky.choose(led()), 7);
+        sticky.weigh([0, 2].map(long).into_iter());
+        assert_eq!(sticky.choose(led().take(3)), 1);
         sticky.forget_weights();
         sticky.note_appended(40_000, false, std::iter::once(Leadership::Elsewhere));
         assert_eq!(sticky.current, Some(0));

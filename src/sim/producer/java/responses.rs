@@ -113,6 +113,7 @@ impl Client {
             return;
         };
         let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
+        self.fix_weights();
         let mut news = News::Nothing;
         let mut wants_another = false;
         for &topic in &topics {
@@ -170,14 +171,8 @@ impl Client {
         }
         self.woken.push(Woken::Metadata);
         if news == News::Newer {
-            let topics = self.metadata.topics_known();
-            ctx.fact(
-                self.rank,
-                Fact::MetadataUpdated {
-                    producer: self.me,
-                    topics,
-                },
-            );
+            let (producer, topics) = (self.me, self.metadata.topics_known());
+            ctx.fact(self.rank, Fact::MetadataUpdated { producer, topics });
         }
     }
 
@@ -241,12 +236,13 @@ impl Client {
             let Some((leader, epoch)) = part.current_leader else {
                 continue;
             };
-            let mut queues = self.accumulator.queues.iter_mut().zip(0_u32..);
+            let mut queues = self.accumulator.queues.iter().zip(0_u32..);
             let queue = queues.find(|(queue, _)| queue.partition == part.partition);
-            let Some((queue, place)) = queue.filter(|(queue, _)| epoch > queue.leader_epoch) else {
+            let Some((_, place)) = queue.filter(|(queue, _)| epoch > queue.leader_epoch) else {
                 continue;
             };
-            queue.leader_epoch = epoch;
+            self.fix_weights();
+            self.accumulator.queues[place as usize].leader_epoch = epoch;
             self.accumulator.front_mut(place).leader = Some(leader);
             self.skip_backoff(place);
             is_news = true;

@@ -15,6 +15,7 @@ use crate::sim::producer::java::retry_backoff::RetryBackoff;
 use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::producer::java::transaction::{Serving, State};
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::pool::ones;
 use crate::sim::view::ConnectionState;
 
 /// Turns of the sender at one moment: each sends at least one request, so this is never reached
@@ -111,7 +112,8 @@ impl Client {
             self.sleep.wake_by_ms(update_ms);
         }
         if self.sleep.would_reach(self.timeout_not_before_ms) {
-            self.sleep.wake_by_ms(self.next_timeout_ms(now_ms));
+            let timeout_ms = self.next_timeout_ms(now_ms);
+            self.sleep.wake_by_ms(timeout_ms);
             self.refresh_timeout(now_ms);
         }
         // While the thread waits for something of a transaction, no batch expires.
@@ -178,10 +180,7 @@ impl Client {
         } else {
             Turn::Last
         };
-        for broker in (0..self.led_by.len() as u16).map(BrokerIndex) {
-            if !look.ready.contains(broker) {
-                continue;
-            }
+        for broker in ones(look.ready.0).map(|it| BrokerIndex(it as u16)) {
             if !self.may_send_to(ctx, broker) {
                 self.left = Left::Something;
                 continue;
@@ -210,7 +209,8 @@ impl Client {
                 draws: &mut self.draws.retry_backoff,
             },
         };
-        for (place, front) in (0..).zip(self.accumulator.fronts()) {
+        for place in self.accumulator.active().iter() {
+            let front = self.accumulator.front(place);
             let Some(head) = front.head() else {
                 continue;
             };
@@ -288,11 +288,11 @@ impl Client {
     }
 
     /// The earliest timeout of connections and requests, on the client's clock.
-    fn next_timeout_ms(&self, now_ms: u64) -> u64 {
+    fn next_timeout_ms(&mut self, now_ms: u64) -> u64 {
         let timeout_ms = self.settings.request_timeout_ms;
         let idle_ms = self.settings.connections_max_idle_ms;
         let mut next = u64::MAX;
-        for (_, connection) in self.connections.iter() {
+        for connection in self.connections.timing_out() {
             if connection.state == ConnectionState::Connecting {
                 next = next.min(connection.setup_deadline_ms);
             }

@@ -1,5 +1,7 @@
 //! Batches on their way: one in a request, in a slab that reuses its buffers.
 
+use smallvec::SmallVec;
+
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted};
 use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
@@ -16,10 +18,10 @@ pub struct Batch {
     /// The place of its partition.
     pub toppar: u32,
     /// Its messages, in order.
-    pub messages: Vec<Message>,
+    pub messages: SmallVec<[Message; 2]>,
     /// Stretches of messages with numbers in a row and one past. More than one only where messages
     /// that came back are sent together with others.
-    pub runs: Vec<Run>,
+    pub runs: SmallVec<[Run; 1]>,
     /// When it was put into a request.
     pub built: SimTime,
     /// Producer id and epoch; (-1, -1) without idempotence.
@@ -49,6 +51,11 @@ pub struct Run {
 impl Batch {
     /// Adds a message to the last run, or begins another one.
     pub fn push(&mut self, ordinal: u64, message: Message, past: (u32, Persisted), bytes: u32) {
+        if self.messages.capacity() == 0 {
+            // A stalled fleet holds very many batches of one message.
+            self.messages.reserve_exact(1);
+            self.runs.reserve_exact(1);
+        }
         self.messages.push(message);
         if let Some(run) = self.runs.last_mut()
             && run.first + u64::from(run.count) == ordinal
@@ -117,6 +124,11 @@ impl Batches {
         (id, self.take(id))
     }
 
+    pub(super) fn prefetch(&self, id: BatchId) {
+        self.slots.prefetch(id);
+        self.slots.prefetch(id + 1);
+    }
+
     /// Puts a filled batch in its place.
     pub fn put(&mut self, id: BatchId, batch: Batch) {
         self.slots[id] = batch;
@@ -130,7 +142,9 @@ impl Batches {
     /// A batch that is done gives its place and its buffers back.
     pub fn close(&mut self, id: BatchId, mut batch: Batch) {
         batch.messages.clear();
-        batch.messages.shrink_to(KEPT_MESSAGES_MAX);
+        if batch.messages.capacity() > KEPT_MESSAGES_MAX {
+            batch.messages.grow(KEPT_MESSAGES_MAX);
+        }
         batch.runs.clear();
         self.put(id, batch);
         self.slots.release(id);
@@ -138,6 +152,6 @@ impl Batches {
 
     /// Batches that are under way.
     pub fn in_use(&self) -> impl Iterator<Item = &Batch> {
-        self.slots.iter().filter(|batch| !batch.messages.is_empty())
+        self.slots.iter().map(|(_, batch)| batch)
     }
 }

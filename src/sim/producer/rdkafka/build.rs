@@ -207,6 +207,7 @@ impl Rdkafka {
         request.acks = self.settings.acks.code().clamp(-1, i16::from(i8::MAX)) as i8;
         request.timeout_ms = self.settings.request_timeout_ms.min(u64::from(u32::MAX)) as u32;
         request.response_bytes = produce_response_bytes(TopicNaming::Names, &[(name_bytes, 1)]);
+        request.parts.reserve_exact(batch.runs.len());
         let mut sequence = batch.base_sequence;
         let is_followed = ctx.records.notes(self.toppars[batch.toppar as usize].topic);
         for run in &batch.runs {

@@ -79,18 +79,13 @@ impl Rdkafka {
             return;
         }
         let thread = &self.threads[broker.index()];
-        let queued = |&place: &u32| self.toppars[place as usize].queued.messages > 0;
-        let is_wanted = thread.want == Want::Yes
-            || !thread.outbufs.is_empty()
-            || thread.toppars.iter().any(queued);
+        let is_wanted =
+            thread.want == Want::Yes || !thread.outbufs.is_empty() || self.has_queued(broker);
         if !is_wanted {
             return;
         }
         match thread.reconnect_at.filter(|&at| at > ctx.now) {
-            Some(at) => {
-                let thread = &mut self.threads[broker.index()];
-                thread.wakes_at = thread.wakes_at.min(at);
-            }
+            Some(at) => self.alarms.set_by(broker, at),
             None => self.connect(ctx, broker),
         }
     }

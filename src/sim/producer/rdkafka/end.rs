@@ -5,7 +5,6 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::{Disconnect, Fact, Flow, UnassignedEnd};
-use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
@@ -35,7 +34,7 @@ impl Rdkafka {
     /// `rd_kafka_purge()`: messages that wait fail, and those in flight too, whatever becomes of
     /// them at their brokers.
     pub(super) fn purge(&mut self, ctx: &mut Context<'_>) {
-        for topic in (0..self.topics.len() as u16).map(TopicIndex) {
+        for topic in self.used_topics() {
             let count = self.topics[topic.index()].unassigned.len();
             self.expire_unassigned(ctx, topic, count, exception(RdkafkaError::PurgeQueue));
         }
@@ -137,7 +136,7 @@ impl Rdkafka {
             };
             ctx.flow(self.rank, flow);
         }
-        for topic in (0..self.topics.len() as u16).map(TopicIndex) {
+        for topic in self.used_topics() {
             let records = self.topics[topic.index()].unassigned.len() as u32;
             if records > 0 {
                 lost += u64::from(records);

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Disconnect;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::connections::InFlight;
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::toppar::Message;
@@ -102,10 +102,7 @@ impl Rdkafka {
         let thread = &self.threads[broker.index()];
         let slot = self.connections.slot_of(broker);
         let connection = self.connections.get(slot);
-        let has_messages = || {
-            let queued = |&place: &u32| self.toppars[place as usize].queued.messages > 0;
-            self.settings.message_timeout_ms.is_some() && thread.toppars.iter().any(queued)
-        };
+        let has_messages = || self.settings.message_timeout_ms.is_some() && self.has_queued(broker);
         let is_idle = connection.in_flight.is_empty()
             && thread.outbufs.is_empty()
             && connection.state != ConnectionState::Connecting
@@ -188,7 +185,7 @@ impl Rdkafka {
 
     /// Once a second, the main thread: messages that wait for metadata or a leader.
     pub(super) fn scan_topics(&mut self, ctx: &mut Context<'_>) {
-        for topic in (0..self.topics.len() as u16).map(TopicIndex) {
+        for topic in self.used_topics() {
             let is_late = |first: &super::partitioning::Unassigned| {
                 self.expires_at(&first.message) <= ctx.now
             };
@@ -199,7 +196,7 @@ impl Rdkafka {
                 self.expire_unassigned(ctx, topic, late, error);
             }
         }
-        for place in 0..self.toppars.len() as u32 {
+        for place in self.active.rotated(0) {
             if self.toppars[place as usize].thread.is_none() {
                 self.expire(ctx, place);
             }

@@ -1,5 +1,6 @@
 //! The statistics as they would be read now. Nothing here changes anything.
 
+use super::statistics::TopicStatistics;
 use crate::kafka::rdkafka_metric::{
     RdkafkaBrokerMetric, RdkafkaMetric, RdkafkaPartitionMetric, RdkafkaTopicMetric, WindowField,
 };
@@ -99,7 +100,8 @@ impl Rdkafka {
         use RdkafkaTopicMetric as M;
         let state = self.topics.get(topic.index())?;
         let first_used = state.first_used?;
-        let statistics = &self.statistics.topics[topic.index()];
+        let none = TopicStatistics::default();
+        let statistics = self.statistics.topics.get(topic.index()).unwrap_or(&none);
         Some(match metric {
             M::Age => now.since(first_used).as_millis() as f64,
             M::MetadataAge => now.since(state.told?).as_millis() as f64,

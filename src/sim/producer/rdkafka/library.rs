@@ -68,6 +68,12 @@ impl Dialect for Rdkafka {
         exception(RdkafkaError::TimedOut)
     }
 
+    fn count_refusals(&mut self, _now: SimTime, exception: &Exception, calls: u64) {
+        if exception.class == RdkafkaError::QueueFull.into() {
+            self.statistics.queue_full += calls;
+        }
+    }
+
     fn transact(&mut self, ctx: &mut Context<'_>, call: &Call) -> Transacted {
         Self::transact(self, ctx, call)
     }

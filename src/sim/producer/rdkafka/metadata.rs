@@ -112,7 +112,8 @@ impl Rdkafka {
         let is_unknown = |topic: &super::partitioning::Topic| {
             topic.first_used.is_some() && topic.knowledge != Knowledge::Known
         };
-        if self.toppars.iter().any(is_lost) || self.topics.iter().any(is_unknown) {
+        // A partition without a thread stays active.
+        if self.active_toppars().any(is_lost) || self.topics.values().iter().any(is_unknown) {
             self.ask_for_metadata(now);
         }
     }
@@ -139,11 +140,7 @@ impl Rdkafka {
         let Some(broker) = self.usable_broker(ctx.now) else {
             return SimTime::NEVER;
         };
-        let topics: Vec<TopicIndex> = (0..)
-            .zip(&self.topics)
-            .filter(|(_, topic)| topic.first_used.is_some())
-            .map(|(place, _)| TopicIndex(place))
-            .collect();
+        let topics = self.used_topics();
         let names: Vec<u32> = topics
             .iter()
             .map(|topic| ctx.config.topics[topic.index()].name.len() as u32)
@@ -219,7 +216,7 @@ impl Rdkafka {
                 |topic: &&super::partitioning::Topic| topic.knowledge == Knowledge::Known;
             let fact = Fact::MetadataUpdated {
                 producer: self.me,
-                topics: self.topics.iter().filter(is_known).count() as u32,
+                topics: self.topics.values().iter().filter(is_known).count() as u32,
             };
             ctx.fact(self.rank, fact);
         }
@@ -278,6 +275,7 @@ impl Rdkafka {
             };
             ctx.fact(self.rank, fact);
         }
+        self.toppars.reserve(partitions.len().saturating_sub(known));
         for &partition in partitions.iter().skip(known) {
             if self.topics[topic.index()].deletions > 0
                 && let Some(place) = self.toppars.iter().position(|it| it.partition == partition)
@@ -286,12 +284,13 @@ impl Rdkafka {
                 continue;
             }
             let number = partition.name().number;
-            let earlier = self.first_ordinals.get(partition.index());
+            let earlier = self.first_ordinals.get(&partition);
             let toppar = Toppar::new(partition, topic, number, earlier.copied().unwrap_or(0));
             self.topics[topic.index()]
                 .toppars
                 .push(self.toppars.len() as u32);
             self.toppars.push(toppar);
+            self.activate(self.toppars.len() as u32 - 1);
         }
         let state = &mut self.topics[topic.index()];
         (state.knowledge, state.told) = (Knowledge::Known, Some(ctx.now));
@@ -323,10 +322,16 @@ impl Rdkafka {
         if let Some(before) = self.toppars[place as usize].thread {
             self.pull_back(ctx, place);
             let thread = &mut self.threads[before.index()];
-            thread.toppars.retain(|&other| other != place);
+            if let Ok(index) = thread.toppars.binary_search(&place) {
+                thread.toppars.remove(index);
+            }
+            if !thread.active.remove(place) {
+                // What the visits that it was spared would have left.
+                self.toppars[place as usize].wake.at = thread.lingered_at;
+            }
         }
         let toppar = &mut self.toppars[place as usize];
-        toppar.thread = leader;
+        (toppar.thread, toppar.is_active) = (leader, false);
         if self.settings.idempotence.is_on() && toppar.in_flight > 0 {
             toppar.sequences.drain = Drain::Until;
         }
@@ -335,6 +340,7 @@ impl Rdkafka {
             let at = toppars.partition_point(|&other| other < place);
             toppars.insert(at, place);
         }
+        self.activate(place);
     }
 
     /// Requests of a partition that are not on the wire: their messages go back, with a backoff.

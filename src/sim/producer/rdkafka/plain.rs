@@ -148,7 +148,9 @@ impl Rdkafka {
     /// Whether the topic is known and every message of the load is of a size that the client takes.
     /// A topic that has another number of partitions than the table thought needs another one.
     fn prepare(&self, ctx: &mut Context<'_>, load: &mut Load) -> bool {
-        let topic = &self.topics[load.config.topic.index()];
+        let Some(topic) = self.topics.get(load.config.topic.index()) else {
+            return false;
+        };
         let is_open =
             self.closing == Closing::No && self.fatal.is_none() && self.transactions.is_none();
         if topic.knowledge != Knowledge::Known || !is_open {

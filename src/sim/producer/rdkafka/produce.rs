@@ -112,6 +112,7 @@ impl Rdkafka {
 
     fn push(&mut self, place: u32, message: Message) -> Signal {
         self.join_transaction(place, message.enqueued);
+        self.activate(place);
         let toppar = &mut self.toppars[place as usize];
         let signal = toppar.push(message);
         if signal == Signal::On
@@ -227,7 +228,7 @@ impl Rdkafka {
 
     /// The partition that a call would go to; none while it is undecided.
     pub(super) fn partition_of_call(&self, call: &SendCall) -> Option<PartitionIndex> {
-        let toppars = &self.topics[call.topic.index()].toppars;
+        let toppars = &self.topics.get(call.topic.index())?.toppars;
         let number = match call.route {
             Route::Partition(number) => number,
             Route::Hash(hash) => hash % (toppars.len() as u32).max(1),
@@ -273,7 +274,7 @@ impl Rdkafka {
         let first = |topic: &super::partitioning::Topic| {
             topic.unassigned.front().map(|first| first.message.enqueued)
         };
-        self.topics.iter().filter_map(first).min()
+        self.topics.values().iter().filter_map(first).min()
     }
 }
 

@@ -75,8 +75,8 @@ impl Rdkafka {
         for ((run, messages), part) in batch.parts().zip(parts) {
             let alone = Batch {
                 toppar: batch.toppar,
-                messages: messages.to_vec(),
-                runs: vec![*run],
+                messages: messages.into(),
+                runs: [*run].into(),
                 built: batch.built,
                 producer_id: batch.producer_id,
                 base_sequence: part.base_sequence,

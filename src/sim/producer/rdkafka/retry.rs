@@ -171,7 +171,7 @@ impl Rdkafka {
         let toppar = &mut self.toppars[batch.toppar as usize];
         toppar.in_flight -= batch.len();
         if let Some(broker) = toppar.thread {
-            self.threads[broker.index()].wakes_at = SimTime::ZERO;
+            self.alarms.set(broker, SimTime::ZERO);
         }
         self.wakes_at = SimTime::ZERO;
     }
@@ -250,6 +250,7 @@ impl Rdkafka {
                 batch_last,
             })
             .collect();
+        self.activate(place);
         self.toppars[place as usize].put_back(&returned);
         let fact = Fact::BatchRetried {
             producer: self.me,

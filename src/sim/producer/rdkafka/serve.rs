@@ -6,6 +6,8 @@
 
 use std::collections::VecDeque;
 
+use smallvec::SmallVec;
+
 use crate::kafka::settings::RdkafkaProducerSettings;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
@@ -13,6 +15,7 @@ use crate::sim::producer::rdkafka::toppar::{Drain, First, Signal, WakeRule};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::{NANOS_PER_MILLI, SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
@@ -25,17 +28,20 @@ const PASSES_MAX: u32 = 100_000;
 
 /// One broker's thread.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct BrokerThread {
-    /// Places of the partitions that it has.
-    pub toppars: Vec<u32>,
-    /// Where the next pass begins.
-    start: usize,
-    /// Requests that are not on the wire yet.
-    pub outbufs: VecDeque<Outgoing>,
-    /// When it looks again.
-    pub wakes_at: SimTime,
     /// When it looks next for what is too old.
     pub scan_at: SimTime,
+    /// Places of the partitions that it has.
+    pub toppars: SmallVec<[u32; 4]>,
+    /// Those of them that a pass has to visit.
+    pub(super) active: IndexSet,
+    /// When a message would have lingered that came with the last pass.
+    pub(super) lingered_at: SimTime,
+    /// Where the next pass begins.
+    start: u32,
+    /// Requests that are not on the wire yet.
+    pub outbufs: VecDeque<Outgoing>,
     /// Whether a connection is wanted although no message waits.
     pub want: Want,
     /// Whether its last connection failed.
@@ -100,10 +106,11 @@ impl BrokerThread {
     /// A thread that has just started.
     pub fn new(now: SimTime, settings: &RdkafkaProducerSettings) -> Self {
         Self {
-            toppars: Vec::new(),
+            toppars: SmallVec::new(),
             start: 0,
             outbufs: VecDeque::new(),
-            wakes_at: SimTime::NEVER,
+            active: IndexSet::default(),
+            lingered_at: now,
             scan_at: now + SCAN_INTERVAL,
             want: Want::No,
             health: Health::Fine,
@@ -127,11 +134,14 @@ impl Rdkafka {
             self.continue_poll(ctx);
         }
         let mut wakes_at = self.run_main(ctx).min(self.watch_callbacks(ctx.now));
-        for broker in (0..self.threads.len() as u16).map(BrokerIndex) {
-            if self.threads[broker.index()].wakes_at <= ctx.now {
-                self.serve(ctx, broker);
-            }
-            wakes_at = wakes_at.min(self.threads[broker.index()].wakes_at);
+        let mut from = 0;
+        loop {
+            let (due, earliest) = self.alarms.next_due(from, ctx.now);
+            wakes_at = wakes_at.min(earliest);
+            let Some(broker) = due else { break };
+            self.serve(ctx, broker);
+            wakes_at = wakes_at.min(self.alarms.of(broker));
+            from = broker.0 + 1;
         }
         if self.is_drained() {
             // A thread ended the epoch: the main thread bumps it before anything else happens.
@@ -144,7 +154,7 @@ impl Rdkafka {
     /// One thread wakes, does all there is to do, and sleeps.
     fn serve(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         self.statistics.brokers[broker.index()].wakeups += 1;
-        self.threads[broker.index()].wakes_at = SimTime::NEVER;
+        self.alarms.set(broker, SimTime::NEVER);
         self.time_out_requests(ctx, broker);
         let mut sleep = SimTime::NEVER;
         for _ in 0..PASSES_MAX {
@@ -162,37 +172,38 @@ impl Rdkafka {
         let slot = self.connections.slot_of(broker);
         let writable_at = self.connections.get(slot).writable_at;
         if writable_at > ctx.now {
-            let thread = &mut self.threads[broker.index()];
-            thread.wakes_at = thread.wakes_at.min(writable_at);
+            self.alarms.set_by(broker, writable_at);
         }
     }
 
     /// The thread's sleep is whole milliseconds from now, so it may end late.
     fn sleep(&mut self, broker: BrokerIndex, now: SimTime, until: SimTime) {
-        let thread = &mut self.threads[broker.index()];
         if until == SimTime::NEVER {
             return;
         }
         let millis = until.since(now).as_nanos().div_ceil(NANOS_PER_MILLI);
-        thread.wakes_at = thread.wakes_at.min(now + SimSpan::from_millis(millis));
+        self.alarms
+            .set_by(broker, now + SimSpan::from_millis(millis));
     }
 
     /// Visits every partition once, from a start that moves on; says how many requests it built,
     /// and when a partition is ready by itself.
     fn pass(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> (u32, SimTime) {
-        let count = self.threads[broker.index()].toppars.len();
-        let start = self.threads[broker.index()].start;
+        let lingered_at = ctx.now + self.linger();
+        let thread = &mut self.threads[broker.index()];
+        let count = thread.toppars.len() as u32;
+        let start = thread.start.checked_rem(count).unwrap_or(0);
+        thread.start = if start + 1 < count { start + 1 } else { 0 };
+        thread.lingered_at = lingered_at;
+        let first = thread.toppars.get(start as usize).copied();
         let (mut built, mut next) = (0, SimTime::NEVER);
-        for step in 0..count {
-            let place = self.threads[broker.index()].toppars[(start + step) % count];
+        for place in thread.active.rotated(first.unwrap_or(0)) {
             match self.visit(ctx, broker, place) {
                 Visit::Built => built += 1,
                 Visit::NotBefore(at) => next = next.min(at),
                 Visit::Held => {}
             }
         }
-        let thread = &mut self.threads[broker.index()];
-        thread.start = if count == 0 { 0 } else { (start + 1) % count };
         (built, next)
     }
 
@@ -211,6 +222,10 @@ impl Rdkafka {
             let toppar = &mut self.toppars[place as usize];
             toppar.take_over();
             toppar.wake = wake;
+            // Further visits would change nothing that matters: its next message wakes the thread.
+            toppar.is_active = false;
+            self.threads[broker.index()].active.remove(place);
+            self.active.remove(place);
             return Visit::NotBefore(SimTime::NEVER);
         }
         let may_send =

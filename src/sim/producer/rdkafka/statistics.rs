@@ -7,6 +7,8 @@
 //! Source: `rd_kafka_stats_emit_all`.
 
 use crate::kafka::rdkafka_window::{RdkafkaWindow, RdkafkaWindowFigures};
+use crate::sim::Sparse;
+use crate::sim::cache::{prefetch, prefetch_from};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -15,6 +17,7 @@ pub const EMIT_BY_DEFAULT: SimSpan = SimSpan::from_seconds(1);
 
 /// A window and what its latest emit said.
 #[derive(Clone, Debug, Default)]
+#[repr(C, align(64))]
 pub struct Window {
     open: RdkafkaWindow,
     emitted: RdkafkaWindowFigures,
@@ -40,11 +43,20 @@ impl Window {
 
 /// Counts of one broker's connection.
 #[derive(Clone, Debug, Default)]
+#[repr(C, align(64))]
 pub struct BrokerStatistics {
+    /// `wakeups`: how often the thread looked.
+    pub wakeups: u64,
     /// `tx`, `txbytes`: requests written, and their bytes.
     pub tx: (u64, u64),
     /// `rx`, `rxbytes`.
     pub rx: (u64, u64),
+    /// When the last request was written, and the last answer read.
+    pub last_tx: Option<SimTime>,
+    /// When the last answer was read.
+    pub last_rx: Option<SimTime>,
+    /// `req.*`: requests written, by API as [`api_place`] counts.
+    pub requests: [u64; 5],
     /// `rxcorriderrs`: answers to requests that were given up.
     pub rx_unmatched: u64,
     /// `req_timeouts`.
@@ -53,10 +65,6 @@ pub struct BrokerStatistics {
     pub connects: u64,
     /// Connections that ended.
     pub disconnects: u64,
-    /// `wakeups`: how often the thread looked.
-    pub wakeups: u64,
-    /// `req.*`: requests written, by API as [`api_place`] counts.
-    pub requests: [u64; 5],
     /// `int_latency` in µs: from `produce()` into a request, a sample a message.
     pub int_latency: Window,
     /// `outbuf_latency` in µs: from there to the socket, a sample a request.
@@ -65,10 +73,6 @@ pub struct BrokerStatistics {
     pub rtt: Window,
     /// `throttle` in ms. The client only counts it: it goes on sending.
     pub throttle: Window,
-    /// When the last request was written, and the last answer read.
-    pub last_tx: Option<SimTime>,
-    /// When the last answer was read.
-    pub last_rx: Option<SimTime>,
     /// Since when the connection is in its state.
     pub state_since: SimTime,
 }
@@ -88,7 +92,7 @@ pub struct Statistics {
     /// By broker.
     pub brokers: Vec<BrokerStatistics>,
     /// By topic.
-    pub topics: Vec<TopicStatistics>,
+    pub(crate) topics: Sparse<TopicStatistics>,
     /// `txmsgs`, `txmsg_bytes`: messages put into requests, keys and values only.
     pub messages: (u64, u64),
     /// Messages that `produce()` refused with `_QUEUE_FULL`.
@@ -100,11 +104,10 @@ pub struct Statistics {
 
 impl Statistics {
     /// Nothing counted yet.
-    pub fn new((brokers, topics): (usize, usize), interval_ms: Option<u64>, now: SimTime) -> Self {
+    pub fn new(brokers: usize, interval_ms: Option<u64>, now: SimTime) -> Self {
         let interval = interval_ms.map_or(EMIT_BY_DEFAULT, SimSpan::from_millis);
         Self {
             brokers: vec![BrokerStatistics::default(); brokers],
-            topics: vec![TopicStatistics::default(); topics],
             emit_at: now + interval,
             interval,
             ..Self::default()
@@ -123,7 +126,7 @@ impl Statistics {
             broker.rtt.emit();
             broker.throttle.emit();
         }
-        for topic in &mut self.topics {
+        for topic in self.topics.values_mut() {
             topic.batch_size.emit();
             topic.batch_count.emit();
         }
@@ -131,6 +134,14 @@ impl Statistics {
 }
 
 impl BrokerStatistics {
+    pub(super) fn prefetch(&self) {
+        prefetch_from(&self.wakeups, 128);
+        for window in [&self.int_latency, &self.outbuf_latency, &self.rtt] {
+            prefetch(window);
+            prefetch(&window.emitted);
+        }
+    }
+
     /// A request of so many bytes is written, after this wait.
     pub fn written(&mut self, api: ApiKey, bytes: u32, (now, waited): (SimTime, SimSpan)) {
         self.tx = (self.tx.0 + 1, self.tx.1 + u64::from(bytes));

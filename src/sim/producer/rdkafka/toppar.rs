@@ -143,7 +143,10 @@ pub enum Drain {
 
 /// One partition.
 #[derive(Clone, Debug)]
+#[repr(C, align(64))]
 pub struct Toppar {
+    /// Number of the next message.
+    pub next_ordinal: u64,
     /// Which partition.
     pub partition: PartitionIndex,
     /// Its topic.
@@ -154,12 +157,12 @@ pub struct Toppar {
     pub leader_epoch: u32,
     /// The broker whose thread has it; none has a partition without leader.
     pub thread: Option<BrokerIndex>,
+    /// Whether it is in the client's set of active partitions.
+    pub is_active: bool,
     /// Messages that came back, by number.
     pub returned: VecDeque<Returned>,
     /// Messages that were never sent.
     pub fresh: VecDeque<Message>,
-    /// Number of the next message.
-    pub next_ordinal: u64,
     /// All that waits.
     pub queued: Tally,
     /// What came since the thread last took messages over (`msgq`, beside its `xmitq`).
@@ -183,6 +186,7 @@ impl Toppar {
             number,
             leader_epoch: 0,
             thread: None,
+            is_active: false,
             returned: VecDeque::new(),
             fresh: VecDeque::new(),
             next_ordinal: first,

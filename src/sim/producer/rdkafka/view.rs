@@ -1,6 +1,8 @@
 //! What a librdkafka client looks like from outside. Nothing here changes anything.
 
+use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Toppar;
 use crate::sim::runtime::network::Network;
 use crate::sim::time::SimTime;
@@ -9,12 +11,16 @@ use crate::sim::view::{ConnectionView, QueueView, TransactionalClientView};
 impl Rdkafka {
     /// Messages without an outcome that were taken at such a moment.
     pub fn records_waiting(&self, counts: impl Fn(SimTime) -> bool) -> u64 {
-        let unassigned = self.topics.iter().flat_map(|topic| &topic.unassigned);
-        let returned = self.toppars.iter().flat_map(|toppar| &toppar.returned);
+        let unassigned = self
+            .topics
+            .values()
+            .iter()
+            .flat_map(|topic| &topic.unassigned);
+        let returned = self.active_toppars().flat_map(|toppar| &toppar.returned);
         unassigned
             .map(|waiting| &waiting.message)
             .chain(returned.map(|returned| &returned.message))
-            .chain(self.toppars.iter().flat_map(|toppar| &toppar.fresh))
+            .chain(self.active_toppars().flat_map(|toppar| &toppar.fresh))
             .chain(self.batches.in_use().flat_map(|batch| &batch.messages))
             .filter(|message| counts(message.enqueued))
             .count() as u64
@@ -34,15 +40,15 @@ impl Rdkafka {
             ..QueueView::default()
         };
         let oldest_message = |toppar: &Toppar| toppar.head().map(|(head, _)| head.enqueued);
-        for toppar in &self.toppars {
+        for toppar in self.active_toppars() {
             view.retrying += toppar.returned.len() as u64;
             view.waiting += toppar.fresh.len() as u64;
-            view.in_flight += toppar.in_flight;
         }
-        for topic in &self.topics {
+        view.in_flight = self.batches.in_use().map(Batch::len).sum();
+        for topic in self.topics.values() {
             view.unassigned += topic.unassigned.len() as u64;
         }
-        let waiting = self.toppars.iter().filter_map(oldest_message);
+        let waiting = self.active_toppars().filter_map(oldest_message);
         let on_wire = self
             .batches
             .in_use()
@@ -83,28 +89,24 @@ impl Rdkafka {
     pub fn topics_known(&self) -> u32 {
         let known = super::partitioning::Knowledge::Known;
         self.topics
+            .values()
             .iter()
             .filter(|topic| topic.knowledge == known)
             .count() as u32
     }
 
-    /// Batches and bytes for each partition, added to `sums`: what waits counts as one batch, and
-    /// every request as another.
-    pub fn add_queued(&self, sums: &mut [(u32, u64)]) {
-        for toppar in &self.toppars {
-            let (batches, bytes) = &mut sums[toppar.partition.index()];
-            *batches += u32::from(toppar.queued.messages > 0);
-            *bytes += toppar.queued.bytes;
+    /// Names the partition and the bytes of each batch: what waits counts as one batch, and every
+    /// request as another.
+    pub fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
+        for toppar in self.active_toppars().filter(|it| it.queued.messages > 0) {
+            add(toppar.partition, toppar.queued.bytes);
         }
         for batch in self.batches.in_use() {
-            let toppar = &self.toppars[batch.toppar as usize];
-            let (batches, bytes) = &mut sums[toppar.partition.index()];
-            *batches += 1;
-            *bytes += batch
-                .runs
-                .iter()
-                .map(|run| u64::from(run.bytes))
-                .sum::<u64>();
+            let partition = self.toppars[batch.toppar as usize].partition;
+            add(
+                partition,
+                batch.runs.iter().map(|it| u64::from(it.bytes)).sum(),
+            );
         }
     }
 }

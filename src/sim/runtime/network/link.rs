@@ -1,6 +1,8 @@
 //! What a link does to a message on arrival: pass it, hold it with its connection, or drop it.
 
-use super::{Lane, Socket, Way};
+use std::cmp::Ordering;
+
+use super::{Socket, Way};
 use crate::sim::config::{LinkConfig, Peer};
 use crate::sim::runtime::event::Message;
 use crate::sim::time::{SimSpan, SimTime};
@@ -12,18 +14,20 @@ const RETRANSMISSION_MAX: SimSpan = SimSpan::from_seconds(120);
 /// How long Linux retransmits the data of a closed socket: 8 retries, 200 ms × (2⁹ − 1).
 const ORPHAN_LIFETIME: SimSpan = SimSpan::from_millis(102_200);
 
+/// The first cache line holds all that a message on a healthy link reads.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
 pub(super) struct Link {
     pub(super) now: LinkConfig,
     pub(super) passing: Passing,
+    flags: Flags,
+    /// By client lane: the latest connection, and when its last message passed.
+    activity: [Activity; 2],
     /// The host at each end, by the [`Way`] in which it sends.
     pub(super) hosts: [u32; 2],
     stalls: Vec<Stall>,
     /// After how long without traffic a middlebox forgets a connection.
-    pub(super) idle_timeout: Option<SimSpan>,
-    /// By client lane: the latest connection, and when its last message passed.
-    activity: [(u32, Activity); 2],
+    idle_timeout: Option<SimSpan>,
     pub(super) ends: (Peer, Peer),
     pub(super) configured: LinkConfig,
     pub(super) configured_idle_timeout: Option<SimSpan>,
@@ -38,10 +42,18 @@ pub(super) enum Passing {
     Refusing,
 }
 
+/// What the fields beyond the first cache line would tell.
 #[derive(Clone, Copy, Debug)]
-enum Activity {
-    Last(SimTime),
-    Forgotten,
+struct Flags {
+    has_client: bool,
+    has_stalls_or_middlebox: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Activity {
+    generation: u32,
+    /// [`SimTime::NEVER`] once the middlebox has forgotten the connection.
+    last: SimTime,
 }
 
 /// What becomes of a message that is due to arrive.
@@ -79,7 +91,14 @@ impl Link {
             hosts,
             stalls: Vec::new(),
             idle_timeout: None,
-            activity: [(0, Activity::Forgotten); 2],
+            flags: Flags {
+                has_client: matches!(ends.0, Peer::Producer(_) | Peer::Member(..)),
+                has_stalls_or_middlebox: false,
+            },
+            activity: [Activity {
+                generation: 0,
+                last: SimTime::NEVER,
+            }; 2],
             ends,
             configured: config,
             configured_idle_timeout: None,
@@ -88,10 +107,40 @@ impl Link {
     }
 
     pub(super) fn has_client(&self) -> bool {
-        matches!(self.ends.0, Peer::Producer(_) | Peer::Member(..))
+        self.flags.has_client
     }
 
+    pub(super) fn idle_timeout(&self) -> Option<SimSpan> {
+        self.idle_timeout
+    }
+
+    pub(super) fn set_idle_timeout(&mut self, timeout: Option<SimSpan>) {
+        self.idle_timeout = timeout;
+        self.update_flags();
+    }
+
+    fn update_flags(&mut self) {
+        self.flags.has_stalls_or_middlebox = !self.stalls.is_empty() || self.idle_timeout.is_some();
+    }
+
+    #[inline]
     pub(super) fn arrive(
+        &mut self,
+        (socket, way): (Socket, Way),
+        now: SimTime,
+        message: Message,
+    ) -> Arrival {
+        if self.passing != Passing::Open || self.flags.has_stalls_or_middlebox {
+            self.meet_obstacles((socket, way), now, message)
+        } else if self.has_client() {
+            self.pass_middlebox(socket, now, None)
+        } else {
+            Arrival::Passes
+        }
+    }
+
+    #[inline(never)]
+    fn meet_obstacles(
         &mut self,
         (socket, way): (Socket, Way),
         now: SimTime,
@@ -116,25 +165,31 @@ impl Link {
             self.stall((socket, way), (now, None), message);
             Arrival::Held
         } else if self.has_client() {
-            self.pass_middlebox(socket.lane, socket.generation, now)
+            self.pass_middlebox(socket, now, self.idle_timeout)
         } else {
             Arrival::Passes
         }
     }
 
-    fn pass_middlebox(&mut self, lane: Lane, generation: u32, now: SimTime) -> Arrival {
-        let (latest, activity) = &mut self.activity[lane as usize];
-        match *activity {
-            _ if generation < *latest => return Arrival::Passes,
-            _ if generation > *latest => *latest = generation,
-            Activity::Forgotten => return Arrival::Dropped(None),
-            Activity::Last(last) if self.idle_timeout.is_some_and(|it| it < now.since(last)) => {
-                *activity = Activity::Forgotten;
+    #[inline]
+    fn pass_middlebox(
+        &mut self,
+        socket: Socket,
+        now: SimTime,
+        timeout: Option<SimSpan>,
+    ) -> Arrival {
+        let Activity { generation, last } = &mut self.activity[socket.lane as usize];
+        match socket.generation.cmp(generation) {
+            Ordering::Less => return Arrival::Passes,
+            Ordering::Greater => *generation = socket.generation,
+            Ordering::Equal if *last == SimTime::NEVER => return Arrival::Dropped(None),
+            Ordering::Equal if timeout.is_some_and(|it| it < now.since(*last)) => {
+                let last = std::mem::replace(last, SimTime::NEVER);
                 return Arrival::Dropped(Some(now.since(last)));
             }
-            Activity::Last(_) => {}
+            Ordering::Equal => {}
         }
-        *activity = Activity::Last(now);
+        *last = now;
         Arrival::Passes
     }
 
@@ -152,6 +207,7 @@ impl Link {
             messages: vec![message],
             is_abandoned: false,
         });
+        self.update_flags();
     }
 
     /// A cut has ended. Each connection resumes at its own next retransmission, or meets the
@@ -180,7 +236,9 @@ impl Link {
             .stalls
             .iter()
             .position(|stall| stall.until == Some(now))?;
-        Some(self.stalls.remove(index))
+        let stall = self.stalls.remove(index);
+        self.update_flags();
+        Some(stall)
     }
 }
 

@@ -18,10 +18,18 @@ pub(super) struct Stream {
     pub(super) written: SimTime,
     /// When the last byte so far arrives; nothing overtakes it.
     pub(super) last_arrival: SimTime,
-    /// When each unacknowledged burst frees its part of the window, and its bytes.
-    bursts: VecDeque<(SimTime, u32)>,
+    /// The latest unacknowledged burst, unless it has no bytes, and the earlier ones.
+    latest: Burst,
+    earlier: Option<Box<Bursts>>,
     unacknowledged: u32,
 }
+
+/// When a burst frees its part of the window, and its bytes.
+type Burst = (SimTime, u32);
+
+/// Boxed, because most streams never have two.
+#[derive(Clone, Debug, Default)]
+struct Bursts(VecDeque<Burst>);
 
 /// What limits a stream.
 #[derive(Clone, Copy, Debug)]
@@ -33,20 +41,54 @@ pub(super) struct Path {
 
 /// How long `bytes` occupy a wire.
 pub(super) fn wire_time(bytes: u32, bandwidth: Option<u64>) -> SimSpan {
-    let nanos = |rate: u64| u64::from(bytes) * NANOS_PER_SECOND / rate.max(1);
+    let nanos = |rate: u64| quotient(u64::from(bytes) * NANOS_PER_SECOND, rate.max(1));
     SimSpan::from_nanos(bandwidth.map_or(0, nanos))
 }
 
+/// `dividend / divisor`. A checked floating-point guess is several times faster than a 64-bit
+/// division, and every message needs one.
+#[inline]
+fn quotient(dividend: u64, divisor: u64) -> u64 {
+    let guess = (dividend as i64 as f64 / divisor as i64 as f64) as i64 as u64;
+    match guess.checked_mul(divisor) {
+        Some(product) if product <= dividend && dividend - product < divisor => guess,
+        _ => dividend / divisor,
+    }
+}
+
 impl Stream {
+    pub(super) const NEW: Self = Self {
+        generation: 0,
+        written: SimTime::ZERO,
+        last_arrival: SimTime::ZERO,
+        latest: (SimTime::ZERO, 0),
+        earlier: None,
+        unacknowledged: 0,
+    };
+
     /// A new connection, which inherits nothing from the previous one.
     pub(super) fn reopen(&mut self, generation: u32) {
-        self.bursts.clear();
-        let bursts = std::mem::take(&mut self.bursts);
         *self = Self {
             generation,
-            bursts,
-            ..Self::default()
+            ..Self::NEW
         };
+    }
+
+    /// Removes the oldest burst if it is acknowledged by `at`, or has to be waited for.
+    #[inline]
+    fn free_oldest(&mut self, at: SimTime, window: u32) -> Option<SimTime> {
+        let is_next = |burst: &Burst| burst.0 <= at || self.unacknowledged >= window;
+        let (freed, bytes) = if self.unacknowledged > self.latest.1 {
+            let earlier = &mut self.earlier.as_mut()?.0;
+            earlier.front().filter(|it| is_next(it))?;
+            earlier.pop_front()?
+        } else if self.latest.1 > 0 && is_next(&self.latest) {
+            std::mem::take(&mut self.latest)
+        } else {
+            return None;
+        };
+        self.unacknowledged -= bytes;
+        Some(freed)
     }
 
     /// Sends `bytes` as the window allows. Returns when the last one leaves, and how long the
@@ -54,23 +96,20 @@ impl Stream {
     pub(super) fn send(&mut self, now: SimTime, bytes: u32, path: Path) -> (SimTime, SimSpan) {
         let (mut at, mut left, mut waited) = (now.max(self.written), bytes, SimSpan::ZERO);
         while left > 0 {
-            while let Some(&(freed, burst)) = self.bursts.front()
-                && (freed <= at || self.unacknowledged >= path.window)
-            {
+            while let Some(freed) = self.free_oldest(at, path.window) {
                 waited += freed.since(at);
                 at = at.max(freed);
-                self.unacknowledged -= burst;
-                self.bursts.pop_front();
             }
             let burst = left.min(path.window - self.unacknowledged);
             let freed = at + path.round_trip;
-            match self.bursts.back_mut() {
-                Some((first, size))
-                    if freed <= *first + wire_time(*size, path.bandwidth) + GAP_MAX =>
-                {
-                    *size += burst;
-                }
-                _ => self.bursts.push_back((freed, burst)),
+            let (first, size) = self.latest;
+            if size == 0 {
+                self.latest = (freed, burst);
+            } else if freed <= first + wire_time(size, path.bandwidth) + GAP_MAX {
+                self.latest.1 += burst;
+            } else {
+                let previous = std::mem::replace(&mut self.latest, (freed, burst));
+                self.earlier.get_or_insert_default().0.push_back(previous);
             }
             self.unacknowledged += burst;
             left -= burst;
@@ -124,6 +163,6 @@ mod tests {
         }
         // 16,001,000 bytes are 160 full windows and the start of another.
         assert_eq!(stream.written.as_millis(), 16_000);
-        assert!(stream.bursts.len() <= 2);
+        assert!(stream.earlier.is_none_or(|it| it.0.len() <= 1));
     }
 }

@@ -2,7 +2,8 @@
 
 use super::link::RETRANSMISSION;
 use super::stream::{Path, Stream, wire_time};
-use super::{LinkIndex, Network, Socket, Way};
+use super::{Lane, LinkIndex, Network, Socket, Way};
+use crate::sim::config::LinkConfig;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};
@@ -12,14 +13,24 @@ use crate::sim::time::{SimSpan, SimTime};
 /// A message that is lost so often in a row is let through.
 const LOSSES_MAX: u32 = 8;
 
-/// One direction of a link.
+/// One direction of a link, in one cache line.
 #[derive(Clone, Debug)]
+#[repr(align(64))]
 pub(super) struct Direction {
     wire_free: SimTime,
-    /// By lane, as far as lanes have been used.
-    streams: Vec<Stream>,
+    regular: Stream,
+    rest: Option<Box<Rest>>,
+}
+
+const _: () = assert!(size_of::<Direction>() == 64, "one cache line");
+
+/// What few directions need.
+#[derive(Clone, Debug, Default)]
+struct Rest {
+    /// The lanes after the regular one.
+    streams: [Stream; 2],
     window_closed: Utilization,
-    draws: rng::Stream,
+    draws: Option<rng::Stream>,
 }
 
 /// A machine's network interface.
@@ -63,19 +74,24 @@ impl Host {
 }
 
 impl Direction {
-    pub(super) fn both(seed: u64, link: u32) -> [Self; 2] {
-        [Purpose::LinkForth, Purpose::LinkBack].map(|purpose| Self {
-            wire_free: SimTime::ZERO,
-            streams: Vec::new(),
-            window_closed: Utilization::default(),
-            draws: rng::Stream::new(seed, purpose, link, 0),
-        })
-    }
+    pub(super) const NEW: Self = Self {
+        wire_free: SimTime::ZERO,
+        regular: Stream::NEW,
+        rest: None,
+    };
 
-    fn late_by(&mut self, loss_ppm: u32) -> SimSpan {
+    /// What jitter and loss add to the latency of a message.
+    #[inline(never)]
+    fn delay(&mut self, config: LinkConfig, (seed, link, way): (u64, LinkIndex, Way)) -> SimSpan {
+        let purpose = [Purpose::LinkForth, Purpose::LinkBack][way as usize];
+        let draws = &mut self.rest.get_or_insert_default().draws;
+        let draws = draws.get_or_insert_with(|| rng::Stream::new(seed, purpose, link.0, 0));
         let (mut late, mut timeout) = (SimSpan::ZERO, RETRANSMISSION);
+        if config.jitter > SimSpan::ZERO {
+            late += SimSpan::from_nanos(draws.below(config.jitter.as_nanos() + 1));
+        }
         for _ in 0..LOSSES_MAX {
-            if self.draws.below(1_000_000) >= u64::from(loss_ppm) {
+            if config.loss_ppm == 0 || draws.below(1_000_000) >= u64::from(config.loss_ppm) {
                 break;
             }
             late += timeout;
@@ -107,25 +123,23 @@ impl Network {
             written = now.max(direction.wire_free) + wire_time(bytes, config.bandwidth);
             direction.wire_free = written;
         }
-        let host = &mut self.hosts[link.hosts[way as usize] as usize];
-        if host.bandwidth.is_some() {
+        if self.has_limited_hosts
+            && let host = &mut self.hosts[link.hosts[way as usize] as usize]
+            && host.bandwidth.is_some()
+        {
             let span = wire_time(bytes, host.bandwidth);
             host.egress.free_at = now.max(host.egress.free_at) + span;
             host.egress.busy.add(now, span);
             written = written.max(host.egress.free_at);
         }
         let mut delay = config.latency;
-        if config.jitter > SimSpan::ZERO {
-            delay += SimSpan::from_nanos(direction.draws.below(config.jitter.as_nanos() + 1));
+        if config.jitter > SimSpan::ZERO || config.loss_ppm > 0 {
+            delay += direction.delay(config, (self.seed, socket.link, way));
         }
-        if config.loss_ppm > 0 {
-            delay += direction.late_by(config.loss_ppm);
-        }
-        let lane = socket.lane as usize;
-        if direction.streams.len() <= lane {
-            direction.streams.resize_with(lane + 1, Stream::default);
-        }
-        let stream = &mut direction.streams[lane];
+        let stream = match socket.lane {
+            Lane::Regular => &mut direction.regular,
+            lane => &mut direction.rest.get_or_insert_default().streams[lane as usize - 1],
+        };
         if socket.generation < stream.generation {
             // The receiver has replaced this connection and ignores it.
             return Transit {
@@ -136,28 +150,33 @@ impl Network {
         if socket.generation > stream.generation {
             stream.reopen(socket.generation);
         }
+        let mut waited = SimSpan::ZERO;
         if let Some(window) = window {
             let path = Path {
                 window,
                 round_trip: config.latency.times(2),
                 bandwidth: config.bandwidth,
             };
-            let (left, waited) = stream.send(now, bytes, path);
-            direction.window_closed.add(now, waited);
-            written = written.max(left);
+            let sent = stream.send(now, bytes, path);
+            (written, waited) = (written.max(sent.0), sent.1);
         }
         stream.written = stream.written.max(written);
         stream.last_arrival = stream.last_arrival.max(written + delay);
-        Transit {
-            written,
-            arrives: stream.last_arrival,
+        let arrives = stream.last_arrival;
+        if waited > SimSpan::ZERO {
+            let rest = direction.rest.get_or_insert_default();
+            rest.window_closed.add(now, waited);
+            self.has_closed_windows = true;
         }
+        Transit { written, arrives }
     }
 
     /// Whether the receiver's bandwidth is limited. A producer receives too little to notice.
+    #[inline]
     pub fn limits_ingress(&self, link: LinkIndex, way: Way) -> bool {
-        let host = self.links[link.0 as usize].hosts[1 - way as usize];
-        self.hosts[host as usize].bandwidth.is_some()
+        let host = || self.links[link.0 as usize].hosts[1 - way as usize];
+        self.has_limited_hosts
+            && self.hosts[host() as usize].bandwidth.is_some()
             && self.receiving_producer(link, way).is_none()
     }
 
@@ -173,9 +192,10 @@ impl Network {
 
     /// The share of recent time in which a sender waited for its window to open.
     pub fn window_closed_share(&self, link: LinkIndex, way: Way, now: SimTime) -> f64 {
-        self.directions[link.0 as usize * 2 + way as usize]
-            .window_closed
-            .share(now)
+        let direction = &self.directions[link.0 as usize * 2 + way as usize];
+        let rest = self.has_closed_windows.then_some(&direction.rest);
+        let rest = rest.and_then(Option::as_ref);
+        rest.map_or(0.0, |it| it.window_closed.share(now))
     }
 
     /// How busy a client's interface has been, in its busier direction.

@@ -86,7 +86,7 @@ pub fn lanes(
     let mut lines = Vec::new();
     for (index, name) in &named {
         let index = *index;
-        let view = scene.session.simulation().partition(index);
+        let view = scene.session.simulation().partition_state(index);
         let room = width.saturating_sub(column);
         let tokens = tokens(scene, index, room);
         let name = way.fit(name, column - 2).into_owned();

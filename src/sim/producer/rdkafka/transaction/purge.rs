@@ -5,7 +5,6 @@
 //! `rd_kafka_broker_op_serve` (`RD_KAFKA_OP_PURGE`).
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::ids::TopicIndex;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::transaction::Bump;
@@ -30,7 +29,7 @@ impl Rdkafka {
     /// Messages that wait fail. Those behind them take their sequences.
     pub(super) fn purge_transaction(&mut self, ctx: &mut Context<'_>) {
         let purged = || exception(RdkafkaError::PurgeQueue);
-        for topic in (0..self.topics.len() as u16).map(TopicIndex) {
+        for topic in self.used_topics() {
             let count = self.topics[topic.index()].unassigned.len();
             self.expire_unassigned(ctx, topic, count, purged());
         }

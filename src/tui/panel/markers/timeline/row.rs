@@ -120,7 +120,7 @@ impl Row<'_> {
                 let Some(index) = simulation.find_partition(name) else {
                     return vec![dim("deleted".to_owned())];
                 };
-                let view = simulation.partition(index);
+                let view = simulation.partition_state(index);
                 let (stable, high) = (view.last_stable_offset, view.high_watermark);
                 let lag = number::short(high.saturating_sub(stable) as f64);
                 if let Subject::Lag(_) = self.subject {

@@ -1,0 +1,222 @@
+#!/usr/bin/env python3
+"""Measure production-shaped fleets, optionally beside another build of kdrill.
+
+    benches/fleet.py target/release/kdrill --baseline /path/to/old/kdrill
+    benches/fleet.py --print large > large.toml
+
+The builds alternate, and the median of each is reported. Linux only.
+"""
+
+import argparse
+import os
+import statistics
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+
+@dataclass(frozen=True)
+class Fleet:
+    """One service and one consumer group per topic. Broker 2 crashes after 5 s."""
+
+    brokers: int
+    topics: int
+    partitions: int
+    pods: int
+    rate: int = 200
+    seconds: int = 20
+    idle_partitions: int = 0
+
+    def records(self) -> int:
+        return self.topics * self.pods * self.rate * self.seconds
+
+    def scenario(self) -> str:
+        text = f"""# How does a fleet take the crash of a broker?
+[scenario]
+format = 1
+title = "A fleet"
+duration = "{self.seconds}s"
+seed = 7
+
+[cluster]
+brokers = {self.brokers}
+link = {{ rtt = "1ms", bandwidth = "10Gbit/s" }}
+
+[[timeline]]
+at = "5s"
+do = "broker kill 2"
+"""
+        text += "".join(self.service(number) for number in range(self.topics))
+        if self.idle_partitions:
+            text += f"""
+[[topic]]
+name = "idle"
+partitions = {self.idle_partitions}
+replication-factor = 3
+"""
+        return text
+
+    def service(self, number: int) -> str:
+        return f"""
+[[topic]]
+name = "topic{number}"
+partitions = {self.partitions}
+replication-factor = 3
+config.min.insync.replicas = 2
+
+[[producer]]
+name = "service{number}"
+client = "{"librdkafka" if number % 4 == 3 else "java"}"
+count = {self.pods}
+
+[[producer.load]]
+topic = "topic{number}"
+rate = {self.rate}
+arrival = "poisson"
+pacing = "open"
+key = {{ uniform = 10000, format = "id-{{n}}" }}
+value = {{ bytes = 500 }}
+
+[[consumer]]
+group = "readers{number}"
+topic = "topic{number}"
+members = 3
+rate = 50000
+"""
+
+
+@dataclass(frozen=True)
+class OneProducer:
+    """The workload of the same name in `engine.rs`: full batches and no replication."""
+
+    rate: int = 1_000_000
+    seconds: int = 60
+
+    def records(self) -> int:
+        return self.rate * self.seconds
+
+    def scenario(self) -> str:
+        return f"""# How fast is one producer?
+[scenario]
+format = 1
+title = "One producer"
+duration = "{self.seconds}s"
+seed = 1
+
+[cluster]
+brokers = 3
+link = {{ rtt = "1ms", bandwidth = "100Gbit/s" }}
+
+[[topic]]
+name = "events"
+partitions = 12
+replication-factor = 1
+
+[[producer]]
+name = "trips"
+
+[[producer.load]]
+topic = "events"
+rate = {self.rate}
+pacing = "closed"
+key = {{ zipf = 1.1, count = 5000, format = "tenant-{{n}}" }}
+value = {{ bytes = 100 }}
+"""
+
+
+SMALL = Fleet(brokers=3, topics=4, partitions=12, pods=3)
+WORKLOADS: dict[str, Fleet | OneProducer] = {
+    "small": SMALL,
+    "medium": Fleet(brokers=12, topics=50, partitions=48, pods=6),
+    "large": Fleet(brokers=30, topics=200, partitions=50, pods=5),
+    "partitions-x10": replace(SMALL, partitions=120),
+    "producers-x10": replace(SMALL, pods=30),
+    "duration-x10": replace(SMALL, seconds=200),
+    "idle-partitions": replace(SMALL, idle_partitions=10_000),
+    "one-producer": OneProducer(),
+}
+# The first release needs many minutes and several GB for it.
+WITHOUT_BASELINE = {"large"}
+
+
+@dataclass(frozen=True)
+class Cost:
+    seconds: float
+    megabytes: float
+
+
+def run(binary: Path, scenario: Path) -> Cost:
+    """CPU time and peak resident memory of one headless run."""
+    command = [binary.resolve(), "run", scenario, "--headless"]
+    child = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    _, status, usage = os.wait4(child.pid, 0)
+    if status != 0:
+        sys.exit(f"{binary} failed on {scenario.stem}")
+    return Cost(usage.ru_utime + usage.ru_stime, usage.ru_maxrss * 1024 / 1e6)
+
+
+def median(costs: list[Cost]) -> Cost:
+    return Cost(
+        statistics.median(cost.seconds for cost in costs),
+        statistics.median(cost.megabytes for cost in costs),
+    )
+
+
+def measure(
+    names: list[str], binaries: list[Path], rounds: int
+) -> dict[str, list[Cost]]:
+    """Each round runs every workload, so that a slow minute affects all of them."""
+    costs: dict[str, dict[int, list[Cost]]] = {name: {} for name in names}
+    with tempfile.TemporaryDirectory() as folder:
+        for _ in range(rounds):
+            for name in names:
+                scenario = Path(folder, f"{name}.toml")
+                scenario.write_text(WORKLOADS[name].scenario())
+                builds = binaries[:1] if name in WITHOUT_BASELINE else binaries
+                for index, binary in enumerate(builds):
+                    costs[name].setdefault(index, []).append(run(binary, scenario))
+    return {name: [median(it) for it in costs[name].values()] for name in names}
+
+
+def report(results: dict[str, list[Cost]]) -> None:
+    columns = ["CPU s", "x real", "us/record", "MB", "x small"]
+    columns += ["old CPU s", "old MB", "speed-up"]
+    print(f"{'workload':16}" + "".join(f"{it:>10}" for it in columns))
+    for name, (cost, *baselines) in results.items():
+        workload = WORKLOADS[name]
+        small = results["small"][0].seconds if "small" in results else float("nan")
+        row = [
+            cost.seconds,
+            workload.seconds / cost.seconds,
+            cost.seconds * 1e6 / workload.records(),
+            cost.megabytes,
+            cost.seconds / small,
+        ]
+        for old in baselines:
+            row += [old.seconds, old.megabytes, old.seconds / cost.seconds]
+        print(f"{name:16}" + "".join(f"{it:10.2f}" for it in row))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument("kdrill", type=Path, nargs="?", help="the binary to measure")
+    parser.add_argument("--baseline", type=Path, help="a binary to compare it with")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--only", nargs="+", choices=WORKLOADS, default=[*WORKLOADS])
+    parser.add_argument("--print", choices=WORKLOADS, help="print a scenario and exit")
+    args = parser.parse_args()
+    if args.print:
+        print(WORKLOADS[args.print].scenario(), end="")
+    elif args.kdrill is None or args.rounds < 1:
+        parser.error("give a binary and at least one round")
+    else:
+        binaries = [args.kdrill] + ([args.baseline] if args.baseline else [])
+        report(measure(args.only, binaries, args.rounds))
+
+
+if __name__ == "__main__":
+    main()

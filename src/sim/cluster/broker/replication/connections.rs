@@ -1,0 +1,116 @@
+//! Fetchers whose connection ends, and how they start again.
+
+use super::{FetcherState, Fetching};
+use crate::sim::cluster::Cluster;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::log::partition::Source;
+use crate::sim::runtime::context::Context;
+use crate::sim::runtime::event::{Event, Fetcher};
+use crate::sim::runtime::queue::Rank;
+use crate::sim::time::SimSpan;
+
+impl Cluster {
+    /// A broker's process is gone: what is on its way to and from it does not count any more. Who
+    /// fetched from it tries again until it is told otherwise.
+    pub(crate) fn drop_fetchers(&mut self, broker: BrokerIndex) {
+        for other in (0..self.brokers.len() as u16).map(BrokerIndex) {
+            self.drop_fetcher(broker, other);
+            self.drop_fetcher(other, broker);
+        }
+        for index in self.brokers[broker.index()].replica_of.clone() {
+            if let Some(replica) = self.partitions[index.index()].replica_mut(broker) {
+                replica.source = Source::Nobody;
+            }
+        }
+    }
+
+    fn drop_fetcher(&mut self, follower: BrokerIndex, leader: BrokerIndex) {
+        let place = self.fetcher_place(follower, leader);
+        let was_parked = self.fetchers[place].state == Fetching::Parked;
+        let turn = self.fetchers[place].turn + 1;
+        let mut joining = Vec::new();
+        for &index in &self.brokers[follower.index()].replica_of {
+            let partition = &mut self.partitions[index.index()];
+            let high_watermark = partition.high_watermark_at(leader);
+            let Some(replica) = partition.replica_mut(follower) else {
+                continue;
+            };
+            let (Source::Fetching(from, epoch) | Source::Joining(from, epoch)) = replica.source
+            else {
+                continue;
+            };
+            if from == leader {
+                if was_parked {
+                    // A follower that waits has heard of the high watermark.
+                    let known = high_watermark.min(replica.end_offset);
+                    replica.high_watermark = replica.high_watermark.max(known);
+                }
+                replica.source = Source::Joining(leader, epoch);
+                replica.fetch_pending = false;
+                joining.push(index);
+            }
+        }
+        self.fetchers[place] = FetcherState {
+            turn,
+            joining,
+            ..FetcherState::default()
+        };
+    }
+
+    /// A broker is there (again): those that wait for it come.
+    pub(crate) fn welcome_fetchers(&mut self, ctx: &mut Context<'_>, leader: BrokerIndex) {
+        for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
+            self.start_fetcher(ctx, follower, leader);
+        }
+    }
+
+    fn start_fetcher(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
+        let state = &self.fetchers[self.fetcher_place(follower, leader)];
+        let waits = state.state == Fetching::Idle && !state.joining.is_empty();
+        if waits && self.brokers[follower.index()].is_serving() {
+            self.send_fetch(ctx, follower, leader);
+        }
+    }
+
+    /// The link between two brokers lost what was on it, or held it for longer than a fetcher
+    /// waits (`replica.socket.timeout.ms`): both fetchers connect anew after a pause.
+    pub fn on_replica_link_restored(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (a, b): (BrokerIndex, BrokerIndex),
+    ) {
+        for (follower, leader) in [(a, b), (b, a)] {
+            self.drop_fetcher(follower, leader);
+            let settings = self.brokers[follower.index()].settings.replication;
+            let at = ctx.now + SimSpan::from_millis(settings.fetch_backoff_ms.max(1));
+            let event = Event::FetcherStarted(self.fetcher(follower, leader));
+            ctx.queue.push(at, Rank::broker(follower), event);
+        }
+    }
+
+    /// A broker goes on after a pause, in which its timers ran out unheard: the fetches that wait
+    /// at it are renewed, and its own go out.
+    pub(crate) fn wake_fetchers(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+        for follower in (0..self.brokers.len() as u16).map(BrokerIndex) {
+            let state = &self.fetchers[self.fetcher_place(follower, broker)];
+            if state.state == Fetching::Parked && !state.joining.is_empty() {
+                self.bring_in(ctx, follower, broker);
+            }
+        }
+        let mut left_out = self.brokers[broker.index()].replica_of.clone();
+        left_out.retain(|index| {
+            let replica = self.partitions[index.index()].replica(broker);
+            matches!(replica.map(|r| r.source), Some(Source::Joining(..)))
+        });
+        self.follow(ctx, broker, &left_out);
+        self.serve_fetchers_of(ctx, broker);
+    }
+
+    /// A fetcher connects anew.
+    pub(crate) fn on_fetcher_started(&mut self, ctx: &mut Context<'_>, fetcher: Fetcher) {
+        let place = self.fetcher_place(fetcher.follower, fetcher.leader);
+        if self.fetchers[place].turn == fetcher.turn {
+            self.start_fetcher(ctx, fetcher.follower, fetcher.leader);
+        }
+    }
+}

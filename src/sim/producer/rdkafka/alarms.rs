@@ -1,0 +1,40 @@
+//! When each broker thread wakes. Most of them sleep until something happens, and are not listed.
+
+use smallvec::SmallVec;
+
+use crate::sim::ids::BrokerIndex;
+use crate::sim::time::SimTime;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Alarms(SmallVec<[(BrokerIndex, SimTime); 6]>);
+
+impl Alarms {
+    pub(super) fn set(&mut self, broker: BrokerIndex, at: SimTime) {
+        match self.0.iter().position(|it| it.0 == broker) {
+            Some(index) if at == SimTime::NEVER => drop(self.0.swap_remove(index)),
+            Some(index) => self.0[index].1 = at,
+            None if at == SimTime::NEVER => {}
+            None => self.0.push((broker, at)),
+        }
+    }
+
+    /// Sets an alarm unless there is an earlier one.
+    pub(super) fn set_by(&mut self, broker: BrokerIndex, at: SimTime) {
+        if self.0.iter().all(|it| it.0 != broker || at < it.1) {
+            self.set(broker, at);
+        }
+    }
+
+    /// The first thread from `from` on that is due, and the earliest alarm of those before it.
+    pub(super) fn next_due(&self, from: u16, now: SimTime) -> (Option<BrokerIndex>, SimTime) {
+        let rest = || self.0.iter().filter(|it| it.0.0 >= from);
+        let due = rest().filter(|it| it.1 <= now).map(|it| it.0).min();
+        let passed = rest().filter(|it| due.is_none_or(|due| it.0 < due));
+        (due, passed.map(|it| it.1).min().unwrap_or(SimTime::NEVER))
+    }
+
+    pub(super) fn of(&self, broker: BrokerIndex) -> SimTime {
+        let found = self.0.iter().find(|it| it.0 == broker);
+        found.map_or(SimTime::NEVER, |it| it.1)
+    }
+}

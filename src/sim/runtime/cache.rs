@@ -1,0 +1,39 @@
+//! Asks the processor to load memory that is needed soon. It never changes a result.
+//!
+//! A large cluster's state is far bigger than any cache, and each event reads another part of it.
+
+use prefetch_index::prefetch_index;
+
+const LINE: usize = 64;
+
+/// The cache line in which a value begins.
+#[inline]
+pub(crate) fn prefetch<T>(value: &T) {
+    prefetch_index(std::slice::from_ref(value), 0);
+}
+
+/// The same for an element, which need not exist.
+#[inline]
+pub(crate) fn prefetch_at<T>(slice: &[T], index: usize) {
+    prefetch_index(slice, index);
+}
+
+/// So many bytes from a small field on. `#[repr(C)]` decides what follows it.
+#[inline]
+pub(crate) fn prefetch_from<T>(first: &T, bytes: usize) {
+    for line in 0..bytes.div_ceil(LINE) {
+        prefetch_index(
+            std::slice::from_ref(first),
+            (line * LINE).div_ceil(size_of::<T>()),
+        );
+    }
+}
+
+/// The first lines of a slice of small elements.
+#[inline]
+pub(crate) fn prefetch_start<T>(slice: &[T]) {
+    const LINES_MAX: usize = 8;
+    if let Some(first) = slice.first() {
+        prefetch_from(first, size_of_val(slice).min(LINES_MAX * LINE));
+    }
+}

@@ -1,0 +1,104 @@
+//! Views of partitions, which combine the log, the controller's metadata and producers' queues.
+
+use crate::sim::ids::PartitionIndex;
+use crate::sim::simulation::Simulation;
+use crate::sim::view::PartitionView;
+
+impl PartitionView {
+    pub(super) fn empty(index: PartitionIndex) -> Self {
+        Self {
+            index,
+            topic: index.name().topic,
+            number: index.name().number,
+            leader: None,
+            leader_epoch: 0,
+            office: None,
+            isr: Vec::new(),
+            min_isr: 0,
+            elr: Vec::new(),
+            last_known_leader: None,
+            replicas: Vec::new(),
+            adding: Vec::new(),
+            removing: Vec::new(),
+            log_start_offset: 0,
+            log_end_offset: 0,
+            high_watermark: 0,
+            last_stable_offset: 0,
+            records_in: 0,
+            records_kept: 0,
+            bytes_in: 0,
+            queued_batches: 0,
+            queued_bytes: 0,
+        }
+    }
+}
+
+impl Simulation {
+    /// A partition.
+    pub fn partition(&self, index: PartitionIndex) -> PartitionView {
+        let mut view = self.partition_state(index);
+        self.for_each_queued(|partition, bytes| {
+            if partition.index() == index.index() {
+                view.queued_batches += 1;
+                view.queued_bytes += bytes;
+            }
+        });
+        view
+    }
+
+    /// All partitions, at the price of one look at every accumulator.
+    pub fn partition_views(&self) -> Vec<PartitionView> {
+        let mut queued = vec![(0, 0); self.partition_count()];
+        self.for_each_queued(|partition, bytes| {
+            let sums = &mut queued[partition.index()];
+            *sums = (sums.0 + 1, sums.1 + bytes);
+        });
+        let view = |index: PartitionIndex| PartitionView {
+            queued_batches: queued[index.index()].0,
+            queued_bytes: queued[index.index()].1,
+            ..self.partition_state(index)
+        };
+        self.partitions().map(view).collect()
+    }
+
+    /// A partition without what producers have queued for it, which takes a look at all of them.
+    pub(crate) fn partition_state(&self, index: PartitionIndex) -> PartitionView {
+        let mut view = PartitionView::empty(index);
+        self.update_assignment(&mut view);
+        self.update_partition(&mut view);
+        view
+    }
+
+    pub(super) fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
+        for producer in &self.producers {
+            producer.for_each_queued(&mut add);
+        }
+    }
+
+    /// Updates what the controller's metadata says.
+    pub(super) fn update_assignment(&self, view: &mut PartitionView) {
+        let state = self.cluster.controller().image().partition(view.index);
+        (view.leader, view.leader_epoch) = (state.leader, state.epoch);
+        view.isr.clone_from(&state.isr);
+        view.elr.clone_from(&state.elr);
+        view.last_known_leader = state.last_known_leader;
+    }
+
+    /// Updates what the partition itself says.
+    pub(super) fn update_partition(&self, view: &mut PartitionView) {
+        let partition = self.cluster.partition(view.index);
+        (view.topic, view.number) = (partition.topic, partition.number);
+        view.office = partition.serving;
+        view.min_isr = partition.effective_min_isr();
+        view.replicas.clear();
+        view.replicas.extend(partition.assignment());
+        (view.adding, view.removing) = (partition.adding(), partition.removing());
+        view.log_start_offset = partition.log.start_offset();
+        view.log_end_offset = partition.log.end_offset();
+        view.high_watermark = partition.high_watermark;
+        view.last_stable_offset = partition.last_stable_offset();
+        view.records_in = partition.log.records_in();
+        view.records_kept = partition.records_kept();
+        view.bytes_in = partition.log.bytes_in();
+    }
+}
