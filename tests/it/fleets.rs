@@ -114,7 +114,7 @@ fn a_fleet_gives_the_same_report_when_sliced_and_rewound() {
 
 #[test]
 fn more_than_a_thousand_producers_run() {
-    let session = run_text(&fleet(1_500, "100ms", ""));
+    let session = run_text(&fleet(1_500, "1s", "").replace("rate = 200", "rate = 20"));
     let last = session.simulation().producer_totals(ProducerIndex(1_499));
     assert!(last.records_sent > 0);
     assert_kept(&session);

@@ -159,7 +159,7 @@ fn consumers_that_cannot_be() {
             consumer("config.partition.assignment.strategy = \"RangeAssigner\""),
             consumer("config.fetch.min.byte = 5"),
             consumer("rate = 0"),
-            consumer("members = 2000"),
+            consumer("members = 20000"),
             consumer("config.group.id = \"other\""),
             small_and("\n[[consumer]]\ngroup = \"trips\"\ntopic = \"events\"\n"),
             small_and("\n[[consumer]]\ngroup = \"7\"\ntopic = []\n"),

@@ -414,7 +414,20 @@ impl Network {
 
     /// All links that join `a` and `b`.
     pub fn between(&self, a: Peer, b: Peer) -> Vec<LinkIndex> {
-        (0..self.links.len() as u32)
+        // Each host has one row of links, to every broker.
+        let rows = match (a, b) {
+            (Peer::Producer(it), _) | (_, Peer::Producer(it))
+                if it.index() < self.inbound.len() =>
+            {
+                let first = self.client(it, BrokerIndex(0)).0;
+                first..first + 1
+            }
+            _ => 0..self.links.len() as u32,
+        };
+        let host = |first: &u32| self.links[*first as usize].ends.0;
+        rows.step_by(self.brokers.max(1))
+            .filter(|first| a.includes(host(first)) || b.includes(host(first)))
+            .flat_map(|first| first..first + self.brokers as u32)
             .filter(|&index| joins(a, b, self.links[index as usize].ends))
             .filter(|&index| !self.absent.contains(&self.links[index as usize].ends.0))
             .map(LinkIndex)

@@ -15,6 +15,9 @@ use crate::sim::symptom::{Symptom, Symptoms};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 
+/// Room for so many flows is never given back.
+const FLOWS_KEPT: usize = 8_192;
+
 /// Facts and flows since the last drain.
 #[derive(Clone, Debug, Default)]
 pub struct Output {
@@ -151,7 +154,10 @@ impl Outbox {
     /// Moves everything up to `now` into `out`; what somebody who ran ahead said stays.
     pub fn drain(&mut self, now: SimTime, out: &mut Output) {
         out.facts.clear();
+        // The end of a stall brings a burst, whose memory is needed elsewhere afterwards.
+        let usual = (4 * out.flows.len()).max(FLOWS_KEPT);
         out.flows.clear();
+        out.flows.shrink_to(usual);
         out.traces.clear();
         self.repeated_refusals[1] = std::mem::take(&mut self.repeated_refusals[0]);
         out.cuts = std::mem::take(&mut self.pending.cuts);

@@ -369,8 +369,6 @@ fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIndex) -> Lin
     let link = match connection {
         _ if scene.is_secret() => LinkState::Up,
         Some(connection) => connection.link,
-        // Looking a link up scans the whole network.
-        None if scene.is_fleet() => LinkState::Up,
         None => simulation.link_state(Peer::Producer(view.index), Peer::Broker(broker)),
     };
     LinkCell {

@@ -7,9 +7,9 @@ use crate::insight::metrics::reading::Reading;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
-/// Beyond this many columns, or cells in all of them (6 MiB), the resolution halves.
+/// Beyond this many columns, or cells in all of them (4 MiB), the resolution halves.
 const COLUMNS_MAX: usize = 256;
-const CELLS_MAX: usize = 3 << 17;
+const CELLS_MAX: usize = 1 << 18;
 const COLUMNS_MIN: usize = 8;
 /// Columns share their cells in chunks of this many, as long as none of them changes.
 const CHUNK: usize = 32;

@@ -65,8 +65,8 @@ impl Marks {
         }
     }
 
-    /// The last mark for which `is_low` holds, or else the first, and the one after it. It must hold
-    /// up to some mark and for none after.
+    /// The last mark for which `is_low` holds, or else the first, and the one after it. It must
+    /// hold up to some mark and for none after.
     pub(super) fn around(&self, is_low: impl Fn(Mark) -> bool) -> (Mark, Option<Mark>) {
         let start = if self.anchors.last().is_none_or(|it| is_low(it.0)) {
             (self.last, self.differences.len())
