@@ -149,7 +149,7 @@ class Cost:
 
 def run(binary: Path, scenario: Path) -> Cost:
     """CPU time and peak resident memory of one headless run."""
-    command = [binary.resolve(), "run", scenario, "--headless"]
+    command = [str(binary.resolve()), "run", str(scenario), "--headless"]
     child = subprocess.Popen(command, stdout=subprocess.DEVNULL)
     _, status, usage = os.wait4(child.pid, 0)
     if status != 0:

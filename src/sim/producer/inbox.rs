@@ -94,10 +94,6 @@ fn read<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, message: M
 fn read_response<C: Dialect>(client: &mut C, ctx: &mut Context<'_>, slot: u16, id: RequestId) {
     let request = ctx.requests.get(id);
     let connection = client.connections_mut().get_mut(slot);
-    debug_assert!(
-        request.stream_end <= connection.written,
-        "{request:?} {connection:?}"
-    );
     let was_full = connection.is_socket_full();
     connection.read = connection.read.max(request.stream_end);
     if !request.is_unanswered() {

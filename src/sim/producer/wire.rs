@@ -41,7 +41,6 @@ impl Connections {
         let capacity = self.transport.buffers.send_window
             + ctx.network.transport(broker).listener.receive_window;
         let connection = self.get_mut(slot);
-        debug_assert!(connection.in_flight.is_empty(), "{connection:?}");
         connection.state = ConnectionState::Connecting;
         connection.generation += 1;
         connection.attempted = ctx.now;

@@ -108,6 +108,23 @@ fn improvise(config: &str, deeds: &[(String, f64)]) -> Desk {
     desk
 }
 
+/// The reset falls into the backoff of a transactional request. Writing that request to the closed
+/// connection overflowed its byte counts.
+#[test]
+fn a_reset_during_a_transactional_backoff_loses_no_record() {
+    let deeds = [
+        ("producer clone till", 0.03),
+        ("broker stop 2", 0.0),
+        ("broker kill 1 --lose-tail 5", 0.0),
+        ("link cut controller 1", 0.000_3),
+        ("link reset * 3", 0.0),
+    ];
+    let deeds = deeds.map(|(line, pause)| (line.to_owned(), pause));
+    let desk = improvise("auto.create.topics.enable = false", &deeds);
+    let account = desk.0.insight().account(desk.0.simulation());
+    assert_eq!(account.imbalance(), None);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 

@@ -104,7 +104,7 @@ impl Client {
                 return Step::Wait;
             }
             Some(Current::Sleeping(request, slot, _)) => {
-                return self.send_transactional(ctx, manager, (request, slot));
+                return self.send_after_backoff(ctx, manager, (request, slot));
             }
             Some(Current::AwaitingNode(request, slot, deadline)) => {
                 return self.await_node(ctx, manager, (request, slot, deadline));
@@ -210,6 +210,23 @@ impl Client {
         manager.reenqueue(request);
         self.pause(ctx, manager);
         Step::Wait
+    }
+
+    /// If the connection closed during the backoff, the request fails as on any disconnect.
+    fn send_after_backoff(
+        &mut self,
+        ctx: &mut Context<'_>,
+        manager: &mut TransactionManager,
+        (request, slot): (TxnRequest, Slot),
+    ) -> Step {
+        if self.connections.get(slot).state == ConnectionState::Ready {
+            return self.send_transactional(ctx, manager, (request, slot));
+        }
+        if let Some(who) = request.coordinator() {
+            manager.look_up(who);
+        }
+        manager.reenqueue(request);
+        Step::Another
     }
 
     fn send_transactional(
