@@ -24,6 +24,7 @@ use kdrill::scaffold;
 use kdrill::swarm;
 
 /// A large cluster touches hundreds of megabytes at random, and gains from huge pages.
+#[cfg(target_os = "linux")]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
