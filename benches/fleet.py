@@ -16,6 +16,28 @@ import tempfile
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+EXPRESSIONS = [
+    "kafka_server_replicamanager_underreplicatedpartitions",
+    "sum by (topic) (kafka_cluster_partition_underreplicated)",
+    "sum by (instance) (kafka_cluster_partition_underminisr)",
+    "sum by (consumergroup, topic) (delta(kafka_consumergroup_lag[5m]))",
+    "kafka_consumergroup_lag",
+    "sum by (topic) (rate(kafka_topic_partition_current_offset[1m]))",
+    "count by (topic) (kafka_topic_partition_in_sync_replica < 3)",
+    "sum by (instance) (kafka_log_log_size)",
+    "avg_over_time(kafka_producer_producer_metrics_record_retry_rate[1m])",
+    "1 - up",
+]
+
+
+def alert(number: int) -> str:
+    expression = EXPRESSIONS[number % len(EXPRESSIONS)]
+    return f"""
+[[alert]]
+name = "Rule{number}"
+expr = "{expression} > {number // len(EXPRESSIONS)}"
+"""
+
 
 @dataclass(frozen=True)
 class Fleet:
@@ -28,6 +50,7 @@ class Fleet:
     rate: int = 200
     seconds: int = 20
     idle_partitions: int = 0
+    has_rules: bool = False
 
     def records(self) -> int:
         return self.topics * self.pods * self.rate * self.seconds
@@ -56,6 +79,8 @@ name = "idle"
 partitions = {self.idle_partitions}
 replication-factor = 3
 """
+        if self.has_rules:
+            text += "".join(alert(number) for number in range(50))
         return text
 
     def service(self, number: int) -> str:
@@ -127,9 +152,11 @@ value = {{ bytes = 100 }}
 
 
 SMALL = Fleet(brokers=3, topics=4, partitions=12, pods=3)
+MEDIUM = Fleet(brokers=12, topics=50, partitions=48, pods=6)
 WORKLOADS: dict[str, Fleet | OneProducer] = {
     "small": SMALL,
-    "medium": Fleet(brokers=12, topics=50, partitions=48, pods=6),
+    "medium": MEDIUM,
+    "medium-50-rules": replace(MEDIUM, has_rules=True),
     "large": Fleet(brokers=30, topics=200, partitions=50, pods=5),
     "partitions-x10": replace(SMALL, partitions=120),
     "producers-x10": replace(SMALL, pods=30),
@@ -137,8 +164,8 @@ WORKLOADS: dict[str, Fleet | OneProducer] = {
     "idle-partitions": replace(SMALL, idle_partitions=10_000),
     "one-producer": OneProducer(),
 }
-# The first release needs many minutes and several GB for it.
-WITHOUT_BASELINE = {"large"}
+# The first release needs many minutes and several GB for one, and has no PromQL.
+WITHOUT_BASELINE = {"large", "medium-50-rules"}
 
 
 @dataclass(frozen=True)

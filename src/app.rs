@@ -1,11 +1,13 @@
 //! The subcommands, independent of how their options are parsed.
 
+pub mod alerts;
 pub mod catalog;
 pub mod diff;
 pub mod headless;
 pub(crate) mod import_options;
 pub mod keys;
 pub mod lint;
+pub(crate) mod monitor_options;
 pub mod recording;
 #[cfg(test)]
 mod reference;

@@ -12,13 +12,15 @@ use std::path::PathBuf;
 
 use clap::{Args, CommandFactory, Parser, Subcommand, ValueEnum};
 
+use crate::app::alerts::AlertsOptions;
 use crate::app::swarm::exemptions_help;
 use crate::command::units;
 use crate::sim::time::SimSpan;
 
-pub use crate::app::headless::options::OutputArgs;
+pub use crate::app::headless::options::{OutputArgs, RunOptions};
 
 pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
+pub use crate::app::monitor_options::MonitorOptions;
 pub use diff::{DiffArgs, DiffFormatName};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
 pub use record::{AsciicastName, RecordArgs};
@@ -45,10 +47,16 @@ pub fn command() -> clap::Command {
     let metrics = clap::Command::new("metrics")
         .about("List the metrics available to expectations, alerts and --metric")
         .arg(scenario);
-    Cli::command()
+    RunOptions::augment_args(Cli::command())
         .subcommand(metrics)
+        .subcommand(AlertsOptions::augment_args(clap::Command::new("alerts")))
+        .mut_subcommand("rehearse", MonitorOptions::augment_args)
+        .mut_subcommand("shot", MonitorOptions::augment_args)
+        .mut_subcommand("record", MonitorOptions::augment_args)
+        .mut_subcommand("run", RunOptions::augment_args)
         .mut_subcommand("keys", |keys| keys.arg(input_format))
         .mut_subcommand("shot", |it| it.mut_arg("at", shot::accept_key))
+        .mut_subcommand("shot", |it| it.mut_arg("pane", shot::accept_logs))
         .mut_subcommand("record", |it| it.arg(record::auto()))
         .mut_subcommand("swarm", |swarm| {
             let summary = swarm.get_after_help().cloned().unwrap_or_default();

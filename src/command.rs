@@ -8,6 +8,7 @@
 mod complete;
 mod faults;
 mod grammar;
+pub(crate) mod logs;
 mod names;
 mod parse;
 pub mod pipe;

@@ -10,10 +10,12 @@
 
 pub(crate) mod events;
 pub(crate) mod expect;
+pub(crate) mod exposition;
 pub(crate) mod finding;
 pub mod interval;
 pub mod ledger;
 pub(crate) mod metrics;
+pub(crate) mod monitor;
 pub mod names;
 pub mod placing;
 pub(crate) mod record_trace;
@@ -46,6 +48,7 @@ use std::sync::Arc;
 
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::config::Config;
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::sample::Views;
@@ -97,6 +100,7 @@ pub struct Insight {
     errors: Vec<BTreeMap<ErrorClass, u64>>,
     /// Of the last sample.
     views: Views,
+    monitor: monitor::Monitor,
 }
 
 impl Insight {
@@ -106,11 +110,14 @@ impl Insight {
                 *errors.entry(class).or_default() += calls;
             }
         }
-        for occurrence in simulation.occurrences() {
+        self.observe_events(simulation.occurrences());
+    }
+
+    fn observe_events(&mut self, occurrences: &[(SimTime, Occurrence)]) {
+        for occurrence in occurrences {
             self.log.push_occurrence(occurrence.clone());
         }
-        let events = simulation
-            .occurrences()
+        let events = occurrences
             .iter()
             .map(|(at, it)| (*at, Event::Occurrence(it)));
         self.judge.observe(&events, &self.config);
@@ -140,6 +147,7 @@ impl Insight {
             judge,
             errors: vec![BTreeMap::new(); producers],
             views: Views::default(),
+            monitor: monitor::Monitor::new(&Arc::default(), config.start_epoch_ms),
         }
     }
 
@@ -215,6 +223,7 @@ impl Insight {
         if self.warnings.is_due(now) {
             self.check_up(simulation);
         }
+        self.sample_monitor(simulation);
         self.judge.sample(&self.sampler, now);
     }
 

@@ -41,7 +41,9 @@ pub mod fuzzing;
 mod import;
 pub mod insight;
 pub mod kafka;
+mod logs;
 mod os;
+mod promql;
 pub mod rehearsal;
 pub mod report;
 pub mod scenario;
@@ -51,6 +53,7 @@ mod text;
 pub mod tui;
 
 // Public paths of modules that are defined elsewhere.
+pub use crate::app::alerts;
 pub use crate::app::diff;
 pub use crate::app::headless;
 pub use crate::app::keys;

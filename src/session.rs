@@ -12,8 +12,10 @@
 //! - Nobody can look into the future: a command after going back drops the journal behind it.
 
 mod known;
+mod logs;
 mod narration;
 pub mod pair;
+mod query;
 mod rehearse;
 mod rewind;
 mod save;
@@ -27,10 +29,13 @@ use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
 use crate::insight::events::row::Event;
+use crate::insight::exposition::Naming;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
 use crate::insight::metrics::sampler;
 use crate::insight::metrics::sampler::TooManySeries;
+use crate::insight::monitor::Monitor;
+use crate::logs::Logs;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::narration::Narrator;
 use crate::rehearsal::typed::{Deed, DeedKind};
@@ -82,6 +87,7 @@ pub struct Session {
     names_version: u64,
     simulation: Simulation,
     insight: Insight,
+    logs: Logs,
     /// Where the scenario is one.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
@@ -122,6 +128,7 @@ impl Session {
         let scenario = Arc::new(scenario);
         let config = Arc::clone(&scenario.config);
         let mut insight = Insight::from_specs(&config, &scenario.specs);
+        *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         let plan = scenario.plan.as_ref();
         let rehearsal =
             plan.map(|plan| Rehearsal::open(plan, &scenario.predicates, &mut insight, &config));
@@ -131,6 +138,7 @@ impl Session {
             simulation: Simulation::from_setup(&scenario.setup),
             narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
+            logs: Logs::default(),
             rehearsal,
             deeds: Vec::new(),
             typed: Vec::new(),
@@ -154,6 +162,11 @@ impl Session {
     /// What is run.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
+    }
+
+    /// How its metrics are named for Prometheus.
+    pub(crate) fn naming(&self) -> &Naming {
+        &self.scenario.naming
     }
 
     /// The engine.
@@ -303,6 +316,9 @@ impl Session {
     pub fn command(&mut self, line: &str) -> Result<String, CommandProblem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
+        if let Some(output) = self.query(line).or_else(|| self.logs_command(line)) {
+            return output;
+        }
         let action = match command::parse_line(line, &self.names)? {
             command::Parsed::Action(action) => action,
             command::Parsed::Query(query) => return output::run(&*query, line, &self.simulation),
@@ -502,6 +518,7 @@ impl Session {
         self.simulation.drain(&mut self.output);
         self.insight.observe(&self.output);
         self.insight.observe_occurrences(&self.simulation);
+        self.logs.observe(&self.output.facts, &self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe(&self.output);
             for (_, occurrence) in self.simulation.occurrences() {

@@ -22,6 +22,7 @@ pub mod extension;
 pub mod fact;
 pub mod ids;
 pub(crate) mod log;
+pub(crate) mod log_event;
 pub(crate) mod operation;
 mod producer;
 mod protocol;

@@ -42,6 +42,8 @@ PROBES = [
     "disks",
     "static_members",
     "old_brokers",
+    "log_lines",
+    "exporter",
 ]
 KAFKA_VERSION = "4.3.1"
 

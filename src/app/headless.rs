@@ -19,7 +19,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::app::headless::options::OutputArgs;
+use crate::app::headless::options::{OutputArgs, RunOptions};
+use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
 use crate::report::{Format, Outcome, Report, render};
 use crate::scenario::{Overrides, Problems, Source};
@@ -66,6 +67,15 @@ pub struct Request {
 
 /// Runs everything that is asked for and writes the report.
 pub fn run(request: &Request) -> Exit {
+    run_with(request, &RunOptions::default())
+}
+
+/// [`run`] with the options that [`Request`] cannot hold.
+pub fn run_with(request: &Request, options: &RunOptions) -> Exit {
+    if options.logs.is_some() && select::is_several(&request.scenarios) {
+        print_error("error: --logs takes one scenario");
+        return Exit::Usage;
+    }
     let interrupted = listen_for_signals(&request.outputs);
     let destination = match open_output(request.output.as_deref(), &request.scenarios) {
         Ok(destination) => destination,
@@ -79,7 +89,7 @@ pub fn run(request: &Request) -> Exit {
     let mut outcomes = Vec::new();
     for wanted in select(&request.scenarios) {
         let (outcome, code) = match wanted {
-            Ok(source) => one(&source, request, &mut outputs, &interrupted),
+            Ok(source) => one(&source, (request, options), &mut outputs, &interrupted),
             Err(problem) => {
                 print_error(&problem.to_string());
                 let (scenario, problem) = (problem.wanted.clone(), problem.to_string());
@@ -97,13 +107,15 @@ pub fn run(request: &Request) -> Exit {
         // What is wrong was said already.
         return exit.merge(Exit::Usage);
     }
+    let backfill = outputs.backfill.take();
     if !nothing_ran && let Err(unwritten) = outputs.commit() {
         exit = exit.merge(unwritten);
     }
     if request.output.is_none() && outputs::prints_trace(&request.outputs) {
         return exit;
     }
-    match destination.write(&render(&outcomes, request.format)) {
+    let text = backfill.map_or_else(|| render(&outcomes, request.format), Backfill::text);
+    match destination.write(&text) {
         Ok(()) => exit,
         Err(error) => {
             print_error(&format!("error: {error}"));
@@ -125,7 +137,7 @@ fn listen_for_signals(outputs: &OutputArgs) -> Arc<AtomicBool> {
 /// Runs one scenario: what it amounts to (nothing when broken off), and its exit code.
 fn one(
     source: &Source,
-    request: &Request,
+    (request, options): (&Request, &RunOptions),
     outputs: &mut Outputs<'_>,
     interrupted: &AtomicBool,
 ) -> (Option<Outcome>, Exit) {
@@ -169,10 +181,14 @@ fn one(
         let scenario = name;
         return (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage);
     }
+    let logs = options.logs.as_deref();
+    if let Some(Err(exit)) = logs.map(|it| outputs.begin_logs(it, &session, &inputs)) {
+        return (None, exit);
+    }
     if let Err(exit) = finish(&mut session, request, outputs, interrupted) {
         return (None, exit);
     }
-    let report = if request.format.shows_series() {
+    let report = if request.format == Format::Csv {
         Report::with_series(&session)
     } else {
         Report::of(&session)
@@ -206,6 +222,9 @@ fn finish(
     });
     let target = until.min(session.end());
     let mut progress = ProgressLine::new(&session.scenario().name, target);
+    if let Some(backfill) = &mut outputs.backfill {
+        backfill.begin(session);
+    }
     loop {
         if interrupted.load(Ordering::Relaxed) {
             return Err(Exit::Interrupted);
@@ -215,6 +234,10 @@ fn finish(
         let is_there = advance.progress != Progress::BudgetSpent && target <= advance.reached;
         if is_there || advance.progress == Progress::Ended {
             session.finish();
+            outputs.end_logs()?;
+            if let Some(backfill) = &mut outputs.backfill {
+                backfill.end(session);
+            }
             return Ok(());
         }
         if !outputs::prints_trace(&request.outputs) {

@@ -61,7 +61,12 @@ impl std::error::Error for Untypable {}
 
 /// Rehearses by a script and writes the debrief.
 pub fn run(request: &Request) -> Exit {
-    match rehearse(request) {
+    run_with(request, &[])
+}
+
+/// [`run`] with values of `--set`.
+pub fn run_with(request: &Request, set: &[String]) -> Exit {
+    match rehearse(request, set) {
         Ok(exit) => exit,
         Err(problem) => {
             print_error(&problem.text);
@@ -89,8 +94,9 @@ impl Failure {
     }
 }
 
-fn rehearse(request: &Request) -> Result<Exit, Failure> {
-    let scenario = open_rehearsal(&request.source, request.seed).map_err(Failure::usage)?;
+fn rehearse(request: &Request, set: &[String]) -> Result<Exit, Failure> {
+    let scenario =
+        open_rehearsal_with(&request.source, request.seed, set).map_err(Failure::usage)?;
     let lines = match &request.script {
         Some(path) => read_script(path).map_err(Failure::usage)?,
         None => Vec::new(),
@@ -140,10 +146,20 @@ pub fn load_rehearsal(source: &Source, seed: Option<u64>) -> Result<Scenario, St
 
 /// Like [`load_rehearsal`], but keeps everything that the scenario specifies.
 pub fn open_rehearsal(source: &Source, seed: Option<u64>) -> Result<Loaded, String> {
+    open_rehearsal_with(source, seed, &[])
+}
+
+/// [`open_rehearsal`] with values of `--set`.
+pub fn open_rehearsal_with(
+    source: &Source,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Loaded, String> {
     let overrides = Overrides {
         seed,
         vary: seed,
-        ..Overrides::default()
+        set: set.to_vec(),
+        until: None,
     };
     let scenario = open(source.clone(), &overrides)
         .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;

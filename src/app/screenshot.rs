@@ -28,6 +28,7 @@ use crate::tui::pace::Speed;
 use crate::tui::pane::Pane;
 use crate::tui::settings::Settings;
 use crate::tui::text::{self, cells};
+use crate::tui::view::View;
 
 pub use palette::Background;
 
@@ -61,6 +62,14 @@ pub struct Request {
     pub format: StillFormat,
     /// Where it goes; `None` is standard output.
     pub output: Option<PathBuf>,
+}
+
+impl Request {
+    /// Expands the logs, which [`Pane`] has no variant for.
+    pub fn show_logs(&mut self) {
+        self.pane = Some(Pane::Events);
+        self.settings.view.chosen[Pane::Events.index()] = Some(View::Logs);
+    }
 }
 
 /// Runs the scenario up to the moment and writes the frame.
@@ -126,6 +135,9 @@ fn start(scenario: Loaded, request: &Request) -> Run {
 fn lay_out(run: &mut Run, request: &Request) -> Rect {
     if let Some(pane) = request.pane {
         run.model.view_mut().charted.clear();
+        if let Some(view) = request.settings.view.chosen[pane.index()] {
+            run.model.show(pane, view);
+        }
         run.model.focus = pane;
         run.model.detail = Detail::Expanded;
     }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{Args, ValueEnum};
 
 use crate::app::screenshot::Background;
@@ -89,6 +90,16 @@ pub(super) fn accept_key(at: clap::Arg) -> clap::Arg {
         "key" => Ok(SimSpan::ZERO),
         time => super::duration(time),
     })
+}
+
+/// Lets `--pane` take `logs`, a view of [`Pane::Events`]. Callers check the raw value.
+pub(super) fn accept_logs(pane: clap::Arg) -> clap::Arg {
+    let panes = Pane::value_variants()
+        .iter()
+        .filter_map(Pane::to_possible_value);
+    let logs = PossibleValue::new("logs").help("Logs of all processes");
+    let parser = PossibleValuesParser::new(panes.chain([logs]));
+    pane.value_parser(parser.map(|name| Pane::from_str(&name, false).unwrap_or(Pane::Events)))
 }
 
 /// `120x36`.

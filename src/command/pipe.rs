@@ -46,17 +46,17 @@ impl Grep {
 
     /// The lines of `output` that pass.
     pub fn filter(&self, output: &str) -> String {
-        let has = |line: &str| {
-            if self.ignores_case {
-                line.to_lowercase().contains(&self.text.to_lowercase())
-            } else {
-                line.contains(&self.text)
-            }
+        let lines = output.split_inclusive('\n');
+        lines.filter(|line| self.passes(line)).collect()
+    }
+
+    pub(crate) fn passes(&self, line: &str) -> bool {
+        let has = if self.ignores_case {
+            line.to_lowercase().contains(&self.text.to_lowercase())
+        } else {
+            line.contains(&self.text)
         };
-        output
-            .split_inclusive('\n')
-            .filter(|line| has(line) != self.is_inverted)
-            .collect()
+        has != self.is_inverted
     }
 }
 

@@ -31,18 +31,26 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "chart METRIC…|off",
         "Chart metrics; `*` matches within a name",
     ),
+    (
+        "query [--chart] EXPR",
+        "Evaluate PromQL over the run so far",
+    ),
     ("producers [FILTER]", "List producers by service"),
     (
         "topics [FILTER]",
         "List topics; Enter shows their partitions",
     ),
     ("heatmap [FILTER]", "Show records/s by partition and time"),
+    (
+        "logs [NAME] [--tail N] [--follow]",
+        "Print or follow the log of a broker, the controller or a client",
+    ),
     ("help [WORD…]", "List or search keys and commands"),
     ("COMMAND | grep [-i] [-v] TEXT", "Filter a command's output"),
 ];
 
 /// The words that commands of the screen begin with.
-const VERBS: [&str; 9] = [
+const VERBS: [&str; 10] = [
     "goto",
     "save",
     "fork",
@@ -52,6 +60,7 @@ const VERBS: [&str; 9] = [
     "producers",
     "topics",
     "heatmap",
+    "logs",
 ];
 
 /// One of the two branches of a run that was split.

@@ -4,7 +4,7 @@
 //! [`query::Query`]. A tool that changes state resolves to a new variant of [`Action`].
 
 mod acls;
-mod common;
+pub(crate) mod common;
 pub mod output;
 pub(super) mod query;
 

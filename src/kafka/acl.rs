@@ -223,6 +223,20 @@ impl Authorizer {
         }
     }
 
+    /// The ACL that explicitly denies an operation.
+    pub(crate) fn denying(
+        &self,
+        principal: &str,
+        operation: AclOperation,
+        (resource, name): (ResourceType, &str),
+    ) -> Option<&Acl> {
+        let mut denials = self
+            .acls
+            .iter()
+            .filter(|acl| acl.permission == Permission::Deny);
+        denials.find(|acl| acl.pattern.covers(resource, name) && acl.applies(principal, operation))
+    }
+
     /// `InitProducerId` without a transactional id needs `IdempotentWrite` on the cluster, or
     /// `Write` on any topic.
     pub(crate) fn allows_idempotence(&self, principal: &str) -> bool {

@@ -6,6 +6,7 @@ use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
+use crate::insight::monitor::RuleId;
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -88,6 +89,8 @@ pub(crate) enum Predicate {
     Alert(usize),
     /// The warning of this name is active for any subject.
     Warning(&'static str),
+    /// This Prometheus rule has a pending or firing alert.
+    Rule(RuleId),
 }
 
 /// The conditions of a plan that [`Condition`] cannot express. In the plan, each is represented by
@@ -120,7 +123,7 @@ impl Predicates {
                 (*options == Options::default()).then(|| Condition::Event(check.clone()))
             }
             Predicate::Alert(index) => Some(Condition::Alert(index)),
-            Predicate::Warning(_) => None,
+            Predicate::Warning(_) | Predicate::Rule(_) => None,
         };
         released.unwrap_or_else(|| {
             let key = usize::MAX - self.0.len();

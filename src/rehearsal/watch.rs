@@ -29,6 +29,8 @@ pub(super) struct Watch {
     events: u64,
     since: Option<SimTime>,
     seen: Option<f64>,
+    /// Whether a Prometheus rule fires; it applies `for` itself.
+    is_firing: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -79,6 +81,7 @@ impl Watch {
             events: 0,
             since: None,
             seen: None,
+            is_firing: None,
         }
     }
 
@@ -115,6 +118,12 @@ impl Watch {
                 self.seen = Some(self.events as f64);
                 (check.at_least..=check.at_most.unwrap_or(u64::MAX)).contains(&self.events)
             }
+            Predicate::Rule(rule) => {
+                let active = insight.monitor().active(*rule);
+                (self.since, self.seen) = active.map(|it| (it.since, it.value)).unzip();
+                self.is_firing = Some(active.is_some_and(|it| it.is_firing));
+                return;
+            }
             Predicate::Warning(name) => insight.warnings().active().any(|it| it.name == *name),
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
@@ -127,7 +136,8 @@ impl Watch {
 
     /// Whether the condition has held for `hold` at `now`.
     pub(super) fn holds(&self, hold: SimSpan, now: SimTime) -> bool {
-        self.since.is_some_and(|since| hold <= now.since(since))
+        let has_held = || self.since.is_some_and(|since| hold <= now.since(since));
+        self.is_firing.unwrap_or_else(has_held)
     }
 
     /// The last value, or the number of events.

@@ -17,6 +17,7 @@ use crate::insight::events::message::sentence;
 use crate::insight::events::row::Row;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
+use crate::insight::metrics::MetricId;
 use crate::insight::metrics::latency::Stage;
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::reported;
@@ -25,7 +26,7 @@ use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;
 use crate::sim::view::{PartitionView, TransactionView};
 
@@ -83,7 +84,7 @@ impl Report {
     /// The same, with every sampled series.
     pub fn with_series(session: &Session) -> Self {
         let mut report = Self::of(session);
-        report.series = series(session);
+        report.series = series(session, |_, _| true);
         report
     }
 }
@@ -320,7 +321,11 @@ fn happenings(session: &Session) -> Vec<Happening> {
     all
 }
 
-fn series(session: &Session) -> Vec<SeriesRow> {
+/// The buckets that `keeps` accepts, given their metric and the time of their last sample.
+pub(super) fn series(
+    session: &Session,
+    keeps: impl Fn(MetricId, SimTime) -> bool,
+) -> Vec<SeriesRow> {
     let config = session.simulation().config();
     let mut rows = Vec::new();
     for (metric, series) in session.insight().sampler().tracked() {
@@ -329,6 +334,9 @@ fn series(session: &Session) -> Vec<SeriesRow> {
         for (start, bucket) in series.timed().filter(|(_, bucket)| !bucket.is_empty()) {
             // The last bucket may not be full.
             let last = (start + series.bucket_span() - config.sample).min(session.now());
+            if !keeps(metric, last) {
+                continue;
+            }
             rows.push(SeriesRow {
                 path: path.clone(),
                 exposed: exposed.clone(),

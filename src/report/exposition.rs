@@ -15,6 +15,6 @@ pub struct Exposed {
 pub(super) fn exposed(metric: MetricId, config: &Config) -> Exposed {
     Exposed {
         name: metric.definition().prometheus.clone(),
-        labels: metric.subject.labels(config),
+        labels: metric.labels(config),
     }
 }

@@ -4,6 +4,7 @@
 //! floats rounded to six decimals, `null` where a figure does not exist; so two equal runs give
 //! equal bytes.
 
+pub(crate) mod backfill;
 mod build;
 mod csv;
 mod exposition;

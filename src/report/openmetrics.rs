@@ -1,39 +1,80 @@
-//! The sampled series as `OpenMetrics` text, with moments: what Prometheus backfills.
+//! Series as text: `OpenMetrics` with timestamps for backfilling, and Prometheus' scrape format.
 //!
-//! Every figure is a gauge, as the JMX exporter exposes attributes that it is told nothing about;
-//! `rate()` and alert rules take them as they take those. A bucket gives its last sample. Moments
-//! are those of the scenario's simulated clock (`[scenario] start`).
+//! A sampled series is a gauge, and a bucket gives its last sample. Timestamps are those of the
+//! scenario's simulated clock (`[scenario] start`).
 
 use crate::text::strings::escaped_lines;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use super::exposition::Exposed;
-use super::{Measured, Outcome, Report, SeriesRow};
+use super::{Measured, Outcome, SeriesRow};
+use crate::insight::exposition::Kind;
 
 /// Samples by labels: values, and their moments in seconds since 1970.
 type Family = BTreeMap<String, Vec<(f64, Option<f64>)>>;
 
 /// Samples by the name of their metric.
 #[derive(Default)]
-pub(super) struct Families(BTreeMap<String, Family>);
+pub(super) struct Families(BTreeMap<String, (Kind, Family)>);
 
 impl Families {
-    /// Takes the next sample of a figure, if it has a value.
-    pub(super) fn push(&mut self, run: &str, exposed: &Exposed, value: Measured, at: Option<f64>) {
+    /// Takes the next sample of a series, if it has a value.
+    pub(super) fn push(
+        &mut self,
+        (name, kind): (&str, Kind),
+        labels: String,
+        value: Measured,
+        at: Option<f64>,
+    ) {
         if let Some(value) = value.get() {
-            let family = self.0.entry(exposed.name.clone()).or_default();
-            let samples = family.entry(labels(run, exposed)).or_default();
+            let family = self.0.entry(name.to_owned());
+            let (_, family) = family.or_insert_with(|| (kind, Family::new()));
             // A negative zero is none.
-            samples.push((value + 0.0, at));
+            family.entry(labels).or_default().push((value + 0.0, at));
         }
     }
 
-    /// Family by family, series by series.
-    pub(super) fn text(self) -> String {
+    /// Takes a bucket of a sampled series, with the run's name and the user's labels.
+    pub(super) fn push_row(
+        &mut self,
+        (run, added): (&str, &[(String, String)]),
+        start_epoch_ms: i64,
+        row: &SeriesRow,
+    ) {
+        let labels = labels(Some(run), &row.exposed.labels, added);
+        let at = start_epoch_ms as f64 / 1e3 + row.last_seconds;
+        self.push(
+            (&row.exposed.name, Kind::Gauge),
+            labels,
+            row.values.last,
+            Some(at),
+        );
+    }
+
+    /// In Prometheus' text format.
+    pub(super) fn scraped(self) -> String {
+        self.text(|name, kind| match kind {
+            Kind::Gauge => (name, "gauge"),
+            Kind::Counter => (name, "counter"),
+            Kind::Untyped => (name, "untyped"),
+        })
+    }
+
+    pub(super) fn openmetrics(self) -> String {
+        let text = self.text(|name, kind| match kind {
+            Kind::Gauge => (name, "gauge"),
+            Kind::Counter => (name.strip_suffix("_total").unwrap_or(name), "counter"),
+            Kind::Untyped => (name, "unknown"),
+        });
+        text + "# EOF\n"
+    }
+
+    /// Family by family, series by series. `declare` gives the words of a `TYPE` line.
+    fn text(self, declare: fn(&str, Kind) -> (&str, &'static str)) -> String {
         let mut text = String::new();
-        for (name, series) in self.0 {
-            let _written = writeln!(text, "# TYPE {name} gauge");
+        for (name, (kind, series)) in self.0 {
+            let (family, kind) = declare(&name, kind);
+            let _written = writeln!(text, "# TYPE {family} {kind}");
             for (labels, samples) in series {
                 for (value, at) in samples {
                     let _written = match at {
@@ -47,41 +88,57 @@ impl Families {
     }
 }
 
+/// Tells runs of one scenario apart: two runs in one series would make its time go back.
+#[derive(Default)]
+pub(super) struct RunNames(BTreeMap<String, u32>);
+
+impl RunNames {
+    pub(super) fn next(&mut self, scenario: &str) -> String {
+        let number = self.0.entry(scenario.to_owned()).or_default();
+        *number += 1;
+        match number {
+            1 => scenario.to_owned(),
+            _ => format!("{scenario}#{number}"),
+        }
+    }
+}
+
 /// All series of all runs.
 pub(super) fn render(outcomes: &[Outcome]) -> String {
-    let mut families = Families::default();
-    let mut namesakes: BTreeMap<&str, u32> = BTreeMap::new();
+    let (mut families, mut names) = (Families::default(), RunNames::default());
     for outcome in outcomes {
         let Outcome::Ran(report) = outcome else {
             continue;
         };
-        // Two runs in one series would make its time go back.
-        let number = namesakes.entry(&report.scenario).or_default();
-        *number += 1;
-        let run = match number {
-            1 => report.scenario.clone(),
-            _ => format!("{}#{number}", report.scenario),
-        };
+        let run = names.next(&report.scenario);
         for row in &report.series {
-            let at = Some(moment(report, row));
-            families.push(&run, &row.exposed, row.values.last, at);
+            families.push_row((&run, &[]), report.start_epoch_ms, row);
         }
     }
-    families.text() + "# EOF\n"
+    families.openmetrics()
 }
 
-/// Seconds since 1970 of a bucket's last sample.
-fn moment(report: &Report, row: &SeriesRow) -> f64 {
-    report.start_epoch_ms as f64 / 1e3 + row.last_seconds
-}
-
-/// `{scenario="…",client_id="…"}`
-fn labels(run: &str, exposed: &Exposed) -> String {
-    let scenario = ("scenario", run.to_owned());
-    let all = std::iter::once(&scenario).chain(&exposed.labels);
+/// `{scenario="…",client_id="…"}`, or nothing without labels.
+pub(super) fn labels(
+    run: Option<&str>,
+    own: &[(&str, String)],
+    more: &[(String, String)],
+) -> String {
+    let own = own.iter().map(|(name, value)| (*name, value.as_str()));
+    let more = more
+        .iter()
+        .map(|(name, value)| (name.as_str(), value.as_str()));
+    let all = run
+        .map(|it| ("scenario", it))
+        .into_iter()
+        .chain(own)
+        .chain(more);
     let shown: Vec<String> = all
         .map(|(name, value)| format!("{name}=\"{}\"", escaped(value)))
         .collect();
+    if shown.is_empty() {
+        return String::new();
+    }
     format!("{{{}}}", shown.join(","))
 }
 

@@ -1,4 +1,4 @@
-//! `/metrics` for Prometheus, while a run goes on.
+//! `/metrics` and service discovery for Prometheus, while a run goes on.
 //!
 //! Invariants: the run only copies numbers, and never waits for a client; text is made by the
 //! thread that answers; scrapes are answered with the last values for as long as the
@@ -6,22 +6,26 @@
 
 mod http;
 mod scrape;
+mod targets;
 
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use crate::insight::exposition::NamingOverrides;
 use crate::session::Session;
 
-use http::Server;
-use scrape::Scrape;
+use http::{Page, Server};
+use scrape::{DISCOVERY_PATH, Scrape};
 
 /// Answers scrapes until it is dropped.
 #[derive(Debug)]
 pub struct Exporter {
     server: Server,
     latest: Arc<Mutex<Option<Arc<Scrape>>>>,
+    /// They also apply to runs that the dashboard loads later.
+    pub(crate) naming: NamingOverrides,
 }
 
 impl Exporter {
@@ -30,15 +34,24 @@ impl Exporter {
     pub fn bind(address: SocketAddr) -> Result<Self, BindError> {
         let latest: Arc<Mutex<Option<Arc<Scrape>>>> = Arc::default();
         let shared = Arc::clone(&latest);
-        let page = move || {
+        let page = move |path: &str, host: &str| {
             let scrape = shared
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .clone();
-            scrape.map(|scrape| scrape.text()).unwrap_or_default()
+            match (scrape, path) {
+                (Some(scrape), _) => scrape.page(path, host),
+                (None, http::PATH) => Page::Metrics(String::new()),
+                (None, DISCOVERY_PATH) => Page::Json("[]\n".to_owned()),
+                (None, _) => Page::Missing,
+            }
         };
         match Server::start(address, Arc::new(page)) {
-            Ok(server) => Ok(Self { server, latest }),
+            Ok(server) => Ok(Self {
+                server,
+                latest,
+                naming: NamingOverrides::default(),
+            }),
             Err(cause) => Err(BindError { address, cause }),
         }
     }
@@ -56,8 +69,11 @@ impl Exporter {
     /// From now on scrapes see `session` as it is now. It may be another one each time, or have
     /// gone back; cheap enough for every frame.
     pub fn publish(&self, session: &Session) {
-        let scrape = Arc::new(Scrape::of(session));
-        *self.latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(scrape);
+        let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
+        let (mut naming, previous) = (session.naming().clone(), latest().clone());
+        self.naming.apply(&mut naming);
+        let scrape = Scrape::of(session, naming, previous.as_deref());
+        *latest() = Some(Arc::new(scrape));
     }
 }
 

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::insight::expect::spec::Spec;
+use crate::insight::exposition::Naming;
+use crate::insight::monitor;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::Predicates;
 use crate::sim::extension::Setup;
@@ -29,6 +31,9 @@ pub struct Loaded {
     pub(crate) predicates: Predicates,
     pub(crate) view: View,
     pub(crate) narration: Arc<[Caption]>,
+    pub(crate) monitor: Arc<monitor::Setup>,
+    /// How metrics are named for Prometheus.
+    pub(crate) naming: Naming,
     pub(super) files: Vec<PathBuf>,
 }
 
@@ -41,6 +46,15 @@ impl Loaded {
     /// The scenario file and every file that it refers to.
     pub fn files(&self) -> &[PathBuf] {
         &self.files
+    }
+
+    /// The same scenario without its faults and other commands.
+    pub(crate) fn without_timeline(&self) -> Self {
+        let mut healthy = self.clone();
+        healthy.setup.timeline.clear();
+        Arc::make_mut(&mut healthy.setup.config).timeline.clear();
+        Arc::make_mut(&mut healthy.scenario).config = Arc::clone(&healthy.setup.config);
+        healthy
     }
 
     /// The released shape, with a note if that loses anything but the view and narration.
@@ -70,6 +84,8 @@ impl Loaded {
             Some(Ok(loaded)) if loaded.config == scenario.config => Self {
                 view: loaded.view,
                 narration: loaded.narration,
+                monitor: loaded.monitor,
+                naming: loaded.naming,
                 ..Arc::new(scenario).into()
             },
             _ => Arc::new(scenario).into(),
@@ -85,6 +101,8 @@ impl From<Arc<Scenario>> for Loaded {
             predicates: Predicates::default(),
             view: View::default(),
             narration: Arc::default(),
+            monitor: Arc::default(),
+            naming: Naming::default(),
             files: scenario.path.iter().cloned().collect(),
             scenario,
         }

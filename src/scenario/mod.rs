@@ -46,6 +46,7 @@ pub use check::{Checked, Verdict, check};
 pub use extend::EXTENDS_DEPTH_MAX;
 pub use loaded::Loaded;
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
+pub(crate) use lower::prometheus::BUILTIN as BUILTIN_RULES;
 pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};
 pub use problem::{PROBLEMS_MAX, Paint, Position, Problem, Problems};
 pub use reference::reference;
@@ -192,6 +193,8 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
         predicates: lowered.predicates,
         view: lowered.view,
         narration: lowered.narration.into(),
+        monitor: lowered.monitor,
+        naming: lowered.naming,
         files: sources.files(),
     })
 }

@@ -3,9 +3,12 @@
 //! Deeds are remembered beside the journal: going back in time keeps them, as it keeps the
 //! journal, until another command is given.
 
+use crate::insight::monitor::and_more;
 use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::plan::{AlertRule, Predicate};
 use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
+use crate::sim::time::SimTime;
 
 use super::Session;
 
@@ -13,6 +16,16 @@ impl Session {
     /// The rehearsal, where the scenario is one.
     pub fn rehearsal(&self) -> Option<&Rehearsal> {
         self.rehearsal.as_ref()
+    }
+
+    /// What the page of an alert says at a time. A Prometheus rule has its expanded annotation.
+    pub(crate) fn page_text(&self, rule: &AlertRule, at: SimTime) -> String {
+        let Predicate::Rule(id) = self.scenario.predicates.get(&rule.sustained.condition) else {
+            return rule.say.clone();
+        };
+        let mut firings = self.insight.monitor().firings().rev();
+        let firing = firings.find(|it| it.rule == id && it.at <= at);
+        firing.map_or_else(String::new, |it| and_more(&it.alerts[0].1, it.alerts.len()))
     }
 
     /// What the person did, in order; after going back, also what lies ahead.

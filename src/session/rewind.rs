@@ -35,6 +35,7 @@ impl Session {
         self.rehearsal.clone_from(&snapshot.rehearsal);
         self.narrator.clone_from(&snapshot.narrator);
         self.insight = snapshot.insight.clone();
+        self.logs = snapshot.logs.clone();
         self.given = snapshot.given;
         self.next_sample = snapshot.next_sample;
         self.is_finished = false;

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::insight::Insight;
+use crate::logs::Logs;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::narration::Narrator;
 use crate::sim::Simulation;
@@ -72,6 +73,7 @@ impl Effort {
 pub(super) struct Snapshot {
     pub(super) simulation: Simulation,
     pub(super) insight: Insight,
+    pub(super) logs: Logs,
     pub(super) rehearsal: Option<Rehearsal>,
     pub(super) narrator: Narrator,
     /// Commands that the engine had by then.
@@ -199,6 +201,7 @@ impl Session {
         let effort = Effort::of(&self.simulation);
         if self.snapshots.is_due(self.now(), effort) {
             let bytes = self.simulation.bytes_copied() + self.insight.bytes_copied();
+            let bytes = bytes + self.logs.bytes_copied();
             self.snapshots.make_room(bytes);
             self.snapshots.keep(Kept {
                 snapshot: self.copied(),
@@ -244,6 +247,7 @@ impl Session {
         Snapshot {
             simulation: self.simulation.clone(),
             insight: self.insight.clone(),
+            logs: self.logs.clone(),
             rehearsal: self.rehearsal.clone(),
             narrator: self.narrator.clone(),
             given: self.given,

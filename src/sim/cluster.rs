@@ -7,6 +7,8 @@
 mod broker;
 mod controller;
 mod group;
+mod log_events;
+mod monitoring;
 mod partitions;
 mod setup;
 mod transaction;
@@ -15,8 +17,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use broker::Broker;
+pub(crate) use broker::meters::{Meters, Timer, Traffic};
 pub use controller::Controller;
 pub(super) use controller::quorum::NO_CONTROLLER;
+pub(crate) use monitoring::{LeaderState, ReplicaState};
 
 use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::group::Group;

@@ -14,6 +14,7 @@ mod assignor;
 mod connections;
 mod fetcher;
 mod in_flight;
+mod log_events;
 mod membership;
 mod metadata;
 mod metrics;
@@ -29,6 +30,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::sim::environment::ClientIndex;
+use crate::sim::fact::Disconnect;
+use crate::sim::log_event::{ConsumerEvent, NetworkEvent};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
 
 use crate::kafka::settings::ConsumerSettings;
@@ -221,8 +224,9 @@ impl Consumer {
         let fact = Fact::ConsumerStarted { consumer: self.me };
         ctx.fact(self.rank, fact);
         if let Err(exception) = ctx.construct_java_client(ClientIndex::Consumer(self.me)) {
-            self.fail(ctx, exception);
+            return self.fail(ctx, exception);
         }
+        self.log(ctx, ConsumerEvent::Subscribed);
     }
 
     /// The process is gone, without a word to anybody.
@@ -279,6 +283,8 @@ impl Consumer {
                 }
             }
             Message::ConsumerReset(wire) if self.is_current(wire) => {
+                let to = self.endpoint(wire.broker(), wire.lane());
+                self.log_network(ctx, NetworkEvent::Disconnected(to, Disconnect::Reset, 0));
                 self.disconnect(ctx, wire.broker(), wire.lane());
             }
             _ => {}
@@ -296,7 +302,10 @@ impl Consumer {
             (About::Connect, ConsumerResponse::Accepted) | (About::ApiVersions, _) => {
                 self.shake_hands(ctx, sent.broker, sent.lane);
             }
-            (About::Connect, _) => self.disconnect(ctx, sent.broker, sent.lane),
+            (About::Connect, _) => {
+                self.log_disconnect(ctx, sent, Disconnect::Refused);
+                self.disconnect(ctx, sent.broker, sent.lane);
+            }
             (About::Metadata, ConsumerResponse::Metadata(image)) => self.on_metadata(ctx, &image),
             (About::Metadata, _) => self.on_metadata_failed(ctx),
             (About::Fetch, _) => {
@@ -305,12 +314,20 @@ impl Consumer {
                 }
             }
             (About::ListOffsets, ConsumerResponse::Offsets(offsets)) => {
-                self.on_list_offsets(ctx, &offsets);
+                self.on_list_offsets(ctx, &offsets, sent.broker);
             }
             (About::Committed, ConsumerResponse::Offsets(offsets)) => {
                 self.on_committed(ctx, &offsets);
             }
-            (About::Commit, answer) => self.on_commit_answer(ctx, sent, &answer),
+            (About::Commit, answer) => {
+                if let (ConsumerResponse::Error(error), ConsumerRequest::Commit(_, offsets)) =
+                    (&answer, &call.ask)
+                    && let Some(&(partition, offset)) = offsets.first()
+                {
+                    self.log(ctx, ConsumerEvent::CommitFailed(partition, offset, *error));
+                }
+                self.on_commit_answer(ctx, sent, &answer);
+            }
             (_, answer) => self.on_group_answer(ctx, sent, answer),
         }
     }
@@ -319,7 +336,10 @@ impl Consumer {
     fn on_lost(&mut self, ctx: &mut Context<'_>, sent: Sent) {
         match sent.about {
             About::Metadata => self.on_metadata_failed(ctx),
-            About::Fetch => self.on_fetch_lost(ctx, sent),
+            About::Fetch => {
+                self.log(ctx, ConsumerEvent::FetchLost(sent.broker));
+                self.on_fetch_lost(ctx, sent);
+            }
             About::ListOffsets => self.back_off_offsets(ctx),
             About::Connect | About::ApiVersions
                 if sent.lane == crate::sim::runtime::network::Lane::Regular =>

@@ -107,4 +107,10 @@ pub enum Occurrence {
     Symptom(Symptom),
     /// A static member took its assignment back without a rebalance.
     StaticMemberRejoined(ConsumerIndex),
+    /// The Prometheus rule of this name began to fire, with the summary in the second field.
+    AlertFiring(String, String),
+    /// None of its alerts fires any more.
+    AlertResolved(String),
+    /// It cannot be evaluated or finds no series, as the second field says.
+    RuleProblem(String, String),
 }

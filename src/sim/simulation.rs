@@ -13,6 +13,8 @@ pub mod files;
 mod group_views;
 pub(crate) mod health;
 mod links;
+mod log_events;
+pub(crate) mod monitoring;
 mod operations;
 mod partition_views;
 mod prefetch;

@@ -54,7 +54,10 @@ impl Cue<'_> {
     pub fn words(&self, scene: &Scene<'_>) -> String {
         match self.what {
             What::Fact(fact) => sentence(fact, scene.config()),
-            What::Fired(rule) => format!("alert {} is firing: {}", rule.name, rule.say),
+            What::Fired(rule) => {
+                let text = scene.session.page_text(rule, self.at);
+                format!("alert {} is firing: {text}", rule.name)
+            }
             What::Resolved(rule) => format!("alert {} is resolved", rule.name),
             What::Step(rule) => rule.say.clone(),
             What::Judged(name, outcome) => format!("{name}: {}", outcome.word()),

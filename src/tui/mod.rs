@@ -46,7 +46,7 @@ pub mod text;
 pub mod theme;
 mod tour;
 pub mod update;
-mod view;
+pub(crate) mod view;
 pub mod widget;
 pub mod zoom;
 

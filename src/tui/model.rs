@@ -190,7 +190,8 @@ impl Seek {
     pub fn left(&self, now: SimTime, to: SimTime) -> Option<Duration> {
         let gone = now.since(self.from).as_seconds();
         let rest = to.since(now).as_seconds();
-        (gone > 0.0).then(|| self.spent.mul_f64((rest / gone).min(1e6)))
+        // The first frames after restoring a large snapshot are too slow to extrapolate from.
+        (gone > rest / 200.0).then(|| self.spent.mul_f64(rest / gone))
     }
 }
 

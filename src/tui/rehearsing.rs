@@ -38,17 +38,19 @@ pub(super) fn brief(model: &mut Model) {
 
 /// Whether somebody looks at a pane by it: the first look after a page is its detection.
 pub(super) fn is_look(msg: &Msg) -> bool {
-    matches!(Action::of(msg), Some(Action::Open | Action::NextView))
-        || matches!(
-            msg,
-            Msg::Focus(_)
-                | Msg::FocusNext
-                | Msg::FocusPrevious
-                | Msg::Expand
-                | Msg::OpenCard
-                | Msg::OpenFilter
-                | Msg::Preset(_)
-        )
+    matches!(
+        Action::of(msg),
+        Some(Action::Open | Action::NextView | Action::NextLog | Action::PreviousLog)
+    ) || matches!(
+        msg,
+        Msg::Focus(_)
+            | Msg::FocusNext
+            | Msg::FocusPrevious
+            | Msg::Expand
+            | Msg::OpenCard
+            | Msg::OpenFilter
+            | Msg::Preset(_)
+    )
 }
 
 /// A word of the prompt that is the screen's own.

@@ -1,6 +1,7 @@
 //! A run with its screen's state: everything between input and terminal. The loop and the tests
 //! drive exactly this.
 
+mod logs;
 mod navigate;
 mod view_command;
 
@@ -248,6 +249,9 @@ fn command(run: &mut Run, line: &str) -> Msg {
     if let Some(answer) = view_command::run(run, line) {
         return Msg::Answered(answer);
     }
+    if let Some(parsed) = command::logs::parse(line, run.session.names()) {
+        return Msg::Answered(parsed.map(|it| run.logs_command(it)).map_err(trouble));
+    }
     match screen::parse(line) {
         Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
         Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
@@ -396,6 +400,12 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
 fn complete(session: &Session, line: &str) -> Completion {
     if let Some(paths) = view_command::complete(session.simulation().config(), line) {
         return paths;
+    }
+    if let Some(names) = view_command::complete_query(session, line) {
+        return names;
+    }
+    if let Some((start, words)) = command::logs::complete(line, session.names()) {
+        return Completion { start, words };
     }
     let offers = command::complete(line, line.len(), session.names());
     let (begun, of_screen) = screen::complete(line);

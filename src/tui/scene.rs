@@ -271,6 +271,7 @@ impl<'a> Scene<'a> {
     pub fn short_name(&self, pane: Pane) -> &'static str {
         match self.content(pane) {
             _ if self.pane_view(pane) == View::Producers => "Producers",
+            _ if self.pane_view(pane) == View::Logs => "Logs",
             Content::Playbook => "Play",
             _ => pane.short_name(),
         }
@@ -293,6 +294,11 @@ impl<'a> Scene<'a> {
         match row.event {
             Event::Fact(fact) => self.hides(row.at, fact),
             Event::Occurrence(Occurrence::Symptom(symptom)) if symptom.kind.is_logged() => false,
+            Event::Occurrence(
+                Occurrence::AlertFiring(..)
+                | Occurrence::AlertResolved(_)
+                | Occurrence::RuleProblem(..),
+            ) => false,
             Event::Occurrence(_) => self.is_secret() && !self.session.has_typed_at(row.at),
         }
     }

@@ -7,6 +7,7 @@ use crate::insight::metrics::MetricId;
 use crate::sim::ids::TopicIndex;
 use crate::tui::model::Model;
 use crate::tui::pane::{PANES, Pane};
+use crate::tui::panel::logs::LogsView;
 use crate::tui::preset::Preset;
 use crate::tui::scene::Scene;
 use selection::RowKey;
@@ -27,6 +28,7 @@ pub(crate) enum View {
     Offsets,
     Consumers,
     UnfoldedEvents,
+    Logs,
     Producers,
 }
 
@@ -42,6 +44,7 @@ pub(crate) struct ViewState {
     /// The range of producer indices that the producers table is limited to.
     pub(crate) service: Option<(u16, u16)>,
     pub(crate) charted: Vec<MetricId>,
+    pub(crate) logs: LogsView,
     /// The selected row of the focused pane.
     pub(crate) selected: Option<RowKey>,
     /// The row on each line of the focused pane, as last measured.
@@ -91,6 +94,10 @@ impl Model {
         }
     }
 
+    pub(crate) fn is_reading_logs(&self) -> bool {
+        self.focus == Pane::Events && self.view().chosen[self.focus.index()] == Some(View::Logs)
+    }
+
     /// Whether `Esc` has a selection to clear or a drill-down to leave.
     pub(crate) fn can_go_up(&self) -> bool {
         let view = self.view();
@@ -132,7 +139,7 @@ impl Scene<'_> {
             Pane::Markers if !config.is_transactional() => &[Standard],
             Pane::Markers if config.groups.is_empty() => &[Standard, Offsets],
             Pane::Markers => &[Standard, Offsets, Consumers],
-            Pane::Events => &[Standard, View::UnfoldedEvents],
+            Pane::Events => &[Standard, View::UnfoldedEvents, View::Logs],
             Pane::Expectations if self.lists_producers() => &[Producers, Standard],
             Pane::Expectations => &[Standard, Producers],
             _ => &[Standard],
@@ -154,6 +161,7 @@ impl Scene<'_> {
             View::HeatMap => "Partition heat map",
             View::Consumers => "Consumers",
             View::UnfoldedEvents => "Events, unfolded",
+            View::Logs => "Logs",
             View::Producers => "Producers",
         }
     }

@@ -14,6 +14,7 @@ mod dead_leader;
 mod dead_leader_live;
 mod disks;
 mod exceptions;
+mod exporter;
 mod failover;
 mod full_buffer;
 mod full_buffer_live;
@@ -25,6 +26,7 @@ mod keys_command;
 mod keys_rdkafka;
 mod known_misses;
 mod linger;
+mod log_lines;
 mod lost_follower;
 mod not_yet_modelled;
 mod old_brokers;
@@ -60,7 +62,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 36] = [
+const COMPARED: [fn() -> Vec<Comparison>; 38] = [
     acls_tool::compare,
     addresses::compare,
     config_keys::compare,
@@ -68,6 +70,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 36] = [
     dead_leader::compare,
     dead_leader_live::compare,
     disks::compare,
+    exporter::compare,
     failover::compare,
     full_buffer::compare,
     full_buffer_live::compare,
@@ -75,6 +78,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 36] = [
     keys::compare,
     keys_rdkafka::compare,
     linger::compare,
+    log_lines::compare,
     lost_follower::compare,
     old_brokers::compare,
     partitions_added::compare,

@@ -223,3 +223,9 @@ fn settings_attempts_and_history_load_whole() {
         sandbox.read("history")
     );
 }
+
+#[test]
+fn a_session_keeps_its_auto_traits() {
+    fn check<T: Send + Sync + Unpin + std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
+    check::<kdrill::session::Session>();
+}

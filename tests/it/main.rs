@@ -1,6 +1,7 @@
 //! Everything that is tested from outside, in one binary: each further one would link the whole
 //! simulator once more, in time and on disk.
 
+mod alerts;
 mod cases;
 mod charts;
 mod cli;
@@ -25,8 +26,10 @@ mod keys;
 mod ledger;
 mod limits;
 mod lint;
+mod logs;
 mod looks;
 mod metrics;
+mod monitoring;
 mod narration;
 mod old_versions;
 mod openmetrics;

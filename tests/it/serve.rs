@@ -60,8 +60,13 @@ fn ask(address: SocketAddr, request: &[u8]) -> String {
     io::read_to_string(stream).expect("it answers")
 }
 
+pub fn get(address: SocketAddr, path: &str) -> String {
+    let request = format!("GET {path} HTTP/1.1\r\nHost: kdrill\r\n\r\n");
+    ask(address, request.as_bytes())
+}
+
 fn scrape(address: SocketAddr) -> String {
-    ask(address, b"GET /metrics HTTP/1.1\r\nHost: kdrill\r\n\r\n")
+    get(address, "/metrics")
 }
 
 fn figure(address: SocketAddr, name: &str) -> Option<f64> {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::ASKED_MAX;
 use crate::insight::metrics::{inventory, path, pattern};
 use crate::session::Session;
@@ -26,6 +27,8 @@ fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
     };
     if path.contains('*') {
         let mut metrics = inventory::select(&config, |_| true)
+            // There are brokers × partitions of these, so a leading `*` leaves them out.
+            .filter(|metric| metric.scope != Scope::Replica || path.starts_with("replica"))
             .filter(|metric| pattern::matches(path, &metric.path(&config)))
             .peekable();
         if metrics.peek().is_none() {

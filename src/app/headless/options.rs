@@ -1,4 +1,4 @@
-//! Command-line options for the trace and the metrics endpoint.
+//! Command-line options for the trace, the metrics endpoint and metric names.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
@@ -6,9 +6,12 @@ use std::path::PathBuf;
 use clap::Args;
 use strum::VariantArray;
 
+use crate::app::monitor_options::MonitorOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
+use crate::insight::exposition::{Naming, NamingOverrides};
+use crate::report::serve::{BindError, Exporter};
 use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
@@ -16,8 +19,9 @@ use crate::text::strings::nearest;
 /// Metrics endpoint and trace options.
 #[derive(Clone, Debug, Default, Args)]
 pub struct OutputArgs {
-    /// Serve Prometheus metrics at ADDRESS/metrics, such as 127.0.0.1:9464; port 0 picks a free
-    /// port. Headless runs then follow real time, scaled by --speed.
+    /// Serve Prometheus metrics at ADDRESS/metrics and service discovery at ADDRESS/targets, such
+    /// as 127.0.0.1:9464; port 0 picks a free port. Headless runs then follow real time, scaled
+    /// by --speed.
     #[arg(long, value_name = "ADDRESS", value_parser = address)]
     pub serve_metrics: Option<SocketAddr>,
     /// Write events to FILE atomically as JSON lines; - prints them instead of the report. Implies
@@ -41,6 +45,38 @@ pub struct OutputArgs {
     /// Maximum number of events to trace; 100000 by default.
     #[arg(long, value_name = "N", requires = "trace")]
     pub trace_limit: Option<u64>,
+}
+
+// clap would use a doc comment as the description of the command.
+#[cfg_attr(
+    doc,
+    doc = "The options of `kdrill run` that the released types cannot hold."
+)]
+#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
+#[derive(Clone, Debug, Default, Args)]
+#[non_exhaustive]
+pub struct RunOptions {
+    /// Rule files and metric naming.
+    #[command(flatten)]
+    pub monitor: MonitorOptions,
+    /// Write the log of each broker and client to a file in FOLDER. Implies --headless.
+    #[arg(long, value_name = "FOLDER")]
+    pub logs: Option<PathBuf>,
+}
+
+impl RunOptions {
+    /// Listens at `address`, and serves every run under these options' names and labels.
+    pub fn serve(&self, address: SocketAddr) -> Result<Exporter, BindError> {
+        let mut exporter = Exporter::bind(address)?;
+        let labels = self.monitor.labels.iter();
+        exporter.naming = NamingOverrides {
+            profile: self.monitor.naming.as_ref().and_then(|it| it.parse().ok()),
+            labels: labels
+                .filter_map(|it| Naming::parse_label(it).ok())
+                .collect(),
+        };
+        Ok(exporter)
+    }
 }
 
 /// An address with a port; a port alone, or one of `localhost`, is on loopback.

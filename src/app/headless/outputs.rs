@@ -1,12 +1,15 @@
-//! The trace and the `/metrics` endpoint of a headless run.
+//! The trace, the `/metrics` endpoint and the backfill of a headless run.
 
 use std::io::{self, BufWriter};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use super::{Exit, Request, print_error};
 use crate::app::headless::options::OutputArgs;
 use crate::insight::events::message::count;
+use crate::logs::export::Export;
 use crate::os::output::{Stream, WriteError};
+use crate::report::Format;
+use crate::report::backfill::Backfill;
 use crate::report::serve::Exporter;
 use crate::report::trace::{FACTS_MAX, Filter, Trace};
 use crate::session::Session;
@@ -16,6 +19,8 @@ use crate::sim::time::SimTime;
 /// Those that were asked for. Every failure is said on standard error before it is returned.
 pub(super) struct Outputs<'a> {
     exporter: Option<Exporter>,
+    logs: Option<Export>,
+    pub(super) backfill: Option<Backfill>,
     trace: Option<(&'a Path, Trace<BufWriter<Stream>>)>,
 }
 
@@ -32,7 +37,30 @@ impl<'a> Outputs<'a> {
         if let Some(exporter) = &exporter {
             print_error(&format!("serving metrics at {}", exporter.url()));
         }
-        Ok(Self { exporter, trace })
+        let backfill = (request.format == Format::Openmetrics).then(Backfill::default);
+        Ok(Self {
+            exporter,
+            logs: None,
+            backfill,
+            trace,
+        })
+    }
+
+    /// Creates the log files of a run that has not begun.
+    pub(super) fn begin_logs(
+        &mut self,
+        folder: &Path,
+        session: &Session,
+        inputs: &[PathBuf],
+    ) -> Result<(), Exit> {
+        let export = Export::create(folder, session.simulation().config(), inputs);
+        self.logs = Some(export.map_err(|error| fail(Exit::Unwritten, error))?);
+        Ok(())
+    }
+
+    pub(super) fn end_logs(&mut self) -> Result<(), Exit> {
+        let flushed = self.logs.take().map_or(Ok(()), |mut it| it.flush());
+        flushed.map_err(|error| fail(Exit::Unwritten, error))
     }
 
     /// [`Session::advance_to`], with all of them looking on.
@@ -42,18 +70,26 @@ impl<'a> Outputs<'a> {
         target: SimTime,
         events_max: u64,
     ) -> Result<Advance, Exit> {
-        let mut written = Ok(());
+        let (mut written, mut logged) = (Ok(()), Ok(()));
+        let target = (self.backfill.as_ref()).map_or(target, |it| target.min(it.next_scrape()));
         let advance = session.advance_telling(target, events_max, &mut |session, facts| {
             if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {
                 written = trace.push_step(facts, session);
             }
+            if let (Some(logs), Ok(())) = (&mut self.logs, &logged) {
+                logged = logs.push(facts, session.simulation());
+            }
         });
+        logged.map_err(|error| fail(Exit::Unwritten, error))?;
         if let Some((path, trace)) = &mut self.trace {
             let flushed = written.and_then(|()| trace.flush());
             flushed.map_err(|cause| unwritten(path, cause))?;
         }
         if let Some(exporter) = &self.exporter {
             exporter.publish(session);
+        }
+        if let Some(backfill) = &mut self.backfill {
+            backfill.scrape_if_due(session);
         }
         Ok(advance)
     }

@@ -13,7 +13,8 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, FromArgMatches};
 use kdrill::cli::{
-    Action, Cli, FormatName, KeysArgs, KeysFormat, ListedKeys, RunArgs, SerializerName, SwarmArgs,
+    Action, Cli, FormatName, KeysArgs, KeysFormat, ListedKeys, RunArgs, RunOptions, SerializerName,
+    SwarmArgs,
 };
 use kdrill::headless::{self, Exit, Request, catalog, print_error, select};
 use kdrill::kafka::serializer::KeySerializer;
@@ -42,6 +43,10 @@ fn main() -> ExitCode {
         ),
         Some(("shot", options)) => code(shot::run(options)),
         Some(("record", options)) => code(record::run(options)),
+        Some(("alerts", options)) => kdrill::alerts::run(&parsed(options)).into(),
+        Some(("rehearse", options)) => rehearse::run(&parsed(options), &monitor(options)),
+        Some(("run", options)) => run(parsed(options), &parsed(options)),
+        None => run(parsed(&matches), &parsed(&matches)),
         _ => dispatch(parsed(&matches)),
     }
 }
@@ -50,17 +55,23 @@ fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> T {
     T::from_arg_matches(matches).unwrap_or_else(|error| error.exit())
 }
 
+/// `--rules`, `--naming` and `--label` as values of `--set`.
+fn monitor(matches: &ArgMatches) -> Vec<String> {
+    parsed::<kdrill::cli::MonitorOptions>(matches).overrides()
+}
+
 /// Runs a subcommand whose options [`Cli`] holds in full.
 fn dispatch(cli: Cli) -> ExitCode {
     match cli.action {
-        Some(Action::Run(args)) => run(args),
         Some(Action::Check { paths }) => catalog::check(&paths).into(),
         Some(Action::List) => catalog::list().into(),
         Some(Action::Show { name }) => catalog::show(&name).into(),
-        Some(Action::Rehearse(args)) => rehearse::run(&args),
         Some(Action::Diff(args)) => code(diff::run(args)),
-        Some(
-            Action::Keys(_)
+        None
+        | Some(
+            Action::Run(_)
+            | Action::Rehearse(_)
+            | Action::Keys(_)
             | Action::New(_)
             | Action::Lint(_)
             | Action::Shot(_)
@@ -71,7 +82,6 @@ fn dispatch(cli: Cli) -> ExitCode {
         Some(Action::Config { action }) => code(config::configure(action)),
         Some(Action::Completions { shell }) => man::completions(shell).into(),
         Some(Action::Man { folder }) => man::pages(folder.as_deref()).into(),
-        None => run(cli.run),
     }
 }
 
@@ -87,14 +97,18 @@ fn wrong_usage(problem: impl AsRef<str>) -> Exit {
 }
 
 /// On the screen where there is a terminal and nothing asks for a report; headless otherwise.
-fn run(args: RunArgs) -> ExitCode {
+fn run(mut args: RunArgs, options: &RunOptions) -> ExitCode {
+    args.set.extend(options.monitor.overrides());
+    if args.scenarios.is_empty() && !options.monitor.rules.is_empty() {
+        return wrong_usage("error: --rules needs a scenario").into();
+    }
     let wants_report = args.headless || args.format.is_some() || args.output.is_some();
-    let wants_report = wants_report || args.outputs.trace.is_some();
+    let wants_report = wants_report || args.outputs.trace.is_some() || options.logs.is_some();
     if (screen::has_terminal() || args.screen.plain)
         && !wants_report
         && !select::is_several(&args.scenarios)
     {
-        return code(screen::run(&args));
+        return code(screen::run(&args, options));
     }
     if args.scenarios.is_empty() {
         print_error(
@@ -103,7 +117,7 @@ fn run(args: RunArgs) -> ExitCode {
         );
         return Exit::Usage.into();
     }
-    headless::run(&request(args)).into()
+    headless::run_with(&request(args), options).into()
 }
 
 fn request(args: RunArgs) -> Request {

@@ -32,7 +32,7 @@ pub fn run(matches: &ArgMatches) -> Result<Exit, Exit> {
         overrides: Overrides {
             seed: args.seed,
             until: None,
-            set: args.set,
+            set: [args.set, crate::monitor(matches)].concat(),
             vary: None,
         },
         size: args.size,

@@ -5,7 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use kdrill::cli::{DebriefFormatName, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
-use kdrill::headless::rehearse::{Format, Request, open_rehearsal, publish, run as play};
+use kdrill::headless::rehearse::{Format, Request, open_rehearsal_with, publish, run_with};
 use kdrill::headless::{Exit, print_error, protect_inputs, select, wheel};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
@@ -18,7 +18,7 @@ use crate::screen;
 const DRAWN_SEEDS: u64 = 1_000_000;
 
 /// Rehearses.
-pub fn run(args: &RehearseArgs) -> ExitCode {
+pub fn run(args: &RehearseArgs, set: &[String]) -> ExitCode {
     // What is picked without a name is drawn anew each time.
     let seed = args
         .seed
@@ -32,7 +32,7 @@ pub fn run(args: &RehearseArgs) -> ExitCode {
     };
 
     if screen::has_terminal() && args.script.is_none() {
-        return on_screen(args, &source, seed);
+        return on_screen(args, &source, seed, set);
     }
     let request = Request {
         source,
@@ -41,7 +41,7 @@ pub fn run(args: &RehearseArgs) -> ExitCode {
         debrief: args.debrief.clone(),
         format: format(args),
     };
-    play(&request).into()
+    run_with(&request, set).into()
 }
 
 fn format(args: &RehearseArgs) -> Format {
@@ -79,8 +79,8 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
     }
 }
 
-fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>) -> ExitCode {
-    let scenario = match open_rehearsal(source, seed) {
+fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>, set: &[String]) -> ExitCode {
+    let scenario = match open_rehearsal_with(source, seed, set) {
         Ok(scenario) => scenario,
         Err(problem) => {
             print_error(&problem);

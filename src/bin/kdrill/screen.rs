@@ -4,7 +4,7 @@ use std::io::{self, IsTerminal};
 use std::process::ExitCode;
 use std::sync::mpsc::{Receiver, sync_channel};
 
-use kdrill::cli::{RunArgs, ScreenArgs};
+use kdrill::cli::{RunArgs, RunOptions, ScreenArgs};
 use kdrill::headless::{Exit, catalog, print_error, select};
 use kdrill::home::{self, State};
 use kdrill::report::Report;
@@ -30,7 +30,7 @@ pub fn is_plain(screen: &ScreenArgs) -> bool {
 }
 
 /// Shows a scenario, or the library where none is named.
-pub fn run(args: &RunArgs) -> Result<ExitCode, Exit> {
+pub fn run(args: &RunArgs, options: &RunOptions) -> Result<ExitCode, Exit> {
     let overrides = Overrides {
         seed: args.seed,
         until: args.until,
@@ -44,7 +44,11 @@ pub fn run(args: &RunArgs) -> Result<ExitCode, Exit> {
             select::open_one(wanted, &overrides).map_err(wrong_usage)?,
         ))),
     };
-    let exporter = args.outputs.serve_metrics.map(Exporter::bind).transpose();
+    let exporter = args
+        .outputs
+        .serve_metrics
+        .map(|it| options.serve(it))
+        .transpose();
     let exporter = exporter.map_err(|error| wrong_usage(format!("error: {error}")))?;
     let outcome = show(start, &args.screen, exporter)?;
     Ok(match outcome.run {

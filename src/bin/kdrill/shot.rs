@@ -30,19 +30,26 @@ pub fn run(options: &ArgMatches) -> Result<Exit, Exit> {
         StillFormatName::Ansi => StillFormat::Ansi,
         StillFormatName::Svg => StillFormat::Svg(background),
     };
-    Ok(run(&Request {
+    let mut request = Request {
         settings,
         pane: args.pane,
         scenario: args.scenario,
         overrides: Overrides {
             seed: args.seed,
             until: None,
-            set: args.set,
+            set: [args.set, crate::monitor(options)].concat(),
             vary: None,
         },
         at: args.at,
         size: args.size,
         format,
         output: args.output,
-    }))
+    };
+    if options
+        .get_raw("pane")
+        .is_some_and(|mut pane| pane.any(|it| it == "logs"))
+    {
+        request.show_logs();
+    }
+    Ok(run(&request))
 }

@@ -42,6 +42,17 @@ pub(crate) fn reference() -> String {
 /// Severity, entities and meaning.
 fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
     match kind {
+        OccurrenceKind::AlertFiring => [
+            "error",
+            "none",
+            "A Prometheus rule began to fire. Not in traces.",
+        ],
+        OccurrenceKind::AlertResolved => ["note", "none", "It stopped firing. Not in traces."],
+        OccurrenceKind::RuleProblem => [
+            "warn",
+            "none",
+            "A Prometheus rule cannot be evaluated or finds no series. Not in traces.",
+        ],
         OccurrenceKind::ConfigNotSimulated => [
             "note",
             "none",

@@ -21,8 +21,11 @@ pub(crate) enum Event<'a> {
 #[derive(Clone, Copy, Debug, strum::IntoStaticStr, strum::VariantArray)]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum OccurrenceKind {
+    AlertFiring,
+    AlertResolved,
     ConfigNotSimulated,
     FaultEnded,
+    RuleProblem,
     StaticMemberRejoined,
 }
 
@@ -48,6 +51,9 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::StaticMemberRejoined(_)) => {
                 OccurrenceKind::StaticMemberRejoined.into()
             }
+            Self::Occurrence(Occurrence::AlertFiring(..)) => OccurrenceKind::AlertFiring.into(),
+            Self::Occurrence(Occurrence::AlertResolved(_)) => OccurrenceKind::AlertResolved.into(),
+            Self::Occurrence(Occurrence::RuleProblem(..)) => OccurrenceKind::RuleProblem.into(),
         }
     }
 
@@ -58,9 +64,13 @@ impl Event<'_> {
                 Occurrence::ConfigNotSimulated(_)
                 | Occurrence::OperationApplied(_)
                 | Occurrence::OperationReverted(_)
-                | Occurrence::StaticMemberRejoined(_),
+                | Occurrence::StaticMemberRejoined(_)
+                | Occurrence::AlertResolved(_),
             ) => Severity::Notice,
-            Self::Occurrence(Occurrence::OperationRefused(..)) => Severity::Warning,
+            Self::Occurrence(Occurrence::OperationRefused(..) | Occurrence::RuleProblem(..)) => {
+                Severity::Warning
+            }
+            Self::Occurrence(Occurrence::AlertFiring(..)) => Severity::Error,
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
         }
     }
@@ -108,6 +118,15 @@ impl Event<'_> {
                 "static member `{}` rejoined without a rebalance",
                 names::consumer(config, *consumer)
             ),
+            Self::Occurrence(Occurrence::AlertFiring(name, summary)) => {
+                escaped(&format!("alert {name} is firing: {summary}"))
+            }
+            Self::Occurrence(Occurrence::AlertResolved(name)) => {
+                escaped(&format!("alert {name} is resolved"))
+            }
+            Self::Occurrence(Occurrence::RuleProblem(name, problem)) => {
+                escaped(&format!("rule {name} {problem}"))
+            }
         }
     }
 }

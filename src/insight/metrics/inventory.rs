@@ -13,6 +13,7 @@ use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
+use crate::sim::simulation::monitoring::Voter;
 
 /// Every [`Metric`] whose path matches `pattern`, in which `*` stands for any text.
 pub fn matching(pattern: &str, config: &Config) -> impl Iterator<Item = Metric> {
@@ -26,9 +27,7 @@ pub fn all(config: &Config) -> impl Iterator<Item = Metric> {
 
 /// The partitions that exist at the start or that the timeline adds.
 pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
-    topics(config).flat_map(|topic| {
-        (0..config.partitions_planned(topic)).map(move |number| TopicPartition { topic, number })
-    })
+    topics(config).flat_map(|topic| partitions_of(config, topic))
 }
 
 /// Every metric with a wanted definition.
@@ -43,7 +42,7 @@ pub(crate) fn select(
         .filter(move |metric| is_wanted(metric.definition()))
 }
 
-pub(super) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject> + '_> {
+pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject> + '_> {
     let producers = (0..config.producers.len() as u16).map(ProducerIndex);
     let is_java = move |it: &ProducerIndex| config.producers[it.index()].client.java().is_some();
     let java = producers.clone().filter(is_java);
@@ -84,7 +83,34 @@ pub(super) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
         Scope::RdkafkaPartition => Box::new(rdkafka.flat_map(move |it| {
             partitions(config).map(move |name| Subject::Rdkafka(it, Statistics::Partition(name)))
         })),
+        Scope::Controller => Box::new([Subject::Controller(Voter::Active)].into_iter()),
+        Scope::BrokerTopic => {
+            Box::new(brokers(config).flat_map(move |it| {
+                topics(config).map(move |topic| Subject::BrokerTopic(it, topic))
+            }))
+        }
+        Scope::GroupTopic => {
+            Box::new(subscriptions(config).map(|(it, topic)| Subject::GroupTopic(it, topic)))
+        }
+        Scope::GroupPartition => Box::new(subscriptions(config).flat_map(|(it, topic)| {
+            partitions_of(config, topic).map(move |name| Subject::GroupPartition(it, name))
+        })),
+        // A reassignment can put a replica on any broker.
+        Scope::Replica => Box::new(
+            brokers(config)
+                .flat_map(move |it| partitions(config).map(move |name| Subject::Replica(it, name))),
+        ),
     }
+}
+
+fn partitions_of(config: &Config, topic: TopicIndex) -> impl Iterator<Item = TopicPartition> {
+    (0..config.partitions_planned(topic)).map(move |number| TopicPartition { topic, number })
+}
+
+fn subscriptions(config: &Config) -> impl Iterator<Item = (GroupIndex, TopicIndex)> {
+    let members = config.consumers.iter();
+    let all = members.flat_map(|it| it.topics.iter().map(|&topic| (it.group, topic)));
+    all.collect::<BTreeSet<_>>().into_iter()
 }
 
 fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> {

@@ -204,7 +204,12 @@ impl MetricId {
                 };
                 Metric::Rdkafka(producer, statistic)
             }
-            Subject::Transaction(_) => return None,
+            Subject::Transaction(_)
+            | Subject::Controller(_)
+            | Subject::BrokerTopic(..)
+            | Subject::GroupTopic(..)
+            | Subject::GroupPartition(..)
+            | Subject::Replica(..) => return None,
         })
     }
 }

@@ -13,9 +13,19 @@ use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
+use crate::sim::simulation::monitoring::Voter;
 use crate::text::strings;
 
-const ROOTS: [&str; 6] = ["producer", "consumer", "broker", "topic", "txn", "ledger"];
+const ROOTS: [&str; 8] = [
+    "producer",
+    "consumer",
+    "broker",
+    "controller",
+    "topic",
+    "replica",
+    "txn",
+    "ledger",
+];
 
 type Resolved = Result<MetricId, PathProblem>;
 
@@ -97,10 +107,11 @@ pub(crate) fn resolve(path: &str, config: &Config) -> Resolved {
                 consumer(GroupIndex(index), rest, config)
             })
         }
-        "broker" => {
-            let (id, name) = split(rest);
-            let subject = Subject::Broker(broker(id, config)?);
-            find("broker", Scope::Broker.metrics(subject), name)
+        "broker" => of_broker(rest, config),
+        "replica" => replica(rest, config),
+        "controller" => {
+            let subject = Subject::Controller(Voter::Active);
+            find("controller", Scope::Controller.metrics(subject), rest)
         }
         "topic" => topic(rest, config, |topic, rest| match numbered(rest) {
             Some((number, name)) => {
@@ -175,7 +186,48 @@ fn producer(producer: ProducerIndex, rest: &str, config: &Config) -> Resolved {
     }
 }
 
+fn of_broker(path: &str, config: &Config) -> Resolved {
+    let (id, rest) = split(path);
+    let broker = broker(id, config)?;
+    match split(rest) {
+        ("topic", rest) => topic(rest, config, |topic, name| {
+            let subject = Subject::BrokerTopic(broker, topic);
+            find("broker topic", Scope::BrokerTopic.metrics(subject), name)
+        }),
+        _ => find(
+            "broker",
+            Scope::Broker.metrics(Subject::Broker(broker)),
+            rest,
+        ),
+    }
+}
+
+fn replica(path: &str, config: &Config) -> Resolved {
+    let (id, rest) = split(path);
+    let broker = broker(id, config)?;
+    topic(rest, config, |topic, rest| {
+        let missing = || PathProblem::plain("missing partition number".to_owned());
+        let (number, name) = numbered(rest).ok_or_else(missing)?;
+        let subject = Subject::Replica(broker, partition(topic, number, config)?);
+        find("replica", Scope::Replica.metrics(subject), name)
+    })
+}
+
 fn consumer(group: GroupIndex, rest: &str, config: &Config) -> Resolved {
+    if let ("topic", rest) = split(rest) {
+        return topic(rest, config, |topic, rest| {
+            if let Some((number, name)) = numbered(rest) {
+                let subject = Subject::GroupPartition(group, partition(topic, number, config)?);
+                return find(
+                    "group partition",
+                    Scope::GroupPartition.metrics(subject),
+                    name,
+                );
+            }
+            let subject = Subject::GroupTopic(group, topic);
+            find("group topic", Scope::GroupTopic.metrics(subject), rest)
+        });
+    }
     let Some((number, name)) = numbered(rest) else {
         let own = Scope::Group.metrics(Subject::Group(group));
         let clients = Scope::GroupClient.metrics(Subject::GroupClient(group));

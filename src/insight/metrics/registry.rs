@@ -54,9 +54,11 @@ macro_rules! table {
 
 pub(super) mod cluster;
 pub(super) mod consumer;
+mod exporter;
 mod ledger;
 pub(super) mod producer;
 mod scope;
+mod server;
 mod transaction;
 
 use std::sync::LazyLock;
@@ -66,7 +68,9 @@ use strum::VariantArray;
 use super::reading::Reading;
 use super::subject::Subject;
 use crate::kafka::metric_name::MetricUnit;
+use crate::sim::Simulation;
 use crate::sim::config::Config;
+use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimSpan;
 
 pub(crate) use scope::Scope;
@@ -95,6 +99,39 @@ impl MetricId {
         format!("{subject}.{}", self.definition().name)
     }
 
+    /// Its Prometheus labels under kdrill's own names.
+    pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
+        let (mut labels, definition) = (self.subject.labels(config), self.definition());
+        if let (Origin::KafkaExporter(_), [(name @ "group", _), ..]) =
+            (definition.origin, labels.as_mut_slice())
+        {
+            *name = "consumergroup";
+        }
+        let fixed = definition.labels.iter();
+        labels.extend(fixed.map(|&(name, value)| (name, value.to_owned())));
+        labels
+    }
+
+    /// The broker that has to serve for this metric to be exported. The path `broker.N.LeaderCount`
+    /// still has a value while the broker is down, for example.
+    pub(crate) fn exporting_broker(self) -> Option<BrokerIndex> {
+        match self.subject {
+            Subject::Broker(it) if self.definition().is_served => Some(it),
+            _ => None,
+        }
+    }
+
+    /// [`MetricId::read`], unless the broker that would export it does not serve.
+    pub(crate) fn read_exported(self, reading: &Reading<'_>) -> Option<f64> {
+        self.read(reading)
+            .filter(|_| self.is_exported(reading.simulation))
+    }
+
+    pub(crate) fn is_exported(self, simulation: &Simulation) -> bool {
+        self.exporting_broker()
+            .is_none_or(|it| simulation.is_serving(it))
+    }
+
     /// The reader's current value, before any [`Derivation`].
     pub(crate) fn read(self, reading: &Reading<'_>) -> Option<f64> {
         (self.definition().read)(reading, self.subject)
@@ -112,6 +149,9 @@ pub(crate) struct Definition {
     pub(crate) unit: MetricUnit,
     pub(crate) description: &'static str,
     pub(crate) prometheus: String,
+    /// Labels that tell it from other metrics with the same Prometheus name.
+    pub(crate) labels: Vec<(&'static str, &'static str)>,
+    pub(crate) origin: Origin,
     /// Whether `/metrics` serves it even if it is not sampled.
     pub(crate) is_served: bool,
     /// Whether [`super::metric::Metric`] can name it.
@@ -132,10 +172,66 @@ impl Definition {
             unit,
             description,
             prometheus: scope.prometheus_name(name),
+            labels: Vec::new(),
+            origin: Origin::Other,
             is_served: scope.is_served(),
             is_released: true,
             derivation: Derivation::None,
             read: Box::new(read),
+        }
+    }
+
+    /// Also takes the Prometheus name from `origin`.
+    fn with_origin(self, origin: Origin) -> Self {
+        let prometheus = match origin {
+            Origin::Bean(bean, attribute) => attribute.suffixed(bean).to_lowercase(),
+            Origin::KafkaExporter(name) => name.to_owned(),
+            Origin::Other => self.prometheus,
+        };
+        Self {
+            prometheus,
+            origin,
+            ..self
+        }
+    }
+
+    /// Whether one reading gives its value, so that it needs no sampling.
+    pub(crate) fn is_instant(&self) -> bool {
+        self.derivation == Derivation::None
+    }
+}
+
+/// Where a real cluster's monitoring gets a metric from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// An attribute of a broker's or controller's `MBean`, `DOMAIN_TYPE_NAME` without `kafka.`.
+    Bean(&'static str, Attribute),
+    /// The series of `kafka_exporter` with this name.
+    KafkaExporter(&'static str),
+    /// A client, or only the simulator.
+    Other,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Attribute {
+    Value,
+    Count,
+    MeanRate,
+    OneMinuteRate,
+    Percentile,
+}
+
+impl Attribute {
+    /// The name under the JMX exporter's example rules for Kafka, which Strimzi uses.
+    pub(crate) fn suffixed(self, bean: &str) -> String {
+        let without = |suffix| bean.strip_suffix(suffix).unwrap_or(bean);
+        match self {
+            Self::Value | Self::Percentile => format!("kafka_{bean}"),
+            Self::Count if bean.ends_with("PerSec") => format!("kafka_{}_total", without("PerSec")),
+            Self::Count => format!("kafka_{bean}_count_total"),
+            Self::MeanRate => format!("kafka_{}_percent", without("Percent")),
+            // Those rules leave it out; this is the name in Confluent's.
+            Self::OneMinuteRate => format!("kafka_{bean}_total"),
         }
     }
 }
@@ -161,6 +257,9 @@ struct Entry<V> {
 struct Reader<V> {
     read: Read<V>,
     derivation: Derivation,
+    origin: Origin,
+    /// Whether its Prometheus name is its scope's default, whatever its origin.
+    is_renamed: bool,
     prometheus: Option<&'static str>,
     is_served: bool,
 }
@@ -179,6 +278,8 @@ const fn derived<V>(derivation: Derivation, read: Read<V>) -> Reader<V> {
     Reader {
         read,
         derivation,
+        origin: Origin::Other,
+        is_renamed: false,
         prometheus: None,
         is_served: false,
     }
@@ -200,6 +301,47 @@ const fn jmx<V>(prometheus: &'static str, read: Read<V>) -> Reader<V> {
     }
 }
 
+const fn attribute<V>(bean: &'static str, attribute: Attribute, read: Read<V>) -> Reader<V> {
+    Reader {
+        origin: Origin::Bean(bean, attribute),
+        ..value(read)
+    }
+}
+
+/// The `Value` of an `MBean`.
+const fn gauge<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
+    attribute(bean, Attribute::Value, read)
+}
+
+/// The `Count` of an `MBean`.
+const fn count<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
+    attribute(bean, Attribute::Count, read)
+}
+
+/// Like [`gauge`], and always served at `/metrics`.
+const fn served_gauge<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
+    Reader {
+        is_served: true,
+        ..gauge(bean, read)
+    }
+}
+
+/// Like [`gauge`], if another metric has its name among kdrill's own names.
+const fn renamed<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
+    Reader {
+        is_renamed: true,
+        ..gauge(bean, read)
+    }
+}
+
+/// A series of `kafka_exporter`.
+const fn exported<V>(name: &'static str, read: Read<V>) -> Reader<V> {
+    Reader {
+        origin: Origin::KafkaExporter(name),
+        ..value(read)
+    }
+}
+
 /// The definitions of a table. `call` finds the subject's view and passes it to a reader.
 fn define<V: 'static>(
     scope: Scope,
@@ -210,12 +352,18 @@ fn define<V: 'static>(
         let Reader {
             read,
             derivation,
+            origin,
+            is_renamed,
             prometheus,
             is_served,
         } = entry.reader;
-        let default = Definition::new(scope, entry.about, move |run, it| call(read, run, it));
+        let mut default = Definition::new(scope, entry.about, move |run, it| call(read, run, it));
+        if !is_renamed {
+            default = default.with_origin(origin);
+        }
         Definition {
             prometheus: prometheus.map_or(default.prometheus, str::to_owned),
+            origin,
             is_served: is_served || default.is_served,
             is_released: entry.is_released,
             derivation,
@@ -240,7 +388,8 @@ mod tests {
         for scope in Scope::VARIANTS {
             let mut names = BTreeSet::new();
             for definition in scope.definitions() {
-                assert!(names.insert(&definition.prometheus), "{}", definition.name);
+                let series = (&definition.prometheus, &definition.labels);
+                assert!(names.insert(series), "{}", definition.name);
             }
         }
     }

@@ -79,6 +79,8 @@ pub struct Sampler {
     sums: Vec<(MetricId, Bucket)>,
     pressure: Pressure,
     traffic: Traffic,
+    /// By broker: the samples at which it stopped and resumed serving, alternately.
+    outages: Vec<Vec<SimTime>>,
 }
 
 /// Where to find the last sample of a watched metric.
@@ -140,6 +142,7 @@ impl Sampler {
             asked: [0; 2],
             pressure: Pressure::default(),
             traffic: Traffic::default(),
+            outages: vec![Vec::new(); config.brokers.len()],
             sums: sums.map(|metric| (metric, Bucket::EMPTY)).collect(),
         };
         for metric in shown {
@@ -316,11 +319,22 @@ impl Sampler {
         &self.traffic
     }
 
+    /// Whether a broker served at the last sample up to `at`.
+    pub(crate) fn was_serving(&self, broker: BrokerIndex, at: SimTime) -> bool {
+        let changes = self.outages[broker.index()].partition_point(|&it| it <= at);
+        changes.is_multiple_of(2)
+    }
+
     /// Takes one sample of everything.
     pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
         let now = reading.simulation.now();
         self.pressure.sample(reading.producers, now);
         self.traffic.sample(reading, now);
+        for (broker, changes) in (0..).map(BrokerIndex).zip(&mut self.outages) {
+            if reading.simulation.is_serving(broker) != changes.len().is_multiple_of(2) {
+                changes.push(now);
+            }
+        }
         for entry in &mut self.entries {
             entry.probe.sample(reading, self.sample);
             entry.series.push(entry.probe.value);

@@ -6,6 +6,7 @@ use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
+use crate::sim::simulation::monitoring::Voter;
 use crate::text::strings::escaped;
 
 /// Exported series are in the order of these variants.
@@ -25,6 +26,11 @@ pub(crate) enum Subject {
     Rdkafka(ProducerIndex, Statistics),
     /// A transactional ID, identified by the first producer that has it.
     Transaction(ProducerIndex),
+    Controller(Voter),
+    BrokerTopic(BrokerIndex, TopicIndex),
+    GroupTopic(GroupIndex, TopicIndex),
+    GroupPartition(GroupIndex, TopicPartition),
+    Replica(BrokerIndex, TopicPartition),
 }
 
 /// An object in librdkafka's statistics JSON.
@@ -82,19 +88,41 @@ impl Subject {
             Self::Ledger => path(&["ledger"]),
             Self::ProducerLedger(it) => path(&["ledger", name(it)]),
             Self::Transaction(it) => path(&["txn", transactional_id(config, it).unwrap_or("?")]),
+            Self::Controller(_) => path(&["controller"]),
+            Self::BrokerTopic(it, index) => {
+                path(&["broker", &names::broker(config, it), "topic", topic(index)])
+            }
+            Self::GroupTopic(it, index) => {
+                path(&["consumer", names::group(config, it), "topic", topic(index)])
+            }
+            Self::GroupPartition(it, partition) => {
+                let (topic, number) = (topic(partition.topic), partition.number.to_string());
+                path(&[
+                    "consumer",
+                    names::group(config, it),
+                    "topic",
+                    topic,
+                    &number,
+                ])
+            }
+            Self::Replica(it, partition) => {
+                let (topic, number) = (topic(partition.topic), partition.number.to_string());
+                path(&["replica", &names::broker(config, it), topic, &number])
+            }
         }
     }
 
     /// Prometheus labels and their values.
     pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
         let producer = |it| ("producer", names::producer(config, it).to_owned());
-        let client = |it: ProducerIndex, more| {
+        let client = |it: ProducerIndex, more: Vec<_>| {
             let known = config.producers.get(it.index());
             let id = known.map_or("?", |it| it.client.client_id()).to_owned();
-            [vec![("client_id", id), producer(it)], more].concat()
+            joined(vec![("client_id", id), producer(it)], more)
         };
         let topic = |it| ("topic", names::topic(config, it).to_owned());
         let broker = |it| vec![("broker", names::broker(config, it))];
+        let group = |it| vec![("group", names::group(config, it).to_owned())];
         let partition =
             |it: TopicPartition| vec![topic(it.topic), ("partition", it.number.to_string())];
         match self {
@@ -111,11 +139,13 @@ impl Subject {
             Self::Broker(it) => broker(it),
             Self::Topic(it) => vec![topic(it)],
             Self::Partition(it) => partition(it),
-            Self::Group(it) | Self::GroupClient(it) => {
-                vec![("group", names::group(config, it).to_owned())]
-            }
+            Self::Group(it) | Self::GroupClient(it) => group(it),
+            Self::GroupTopic(it, index) => joined(group(it), [topic(index)]),
+            Self::GroupPartition(it, name) => joined(group(it), partition(name)),
+            Self::BrokerTopic(it, index) => joined(broker(it), [topic(index)]),
+            Self::Replica(it, name) => joined(broker(it), partition(name)),
             Self::Member(it) => vec![("member", names::consumer(config, it))],
-            Self::Ledger => Vec::new(),
+            Self::Ledger | Self::Controller(_) => Vec::new(),
             Self::ProducerLedger(it) => vec![producer(it)],
             Self::Transaction(it) => {
                 let id = transactional_id(config, it).unwrap_or("?");
@@ -123,6 +153,11 @@ impl Subject {
             }
         }
     }
+}
+
+fn joined<T>(mut first: Vec<T>, more: impl IntoIterator<Item = T>) -> Vec<T> {
+    first.extend(more);
+    first
 }
 
 pub(super) fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {

@@ -1,4 +1,4 @@
-//! One page over HTTP: a thread a connection, a request a connection.
+//! Pages over HTTP: a thread a connection, a request a connection.
 //!
 //! Invariant: no client can keep another out. Where [`CONNECTIONS_MAX`] are open, the oldest makes
 //! room for the next.
@@ -11,7 +11,7 @@ use std::sync::{Arc, Weak};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-/// Where the page is.
+/// The main page.
 pub(super) const PATH: &str = "/metrics";
 /// Connections that are open at most.
 const CONNECTIONS_MAX: usize = 32;
@@ -24,8 +24,16 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// How long the listener rests after an error, and is waited for in the end.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// Makes the page.
-type Page = dyn Fn() -> String + Send + Sync;
+/// Makes the page at a path. It also gets the host and port that the client asked for.
+type Site = dyn Fn(&str, &str) -> Page + Send + Sync;
+
+pub(super) enum Page {
+    Metrics(String),
+    Json(String),
+    /// The target's process is dead or hangs.
+    Down,
+    Missing,
+}
 
 /// Listens until it is dropped.
 #[derive(Debug)]
@@ -37,7 +45,7 @@ pub(super) struct Server {
 
 impl Server {
     /// Listens at `address`.
-    pub(super) fn start(address: SocketAddr, page: Arc<Page>) -> io::Result<Self> {
+    pub(super) fn start(address: SocketAddr, page: Arc<Site>) -> io::Result<Self> {
         let listener = TcpListener::bind(address)?;
         let address = listener.local_addr()?;
         let is_stopped = Arc::new(AtomicBool::new(false));
@@ -88,7 +96,7 @@ impl Connection {
     }
 }
 
-fn listen(listener: &TcpListener, page: &Arc<Page>, is_stopped: &AtomicBool) {
+fn listen(listener: &TcpListener, page: &Arc<Site>, is_stopped: &AtomicBool) {
     let mut open: VecDeque<Connection> = VecDeque::new();
     for client in listener.incoming() {
         if is_stopped.load(Ordering::SeqCst) {
@@ -112,9 +120,10 @@ fn listen(listener: &TcpListener, page: &Arc<Page>, is_stopped: &AtomicBool) {
     open.into_iter().for_each(Connection::close);
 }
 
-fn converse(mut client: &TcpStream, page: &Page) -> io::Result<()> {
+fn converse(mut client: &TcpStream, page: &Site) -> io::Result<()> {
     client.set_read_timeout(Some(SILENCE_MAX))?;
     client.set_write_timeout(Some(SILENCE_MAX))?;
+    let local = client.local_addr()?.to_string();
     let mut request = vec![0; REQUEST_BYTES_MAX];
     let mut filled = 0;
     loop {
@@ -124,24 +133,42 @@ fn converse(mut client: &TcpStream, page: &Page) -> io::Result<()> {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
             Err(error) => return Err(error),
         }
-        if let Some(answer) = answer(&request[..filled], page) {
+        if let Some(answer) = answer(&request[..filled], &local, page) {
             return client.write_all(answer.as_bytes());
         }
     }
 }
 
 /// What is said to these bytes; nothing while a request may yet come of them.
-fn answer(bytes: &[u8], page: &Page) -> Option<String> {
+fn answer(bytes: &[u8], local: &str, page: &Site) -> Option<String> {
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
     let mut request = httparse::Request::new(&mut headers);
-    let refusal = |status| (status, format!("only GET {PATH} is supported\n"));
+    let refusal = |status| (status, format!("use GET {PATH} or GET /targets\n"));
+    let mut content_type = "text/plain; version=0.0.4; charset=utf-8";
     let parsed = request.parse(bytes);
     let path = request.path.and_then(|path| path.split('?').next());
+    let host = request
+        .headers
+        .iter()
+        .find(|it| it.name.eq_ignore_ascii_case("host"));
+    let host = host.and_then(|it| str::from_utf8(it.value).ok());
     let (status, body) = match parsed {
         Ok(httparse::Status::Partial) if bytes.len() < REQUEST_BYTES_MAX => return None,
         Ok(httparse::Status::Partial) | Err(_) => refusal("400 Bad Request"),
-        Ok(_) if path != Some(PATH) => refusal("404 Not Found"),
-        Ok(_) if matches!(request.method, Some("GET" | "HEAD")) => ("200 OK", page()),
+        Ok(_) if matches!(request.method, Some("GET" | "HEAD")) => {
+            match page(path.unwrap_or_default(), host.unwrap_or(local)) {
+                Page::Metrics(text) => ("200 OK", text),
+                Page::Json(text) => {
+                    content_type = "application/json";
+                    ("200 OK", text)
+                }
+                Page::Down => (
+                    "503 Service Unavailable",
+                    "the process is down\n".to_owned(),
+                ),
+                Page::Missing => refusal("404 Not Found"),
+            }
+        }
         Ok(_) => refusal("405 Method Not Allowed"),
     };
     let length = body.len();
@@ -151,7 +178,7 @@ fn answer(bytes: &[u8], page: &Page) -> Option<String> {
         &body
     };
     Some(format!(
-        "HTTP/1.1 {status}\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n\
+        "HTTP/1.1 {status}\r\nContent-Type: {content_type}\r\n\
          Content-Length: {length}\r\nAllow: GET, HEAD\r\nConnection: close\r\n\r\n{body}"
     ))
 }
@@ -161,7 +188,10 @@ mod tests {
     use super::*;
 
     fn said(request: &str) -> Option<String> {
-        answer(request.as_bytes(), &|| "up 1\n".to_owned())
+        answer(request.as_bytes(), "", &|path, _| match path {
+            PATH => Page::Metrics("up 1\n".to_owned()),
+            _ => Page::Missing,
+        })
     }
 
     #[test]

@@ -1,33 +1,47 @@
-//! The content of `/metrics`: all sampled metrics, and those that the registry marks as served.
+//! The pages of a run: `/metrics`, one for each target, and the list of targets.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use super::http::{PATH, Page};
+use super::targets::{Scraped, Targets};
+use crate::insight::exposition::{Kind, Naming, Profile, Role, Target, UP};
+use crate::insight::metrics::registry::Origin;
 use crate::insight::metrics::{MetricId, inventory};
 use crate::report::Measured;
-use crate::report::exposition::{Exposed, exposed};
-use crate::report::openmetrics::Families;
+use crate::report::openmetrics::{Families, labels};
 use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
-/// The most metrics served in addition to the sampled ones.
+/// The path of HTTP service discovery.
+pub(super) const DISCOVERY_PATH: &str = "/targets";
+/// The most metrics served in addition to the sampled ones. Under kdrill's own names, `/metrics`
+/// has as many again from brokers, controllers and `kafka_exporter`.
 const UNSAMPLED_MAX: usize = 4_096;
 
 /// A run at one moment.
 #[derive(Debug)]
 pub(super) struct Scrape {
     scenario: String,
+    naming: Naming,
     config: Arc<Config>,
     at: SimTime,
+    /// All sampled metrics, and those that the registry marks as served.
     values: Vec<(MetricId, f64)>,
     /// Whether [`UNSAMPLED_MAX`] left some out.
     is_limited: bool,
+    targets: Arc<Targets>,
 }
+
+/// The labels of a page's series beside their own.
+type Common<'a> = (Option<&'a str>, &'a [(String, String)]);
 
 impl Scrape {
     /// Copies the numbers.
-    pub(super) fn of(session: &Session) -> Self {
-        let (insight, config) = (session.insight(), session.simulation().shared_config());
+    pub(super) fn of(session: &Session, naming: Naming, previous: Option<&Self>) -> Self {
+        let (insight, simulation) = (session.insight(), session.simulation());
+        let config = simulation.shared_config();
         let sampled = insight.sampler().tracked().map(|(metric, _)| metric);
         // The limit drops added metrics before released ones.
         let mut unsampled = inventory::select(config, |it| it.is_served && it.is_released)
@@ -37,33 +51,130 @@ impl Scrape {
             .filter(|&metric| insight.sampler().series_of(metric).is_none());
         let values = sampled
             .chain(unsampled.by_ref().take(UNSAMPLED_MAX))
-            .filter_map(|metric| Some((metric, insight.value(metric, session.simulation())?)))
+            .filter(|metric| metric.is_exported(simulation))
+            .filter_map(|metric| Some((metric, insight.value(metric, simulation)?)))
             .collect();
+        let targets = previous
+            .filter(|it| it.naming == naming && it.targets.can_be_reused(session))
+            .map_or_else(
+                || Arc::new(Targets::of(session, &naming)),
+                |it| Arc::clone(&it.targets),
+            );
         Self {
             scenario: session.scenario().name.clone(),
+            naming,
             config: Arc::clone(config),
             at: session.now(),
             values,
             is_limited: unsampled.next().is_some(),
+            targets,
         }
     }
 
     /// In Prometheus' text format, without timestamps: the scraper's clock counts.
-    pub(super) fn text(&self) -> String {
-        let of_run = [
-            ("kdrill_simulated_seconds", self.at.as_seconds()),
-            ("kdrill_scrape_limit_reached", f64::from(self.is_limited)),
-        ];
-        let of_run = of_run.map(|(name, value)| {
-            let (name, labels) = (name.to_owned(), Vec::new());
-            (Exposed { name, labels }, value)
-        });
-        let values = self.values.iter();
-        let named = values.map(|&(metric, value)| (exposed(metric, &self.config), value));
-        let mut families = Families::default();
-        for (exposed, value) in named.chain(of_run) {
-            families.push(&self.scenario, &exposed, Measured::new(Some(value)), None);
+    pub(super) fn page(&self, path: &str, host: &str) -> Page {
+        if path == DISCOVERY_PATH {
+            return Page::Json(self.targets.discovery(host, &self.scenario));
         }
-        families.text()
+        let mut families = Families::default();
+        if path == PATH && self.naming.profile == Profile::Kdrill {
+            self.push_own_names(&mut families);
+        } else if path == PATH {
+            for scraped in &self.targets.all {
+                let common = (Some(self.scenario.as_str()), scraped.labels.as_slice());
+                push(
+                    &mut families,
+                    (UP, Kind::Gauge),
+                    (&[], common),
+                    scraped.is_up.into(),
+                );
+                self.push_target(&mut families, scraped, common);
+            }
+        } else {
+            match self.targets.find(path) {
+                Some(it) if it.is_up => self.push_target(&mut families, it, (None, &[])),
+                Some(_) => return Page::Down,
+                None => return Page::Missing,
+            }
+        }
+        Page::Metrics(families.scraped())
     }
+
+    fn push_target(&self, families: &mut Families, scraped: &Scraped, common: Common<'_>) {
+        let profile = self.naming.profile;
+        for &(family, subject, value) in &scraped.values {
+            let own = family.labels(profile, subject, &self.targets.config);
+            push(families, (&family.name, family.kind), (&own, common), value);
+        }
+        if scraped.target == Target::Simulator {
+            let role = |it: &MetricId| profile.role(it.scope, it.definition());
+            let values = self
+                .values
+                .iter()
+                .filter(|it| role(&it.0) == Some(Role::Simulator));
+            self.push_values(families, (values, self.is_limited), common);
+        }
+    }
+
+    /// All targets as one. Scopes with many subjects are cut off first.
+    fn push_own_names(&self, families: &mut Families) {
+        let known: BTreeSet<_> = self.values.iter().map(|it| it.0).collect();
+        let scraped = self.targets.all.iter().flat_map(|it| &it.values);
+        let mut more: Vec<_> = scraped
+            .filter(|(family, ..)| family.name.starts_with("kafka_"))
+            .map(|&(family, subject, value)| (family, family.metric(subject), value))
+            .filter(|(_, it, _)| it.definition().origin != Origin::Other)
+            .filter(|(family, it, _)| {
+                let definition = it.definition();
+                family.name != definition.prometheus
+                    || !(definition.is_served || known.contains(it))
+            })
+            .collect();
+        more.sort_by_key(|(family, ..)| family.scope);
+        let added: Vec<_> = self.naming.added_labels().cloned().collect();
+        let common = (Some(self.scenario.as_str()), added.as_slice());
+        for &(family, metric, value) in more.iter().take(UNSAMPLED_MAX) {
+            let own = metric.labels(&self.targets.config);
+            push(families, (&family.name, family.kind), (&own, common), value);
+        }
+        let is_limited = self.is_limited || more.len() > UNSAMPLED_MAX;
+        self.push_values(families, (self.values.iter(), is_limited), common);
+    }
+
+    fn push_values<'a>(
+        &self,
+        families: &mut Families,
+        (values, is_limited): (impl Iterator<Item = &'a (MetricId, f64)>, bool),
+        common: Common<'_>,
+    ) {
+        for &(metric, value) in values {
+            let family = (metric.definition().prometheus.as_str(), Kind::Gauge);
+            push(
+                families,
+                family,
+                (&metric.labels(&self.config), common),
+                value,
+            );
+        }
+        for (name, value) in [
+            ("kdrill_simulated_seconds", self.at.as_seconds()),
+            ("kdrill_scrape_limit_reached", is_limited.into()),
+        ] {
+            push(families, (name, Kind::Gauge), (&[], common), value);
+        }
+    }
+}
+
+fn push(
+    families: &mut Families,
+    family: (&str, Kind),
+    (own, (run, more)): (&[(&str, String)], Common<'_>),
+    value: f64,
+) {
+    families.push(
+        family,
+        labels(run, own, more),
+        Measured::new(Some(value)),
+        None,
+    );
 }

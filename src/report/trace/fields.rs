@@ -30,6 +30,12 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
             })
         }
         Event::Occurrence(Occurrence::StaticMemberRejoined(it)) => line.consumer(*it),
+        // These come from the simulated Prometheus, and a trace has only the engine's events.
+        Event::Occurrence(
+            Occurrence::AlertFiring(..)
+            | Occurrence::AlertResolved(_)
+            | Occurrence::RuleProblem(..),
+        ) => line,
     }
 }
 

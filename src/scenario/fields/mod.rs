@@ -10,6 +10,7 @@ mod keys;
 mod load;
 mod narration;
 mod producer;
+mod prometheus;
 mod rehearsal;
 mod scenario;
 mod source;

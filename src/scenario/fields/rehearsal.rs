@@ -136,10 +136,20 @@ static VARY: TableSpec = TableSpec {
 
 pub(crate) static ALERT: TableSpec = TableSpec {
     name: "[[alert]]",
-    help: "An alerting rule, evaluated at every sample. As in Prometheus, it is inactive, \
-           pending, firing or resolved",
+    help: "An alerting rule, evaluated at every sample unless it has an `expr`. As in Prometheus, \
+           it is inactive, pending, firing or resolved",
     fields: &[
         required("name", Kind::Text, "alert name"),
+        optional(
+            "expr",
+            Kind::Text,
+            "PromQL expression, evaluated on the intervals of `[prometheus]`",
+        ),
+        optional(
+            "keep-firing-for",
+            DURATION,
+            "how long the alert keeps firing after `expr` stops holding",
+        ),
         METRIC,
         BELOW,
         ABOVE,

@@ -4,6 +4,7 @@ use super::host::{
     ACL, DISK_SIZE, DISK_USED, HEAP_SIZE, HEAP_USED, HOST_BANDWIDTH, IDLE_TIMEOUT, RECOVERY_RATE,
 };
 use super::narration::{NARRATION, VIEW};
+use super::prometheus::PROMETHEUS;
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
     Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default, optional,
@@ -97,6 +98,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "victory",
             Kind::Tables(&VICTORY, Merge::Replace),
             "recovery conditions that win a rehearsal",
+        ),
+        optional(
+            "prometheus",
+            Kind::Table(&PROMETHEUS),
+            "Prometheus rule files and metric naming",
         ),
         optional("view", Kind::Table(&VIEW), "how the dashboard opens"),
         optional(

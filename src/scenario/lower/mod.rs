@@ -15,6 +15,7 @@ mod load;
 mod metric;
 mod narration;
 mod producer;
+pub(super) mod prometheus;
 mod quota;
 mod rdkafka;
 mod rehearsal;
@@ -31,6 +32,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::insight::expect::spec::Spec;
+use crate::insight::exposition::Naming;
+use crate::insight::monitor;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{Plan, Predicates};
@@ -66,6 +69,8 @@ pub(crate) struct Lowered {
     pub(crate) predicates: Predicates,
     pub(crate) view: View,
     pub(crate) narration: Vec<Caption>,
+    pub(crate) monitor: Arc<monitor::Setup>,
+    pub(crate) naming: Naming,
 }
 
 /// What the parts of a scenario share while they are lowered.
@@ -97,6 +102,7 @@ struct World<'w> {
     samples: Vec<values::ReadSample>,
     keys: keys::shared::SharedKeys,
     predicates: Predicates,
+    monitor: Arc<monitor::Setup>,
 }
 
 /// Lowers a whole tree.
@@ -107,13 +113,7 @@ pub(crate) fn lower(
     findings: &mut Findings,
 ) -> Option<Lowered> {
     let scenario = root.table("scenario")?;
-    // Checked first, because lowering compares these tables with each other.
-    for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
-        if let Some(extra) = root.items(key).get(most) {
-            findings.problem(too_many(&format!("{key}s"), most, extra.place));
-            return None;
-        }
-    }
+    check_counts(root, findings)?;
     let mut world = World::new(&scenario, (sources, main), findings);
     let sample = world.times(&scenario);
     version::brokers(&mut world, &scenario);
@@ -160,6 +160,7 @@ pub(crate) fn lower(
     }
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
+    let naming = prometheus::lower(&mut world, root, sample);
     let plan = rehearsal::plan(&mut world, root, &config);
     let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());
     Some(Lowered {
@@ -175,7 +176,20 @@ pub(crate) fn lower(
         predicates: world.predicates,
         view,
         narration,
+        monitor: world.monitor,
+        naming,
     })
+}
+
+/// Checked first, because lowering compares these tables with each other.
+fn check_counts(root: Fields<'_>, findings: &mut Findings) -> Option<()> {
+    for (key, most) in [("broker", BROKERS_MAX), ("consumer", CONSUMERS_MAX)] {
+        if let Some(extra) = root.items(key).get(most) {
+            findings.problem(too_many(&format!("{key}s"), most, extra.place));
+            return None;
+        }
+    }
+    Some(())
 }
 
 impl<'w> World<'w> {
@@ -205,6 +219,7 @@ impl<'w> World<'w> {
             samples: Vec::new(),
             keys: BTreeMap::new(),
             predicates: Predicates::default(),
+            monitor: Arc::default(),
         }
     }
 

@@ -13,14 +13,14 @@ use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
 use crate::sim::command::Command;
 use crate::sim::config::Config;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, nearest};
 
 use super::timeline::pointed_at;
-use super::{World, expect, metric};
+use super::{World, expect, metric, prometheus};
 
 /// What each form of a condition is made of, besides `for`.
-const FORMS: [(&str, &[&str]); 4] = [
+const FORMS: [(&str, &[&str]); 5] = [
     (
         "metric",
         &[
@@ -33,6 +33,7 @@ const FORMS: [(&str, &[&str]); 4] = [
         ],
     ),
     ("event", &["producer", "message", "count"]),
+    ("expr", &["keep-firing-for"]),
     ("warning", &[]),
     ("alert", &[]),
 ];
@@ -42,7 +43,7 @@ const BESIDE: [&str; 3] = ["name", "say", "for"];
 /// What makes the scenario a rehearsal; nothing where no table says so.
 pub(super) fn plan(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Option<Plan> {
     let names = ["rehearsal", "alert", "step", "victory"];
-    if !names.iter().any(|name| root.has(name)) {
+    if !names.iter().any(|name| root.has(name)) && world.monitor.alerts().next().is_none() {
         return None;
     }
     let alerts = alerts(world, root, config);
@@ -127,6 +128,17 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
                 say: fields.text("say").unwrap_or_default().trim().to_owned(),
             });
         }
+    }
+    for (id, rule) in prometheus::alerts_of_files(&world.monitor) {
+        list.push(AlertRule {
+            name: rule.name.clone(),
+            sustained: Sustained {
+                condition: world.predicates.insert(Predicate::Rule(id)),
+                hold: SimSpan::from_millis(rule.for_ms as u64),
+                words: rule.expr.split_whitespace().collect::<Vec<_>>().join(" "),
+            },
+            say: String::new(),
+        });
     }
     list
 }
@@ -231,6 +243,13 @@ pub(super) fn predicate(
     match expect::form(world, fields, &FORMS, &BESIDE)? {
         "metric" => metric(world, fields, config),
         "event" => event(world, fields),
+        "expr" => {
+            let rule = prometheus::rule_of(world, fields)?;
+            Some((
+                Predicate::Rule(rule),
+                fields.text("expr")?.trim().to_owned(),
+            ))
+        }
         "warning" => warning(world, fields),
         _ => alert(world, fields, alerts),
     }

@@ -14,6 +14,7 @@ mod isr;
 mod key_watch;
 mod leadership;
 mod lifecycle;
+pub(super) mod meters;
 mod pool;
 mod prefetch;
 mod produce;
@@ -32,6 +33,7 @@ use crate::kafka::quota::QuotaSensor;
 use crate::kafka::settings::BrokerSettings;
 use crate::sim::cluster::broker::disk::Disk;
 use crate::sim::cluster::broker::isr::IsrRequests;
+use crate::sim::cluster::broker::meters::Meters;
 use crate::sim::cluster::broker::pool::HandlerPool;
 use crate::sim::cluster::broker::quotas::ShareKey;
 use crate::sim::cluster::broker::sockets::Sockets;
@@ -91,6 +93,7 @@ pub struct Broker {
     /// What each share of a quota has sent lately, and how long clients were throttled so far.
     pub(super) quota_sensors: BTreeMap<ShareKey, QuotaSensor>,
     pub(super) throttled: SimSpan,
+    pub(super) meters: Meters,
 }
 
 /// Whether heartbeats go out.
@@ -157,6 +160,7 @@ impl Broker {
             last_end: LastEnd::Clean,
             quota_sensors: BTreeMap::new(),
             throttled: SimSpan::ZERO,
+            meters: Meters::default(),
         }
     }
 

@@ -23,6 +23,7 @@ use crate::sim::cluster::controller::quorum::TASKS_BEGIN;
 use crate::sim::config::Config;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
+use crate::sim::log_event::{BrokerEvent, ControllerEvent, Registration};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -49,6 +50,7 @@ pub struct Controller {
     eligible: Eligible,
     /// By broker, once somebody has asked: how many partitions of the image it leads.
     leader_counts: OnceLock<Vec<u32>>,
+    unclean_elections: u64,
 }
 
 impl Controller {
@@ -64,7 +66,12 @@ impl Controller {
             first_producer_id: config.transactions.next_producer_id,
             eligible: Eligible::of(config),
             leader_counts: OnceLock::new(),
+            unclean_elections: 0,
         }
+    }
+
+    pub(crate) const fn unclean_elections(&self) -> u64 {
+        self.unclean_elections
     }
 
     /// Whether eligible leader replicas are tracked (KIP-966).
@@ -164,10 +171,12 @@ impl Cluster {
         at: BrokerIndex,
         incarnation: u32,
     ) {
-        let broker = &self.brokers[at.index()];
+        let broker = &mut self.brokers[at.index()];
         if broker.incarnation != incarnation {
             return;
         }
+        broker.meters.tick(ctx.now, broker.handlers.busy(ctx.now));
+        let broker = &self.brokers[at.index()];
         let interval = broker
             .settings
             .controller
@@ -188,6 +197,7 @@ impl Cluster {
             },
         );
         if !broker.is_serving() || !self.reaches_controller(ctx, at) {
+            ctx.log_broker(at, BrokerEvent::HeartbeatFailed);
             return;
         }
         self.controller.renew_session(at, ctx.now);
@@ -221,6 +231,7 @@ impl Cluster {
         };
         self.plan_session_check(ctx, ctx.now + next);
         if let Some(&broker) = stale.first() {
+            self.log_controller(ctx, ControllerEvent::SessionExpired(broker));
             self.fence(ctx, broker);
         }
     }
@@ -256,6 +267,7 @@ impl Cluster {
         let mut image = (*self.controller.image).clone();
         image.unfenced[broker.index()] = false;
         self.retire(&mut image, broker, Retirement::Clean);
+        self.log_registration(ctx, (broker, Registration::Fenced), &image);
         let state = self.brokers[broker.index()].state(Fencing::Fenced);
         ctx.fact(Rank::CONTROLLER, Fact::BrokerChanged { broker, state });
         self.publish(ctx, image);
@@ -273,6 +285,7 @@ impl Cluster {
                     .elect(&self.partitions, &mut image, index, Election::Online);
             }
         }
+        self.log_registration(ctx, (broker, Registration::Unfenced), &image);
         ctx.fact(
             Rank::CONTROLLER,
             Fact::BrokerChanged {
@@ -324,9 +337,13 @@ impl Cluster {
                 continue;
             }
             if old.leader != new.leader {
+                self.log_if_unclean(ctx, partition, [old, new]);
                 let unclean = new
                     .leader
                     .is_some_and(|leader| !old.isr.contains(&leader) && !old.elr.contains(&leader));
+                if unclean {
+                    self.count_unclean_election(ctx);
+                }
                 let (leader, epoch) = (new.leader, new.epoch);
                 let fact = Fact::LeaderChanged {
                     partition,
@@ -346,6 +363,16 @@ impl Cluster {
         }
         for broker in 0..self.brokers.len() as u16 {
             self.send_metadata(ctx, BrokerIndex(broker));
+        }
+    }
+
+    /// Every controller that replays the election counts it.
+    fn count_unclean_election(&mut self, ctx: &Context<'_>) {
+        self.controller.unclean_elections += 1;
+        for &voter in &ctx.config.controllers {
+            if self.brokers[voter.index()].process != Process::Down {
+                self.brokers[voter.index()].meters.unclean_elections += 1;
+            }
         }
     }
 

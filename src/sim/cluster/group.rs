@@ -5,6 +5,7 @@
 
 mod committed;
 mod coordinator;
+mod log_events;
 mod static_members;
 mod tool;
 

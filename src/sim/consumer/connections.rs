@@ -10,7 +10,9 @@
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::environment::ClientIndex;
+use crate::sim::fact::Disconnect;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::NetworkEvent;
 use crate::sim::operation::{Address, AddressFault};
 use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::access::{Handshake, Progress};
@@ -228,7 +230,14 @@ impl Consumer {
             Progress::Ready => {
                 (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0);
             }
-            Progress::Failed(exception) => self.fail(ctx, exception),
+            Progress::Failed(exception) => {
+                let to = self.endpoint(broker, lane);
+                self.log_network(
+                    ctx,
+                    NetworkEvent::AuthenticationFailed(to, exception.clone()),
+                );
+                self.fail(ctx, exception);
+            }
         }
     }
 
@@ -284,9 +293,14 @@ impl Consumer {
     pub(super) fn time_out(&mut self, ctx: &mut Context<'_>) {
         while self.sent.first_deadline() <= ctx.now {
             let late = self.sent.iter().filter(|sent| sent.deadline <= ctx.now);
-            let Some(&Sent { broker, lane, .. }) = late.min_by_key(|sent| sent.number) else {
+            let Some(&sent @ Sent { broker, lane, .. }) = late.min_by_key(|it| it.number) else {
                 return;
             };
+            let why = match sent.about {
+                About::Connect => Disconnect::SetupTimeout,
+                _ => Disconnect::RequestTimeout,
+            };
+            self.log_disconnect(ctx, sent, why);
             self.hang_up(ctx, broker, lane);
             self.disconnect(ctx, broker, lane);
         }

@@ -8,6 +8,7 @@ use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::consumer::subscription::Position;
 use crate::sim::ids::PartitionIndex;
+use crate::sim::log_event::ConsumerEvent;
 use crate::sim::protocol::consumer::{ConsumerRequest, Fetch, FetchPart};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -73,6 +74,8 @@ impl Consumer {
                     bytes += part.bytes;
                 }
                 Some(ErrorCode::OffsetOutOfRange) => {
+                    let position = self.position(part.partition, part.from, sent.broker);
+                    self.log(ctx, ConsumerEvent::OutOfRange(position));
                     self.subscription.seek(index, Position::Reset);
                     self.subscription.make_idle(index);
                 }

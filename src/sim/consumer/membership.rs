@@ -14,6 +14,7 @@ use crate::sim::consumer::assignor::assign;
 use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::log_event::{ConsumerEvent, listed};
 use crate::sim::protocol::consumer::{
     ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
 };
@@ -159,7 +160,7 @@ impl Consumer {
         // A source ends its transaction before it gives up partitions.
         let is_polling = self.application.stage == Loop::Polling && !self.has_open_transaction();
         if is_polling {
-            self.drop_lost();
+            self.drop_lost(ctx);
         }
         if self.membership.stage == MemberStage::Stable {
             self.heartbeat(ctx, coordinator);
@@ -193,9 +194,10 @@ impl Consumer {
     }
 
     /// Partitions that the group has given to others are forgotten (`onPartitionsLost`).
-    fn drop_lost(&mut self) {
+    fn drop_lost(&mut self, ctx: &mut Context<'_>) {
         if self.membership.held == Held::Lost {
             self.membership.held = Held::Kept;
+            self.log_given_up(ctx, ConsumerEvent::Lost, self.subscription.partitions());
             self.unassign();
         }
     }
@@ -210,21 +212,22 @@ impl Consumer {
         if is_sent && self.membership.eagerness == Eagerness::Eager {
             self.membership.stage = MemberStage::Preparing;
         } else {
-            self.give_up_assignment();
+            self.give_up_assignment(ctx);
         }
     }
 
-    fn give_up_assignment(&mut self) {
+    fn give_up_assignment(&mut self, ctx: &mut Context<'_>) {
         self.membership.stage = MemberStage::Unjoined;
         if self.membership.eagerness == Eagerness::Eager {
+            self.log_given_up(ctx, ConsumerEvent::Revoked, self.subscription.partitions());
             self.unassign();
         }
     }
 
     /// The commit before joining is through, or failed.
-    pub(super) fn go_on_joining(&mut self, _ctx: &mut Context<'_>) {
+    pub(super) fn go_on_joining(&mut self, ctx: &mut Context<'_>) {
         if self.membership.stage == MemberStage::Preparing {
-            self.give_up_assignment();
+            self.give_up_assignment(ctx);
         }
     }
 
@@ -256,6 +259,7 @@ impl Consumer {
             session: SimSpan::from_millis(self.settings.session_timeout_ms),
             rebalance: SimSpan::from_millis(self.settings.max_poll_interval_ms),
         };
+        self.log(ctx, ConsumerEvent::Joining);
         self.membership.stage = MemberStage::Joining;
         self.membership.rejoin = Rejoin::No;
         // Metadata that arrives during the join is used by it, and needs no second rebalance.
@@ -300,6 +304,7 @@ impl Consumer {
         if deadline > ctx.now {
             return self.wake_by(deadline);
         }
+        self.log(ctx, ConsumerEvent::PollTimeout);
         self.leave(ctx, Leaving::PollInterval);
         self.membership.member = 0;
         self.membership.forget();
@@ -312,6 +317,15 @@ impl Consumer {
         };
         let is_dynamic = self.membership.member != 0 && self.instance.is_none();
         if is_dynamic && self.approach(ctx, coordinator, Lane::Bootstrap) {
+            let (member, is_closing) = (self.membership.member, matches!(why, Leaving::Closed));
+            self.log(
+                ctx,
+                ConsumerEvent::Leaving {
+                    member,
+                    coordinator,
+                    is_closing,
+                },
+            );
             let ask = (About::Leave, ConsumerRequest::Leave(self.identity(), why));
             self.call(ctx, (coordinator, Lane::Bootstrap), ask, GROUP_BYTES);
         }
@@ -343,6 +357,7 @@ impl Consumer {
         let took = ctx.now.since(sent.at);
         match (sent.about, answer) {
             (About::FindCoordinator, ConsumerResponse::Coordinator(Some(broker))) => {
+                self.log(ctx, ConsumerEvent::CoordinatorFound(broker));
                 self.membership.coordinator = Some(broker);
                 self.membership.failed_attempts = 0;
             }
@@ -353,6 +368,20 @@ impl Consumer {
             }
             (About::Join, ConsumerResponse::Joined(joined)) => {
                 self.metrics.joined(took, ctx.now);
+                let Joined {
+                    generation,
+                    member,
+                    assignor,
+                    ..
+                } = *joined;
+                self.log(
+                    ctx,
+                    ConsumerEvent::Joined {
+                        generation,
+                        member,
+                        assignor,
+                    },
+                );
                 self.send_sync(ctx, &joined);
             }
             (About::Sync, ConsumerResponse::Assigned(partitions)) => {
@@ -375,6 +404,7 @@ impl Consumer {
         match error {
             ErrorCode::RebalanceInProgress => {
                 if is_current && self.membership.stage == MemberStage::Stable {
+                    self.log(ctx, ConsumerEvent::Rebalancing);
                     self.membership.rejoin = Rejoin::Wanted;
                 }
             }
@@ -383,13 +413,21 @@ impl Consumer {
             | ErrorCode::FencedInstanceId
                 if !is_current => {}
             ErrorCode::FencedInstanceId => self.membership.is_fenced = true,
-            ErrorCode::UnknownMemberId => {
-                self.membership.member = 0;
+            ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration => {
+                let api = match sent.about {
+                    About::Join => "JOIN_GROUP",
+                    About::Sync => "SYNC_GROUP",
+                    About::Commit => "OFFSET_COMMIT",
+                    _ => "HEARTBEAT",
+                };
+                self.log(ctx, ConsumerEvent::Expelled(error, api));
+                if error == ErrorCode::UnknownMemberId {
+                    self.membership.member = 0;
+                }
                 self.membership.forget();
             }
-            ErrorCode::IllegalGeneration => self.membership.forget(),
             _ => {
-                self.membership.coordinator = None;
+                self.forget_coordinator(ctx, Some(error));
                 self.back_off_group(ctx);
             }
         }
@@ -397,12 +435,29 @@ impl Consumer {
 
     /// The connection to the coordinator is gone: it has to be found again.
     pub(super) fn on_coordinator_lost(&mut self, ctx: &mut Context<'_>, about: About) {
-        self.membership.coordinator = None;
+        self.forget_coordinator(ctx, None);
         self.back_off_group(ctx);
         match about {
             About::Join | About::Sync => self.membership.stage = MemberStage::Unjoined,
             About::Commit => self.go_on_joining(ctx),
             _ => {}
+        }
+    }
+
+    fn forget_coordinator(&mut self, ctx: &mut Context<'_>, error: Option<ErrorCode>) {
+        if let Some(coordinator) = self.membership.coordinator.take() {
+            self.log(ctx, ConsumerEvent::CoordinatorLost(coordinator, error));
+        }
+    }
+
+    fn log_given_up(
+        &self,
+        ctx: &mut Context<'_>,
+        event: fn(Arc<[PartitionIndex]>) -> ConsumerEvent,
+        partitions: Vec<PartitionIndex>,
+    ) {
+        if !partitions.is_empty() {
+            self.log(ctx, event(listed(partitions)));
         }
     }
 
@@ -456,10 +511,21 @@ impl Consumer {
         let before = self.subscription.partitions();
         self.subscription.assign(&partitions, is_cooperative);
         let is_revoked = |partition| self.subscription.find(partition).is_none();
-        if is_cooperative && before.into_iter().any(is_revoked) {
+        let (revoked, mut kept): (Vec<_>, Vec<_>) =
+            before.into_iter().partition(|&it| is_revoked(it));
+        kept.sort_unstable();
+        let added = listed(
+            partitions
+                .iter()
+                .copied()
+                .filter(|it| kept.binary_search(it).is_err()),
+        );
+        if is_cooperative && !revoked.is_empty() {
+            self.log_given_up(ctx, ConsumerEvent::Revoked, revoked);
             // What was given up can be given to others in one more rebalance.
             self.membership.rejoin = Rejoin::Wanted;
         }
+        self.log(ctx, ConsumerEvent::Assigned(added));
         self.buffered.retain(|it| !is_revoked(it.partition));
         self.membership.last_assignment = partitions;
         self.membership.stage = MemberStage::Stable;

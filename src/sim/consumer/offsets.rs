@@ -12,6 +12,7 @@ use crate::sim::consumer::in_flight::{About, Sent};
 use crate::sim::consumer::subscription::Position;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::log_event::ConsumerEvent;
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -123,7 +124,12 @@ impl Consumer {
     }
 
     /// Where a partition begins, or ends.
-    pub(super) fn on_list_offsets(&mut self, ctx: &mut Context<'_>, offsets: &Offsets) {
+    pub(super) fn on_list_offsets(
+        &mut self,
+        ctx: &mut Context<'_>,
+        offsets: &Offsets,
+        leader: BrokerIndex,
+    ) {
         for &(partition, offset) in offsets {
             let Some(index) = self.find_at(partition, Position::Reset) else {
                 continue;
@@ -134,6 +140,10 @@ impl Consumer {
                 continue;
             };
             self.subscription.seek(index, Position::At(offset));
+            self.log(
+                ctx,
+                ConsumerEvent::Reset(self.position(partition, offset, leader)),
+            );
             let fact = Fact::OffsetReset {
                 consumer: self.me,
                 partition,

@@ -14,6 +14,7 @@ use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::environment::{ClientIndex, LoadWork};
 use crate::sim::fact::Fact;
+use crate::sim::log_event::{Failure, LogEvent, Process};
 use crate::sim::runtime::context::Context;
 use crate::sim::symptom::Logins;
 use crate::sim::time::{SimSpan, SimTime};
@@ -77,6 +78,8 @@ impl Producer {
         if self.settings.java().is_some()
             && let Err(exception) = ctx.construct_java_client(ClientIndex::Producer(self.me))
         {
+            let event = LogEvent::Application(Failure::Exit, Arc::clone(&exception));
+            ctx.log(Process::Producer(self.me), None, event);
             ctx.fact(
                 self.rank,
                 Fact::ClientFailed {
@@ -106,6 +109,7 @@ impl Producer {
                     client.follow(earlier);
                 }
                 client.sleep = Sleep::none(ctx.now);
+                client.log_start(ctx);
                 let client_id = client.client_id.clone();
                 (Library::Java(Box::new(client)), client_id)
             }

@@ -11,6 +11,7 @@ mod close;
 mod drain;
 mod expiry;
 pub(super) mod idempotence;
+mod log_events;
 mod login;
 mod metadata;
 mod metrics;

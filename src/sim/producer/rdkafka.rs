@@ -24,6 +24,7 @@ mod expiry;
 mod figures;
 mod idempotence;
 mod library;
+mod log_events;
 mod metadata;
 mod partitioning;
 mod plain;
@@ -117,6 +118,7 @@ pub struct Rdkafka {
     counts: Counts,
     /// By partition: the number of this client's first message, after those of earlier clients.
     first_ordinals: BTreeMap<PartitionIndex, u64>,
+    last_errors: BTreeMap<BrokerIndex, log_events::LastError>,
 }
 
 /// The two counters of the queue: what is queued, in flight, or reported and not yet served.
@@ -207,6 +209,7 @@ impl Rdkafka {
             woken: Vec::new(),
             counts: Counts::default(),
             first_ordinals: BTreeMap::new(),
+            last_errors: BTreeMap::new(),
             settings: settings.clone(),
         }
     }

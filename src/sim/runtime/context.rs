@@ -3,10 +3,13 @@
 //! Actors never call each other: they send messages over links, schedule events and say what
 //! happened.
 
+use std::sync::Arc;
+
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Fact, Flow};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
+use crate::sim::log_event::{BrokerEvent, LogEntry, LogEvent, Process};
 use crate::sim::protocol::consumer::Calls;
 use crate::sim::protocol::request::Requests;
 use crate::sim::runtime::access::Access;
@@ -103,6 +106,20 @@ impl Context<'_> {
             detail,
         };
         self.outbox.symptom(self.now, Rank::broker(broker), symptom);
+    }
+
+    /// A process writes to its log.
+    pub(crate) fn log(&mut self, process: Process, client: Option<Arc<str>>, event: LogEvent) {
+        self.outbox.log(LogEntry {
+            at: self.now,
+            process,
+            client,
+            event,
+        });
+    }
+
+    pub(crate) fn log_broker(&mut self, broker: BrokerIndex, event: BrokerEvent) {
+        self.log(Process::Broker(broker), None, LogEvent::Broker(event));
     }
 
     /// A step of records that somebody may follow.

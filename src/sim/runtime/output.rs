@@ -10,6 +10,7 @@ use std::hash::{Hash, Hasher};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::log_event::LogEntry;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::symptom::{Symptom, Symptoms};
 use crate::sim::time::SimTime;
@@ -47,6 +48,8 @@ pub struct Outbox {
     pending: Output,
     occurrences: Vec<(SimTime, Rank, Occurrence)>,
     drained_occurrences: Vec<(SimTime, Occurrence)>,
+    /// Log entries: those to be drained, and those of the last drain.
+    log: [Vec<LogEntry>; 2],
     /// Refusals that have no fact of their own: those to be drained, and those of the last drain.
     repeated_refusals: [BTreeMap<(ProducerIndex, ErrorClass), u64>; 2],
     pub(crate) symptoms: Symptoms,
@@ -68,6 +71,7 @@ impl Outbox {
             pending: Output::default(),
             occurrences: Vec::new(),
             drained_occurrences: Vec::new(),
+            log: Default::default(),
             repeated_refusals: Default::default(),
             symptoms: Symptoms::default(),
             entities: vec![Entity::default(); ranks],
@@ -116,6 +120,14 @@ impl Outbox {
         if self.symptoms.record(at, &symptom) {
             self.occurrence(at, rank, Occurrence::Symptom(symptom));
         }
+    }
+
+    pub(crate) fn log(&mut self, entry: LogEntry) {
+        self.log[0].push(entry);
+    }
+
+    pub(crate) fn drained_log(&self) -> &[LogEntry] {
+        &self.log[1]
     }
 
     pub fn repeated_refusals(&mut self, producer: ProducerIndex, class: ErrorClass, calls: u64) {
@@ -171,6 +183,7 @@ impl Outbox {
             .facts
             .partition_point(|stamped| stamped.at <= now);
         out.facts.extend(self.pending.facts.drain(..ready));
+        self.log[1] = self.log[0].extract_if(.., |it| it.at <= now).collect();
         // A client and its broker both report symptoms under the client's rank.
         self.occurrences
             .sort_by_key(|(at, rank, occurrence)| match occurrence {

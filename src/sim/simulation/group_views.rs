@@ -99,6 +99,10 @@ impl Simulation {
         }
     }
 
+    pub(crate) fn consumer_client_id(&self, consumer: ConsumerIndex) -> &str {
+        self.consumers[consumer.index()].client_id()
+    }
+
     /// The `group.instance.id` of a static member.
     pub(crate) fn instance_id(&self, consumer: ConsumerIndex) -> Option<&str> {
         self.consumers[consumer.index()].instance_id()

@@ -79,10 +79,14 @@ pub static KEYMAP: &[Binding] = rows! {
     Dashboard Forked   [char('f')] "f" Msg::Flip, "switch to the other branch of a fork",
         "other branch";
     Dashboard Always   [char(':')] ":" Msg::OpenPrompt, "open the command prompt", "command";
+    Dashboard Always   [char('l')] "l" Action::NextLog.msg(),
+        "show the logs, then those of the next process", "process" as "l L";
+    Dashboard Always   [char('L')] "L" Action::PreviousLog.msg(),
+        "show the logs of the previous process", "";
     Dashboard Always   [key(KeyCode::Enter)] "Enter" Action::Open.msg(),
         "open the selected row, or else expand the pane", "open";
     Dashboard Always   [char('v')] "v" Action::NextView.msg(),
-        "next view of the pane: topics, heat map, offsets, producers", "view";
+        "next view of the pane: topics, heat map, offsets, logs, producers", "view";
     Dashboard Always   [char('p')] "p" Action::Pin.msg(),
         "pin the producer, or follow the one under most pressure", "unpin";
     Dashboard Small    [char('e')] "e" Msg::Expand,
@@ -257,6 +261,8 @@ pub static ACTIONS: &[(&str, Msg)] = &[
     ("view", Action::NextView.msg()),
     ("pin", Action::Pin.msg()),
     ("captions", Action::Captions.msg()),
+    ("logs-next", Action::NextLog.msg()),
+    ("logs-previous", Action::PreviousLog.msg()),
     ("focus-next", Msg::FocusNext),
     ("focus-previous", Msg::FocusPrevious),
     ("producer-next", Msg::ProducerNext),

@@ -53,8 +53,9 @@ const fn card(pane: Pane) -> Card {
             exact: "Exception types and messages match the client. Events are in order, \
              with simulated timestamps.",
             approximated: "Repeated events are merged and counted. The oldest events are \
-             dropped when the log is full.",
-            absent: "Real broker and client log output.",
+             dropped when the log is full. The logs view has the wording of Kafka 4.3 \
+             and librdkafka 2.16, with placeholder addresses and ids.",
+            absent: "Stack traces, DEBUG lines and most start-up lines in logs.",
         },
         Pane::Expectations => Card {
             exact: "Evaluated from metric samples and events, identically in dashboard \

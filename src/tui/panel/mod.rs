@@ -12,6 +12,7 @@ pub mod footer;
 pub mod header;
 pub mod help;
 pub mod ledger;
+pub(super) mod logs;
 pub mod markers;
 pub mod metrics;
 pub mod partitions;
@@ -74,6 +75,7 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
     match (scene.pane_view(pane), scene.content(pane)) {
         (View::Chart, _) => without_rows(MetricChart(scene)),
+        (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
         (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
         (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),

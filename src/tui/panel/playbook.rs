@@ -15,6 +15,9 @@ use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 
+/// With more alerting rules, the inactive ones are only counted.
+const ALERTS_LISTED_MAX: usize = 6;
+
 /// What the pane shows.
 #[derive(Debug)]
 pub struct Playbook {
@@ -112,7 +115,25 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
 
 fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
-    for (place, rule) in rehearsal.plan().alerts.iter().enumerate() {
+    let mut rules: Vec<_> = rehearsal.plan().alerts.iter().enumerate().collect();
+    let total = rules.len();
+    if total > ALERTS_LISTED_MAX {
+        rules.retain(|(place, _)| rehearsal.alert(*place) != AlertState::Inactive);
+        rules.sort_by_key(|(place, _)| {
+            !matches!(rehearsal.alert(*place), AlertState::Firing { .. })
+        });
+        let words = format!(
+            "{} of {total} alerting rules are inactive",
+            total - rules.len()
+        );
+        item(
+            (glyphs.dot, styles.text.dim),
+            (&words, styles.text.dim),
+            width,
+            lines,
+        );
+    }
+    for (place, rule) in rules {
         let state = rehearsal.alert(place);
         let (mark, plain) = match state {
             AlertState::Inactive => ((glyphs.dot, styles.text.dim), styles.text.dim),
@@ -130,7 +151,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
-            words = format!("{words}: {}", rule.say);
+            words = format!("{words}: {}", scene.session.page_text(rule, scene.now()));
         }
         item(mark, (&words, plain), width, lines);
     }
@@ -191,7 +212,8 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         spans.push(Span::styled(more, tone));
     }
     let since = number::moment(*since);
-    let words = format!(", since {since}: {}", text::visible(&rule.say));
+    let summary = scene.session.page_text(rule, scene.now());
+    let words = format!(", since {since}: {}", text::visible(&summary));
     spans.push(Span::styled(words, styles.text.plain));
     Some(Line::from(spans))
 }

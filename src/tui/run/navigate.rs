@@ -68,6 +68,7 @@ impl Run {
 
     /// Shows the producer under most pressure and the pane that the latest caption is about.
     pub(super) fn follow(&mut self) {
+        self.hold_logs();
         if !self.model.is_pinned() {
             self.model.producer = self.session.insight().sampler().pressure().followed;
             self.model.view_mut().followed = Some(self.model.producer);
@@ -114,6 +115,8 @@ impl Run {
                 self.model.notice = Some(Notice::Done(notice.to_owned()));
             }
             Action::Pin => self.model.pin(producer),
+            Action::NextLog => self.turn_logs(1),
+            Action::PreviousLog => self.turn_logs(-1),
             Action::Captions => view.hides_captions = !view.hides_captions,
             Action::Left => view.sheet_left = view.sheet_left.saturating_sub(SIDEWAYS_CELLS),
             Action::Right => {

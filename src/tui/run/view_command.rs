@@ -138,25 +138,45 @@ pub(super) fn complete(config: &Config, line: &str) -> Option<Completion> {
         .rsplit(' ')
         .next()?;
     let paths = inventory::select(config, |_| true).map(|it| it.path(config));
-    let paths = paths.chain(["off".to_owned()]);
+    Some(complete_path(
+        paths.chain(["off".to_owned()]),
+        (line, begun),
+        '.',
+    ))
+}
+
+fn complete_path(
+    paths: impl Iterator<Item = String>,
+    (line, begun): (&str, &str),
+    separator: char,
+) -> Completion {
     let paths: Vec<_> = paths.filter(|it| it.starts_with(begun)).collect();
     let mut known = begun.len();
     loop {
         let segment_end = |path: &str| {
             path[known..]
-                .find('.')
+                .find(separator)
                 .map_or(path.len(), |at| known + at + 1)
         };
         let words: BTreeSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
         match words.first() {
-            Some(only) if words.len() == 1 && only.ends_with('.') => known = only.len(),
+            Some(only) if words.len() == 1 && only.ends_with(separator) => known = only.len(),
             _ => {
                 let words = words.into_iter().map(str::to_owned).collect();
-                return Some(Completion {
+                return Completion {
                     start: line.len() - begun.len(),
                     words,
-                });
+                };
             }
         }
     }
+}
+
+/// Completes a metric name after `query`, up to the first part that is ambiguous.
+pub(super) fn complete_query(session: &Session, line: &str) -> Option<Completion> {
+    let expr = line.trim_start().strip_prefix("query ")?;
+    let begun = expr
+        .rsplit(|c: char| !c.is_alphanumeric() && c != '_')
+        .next()?;
+    Some(complete_path(session.query_names(), (line, begun), '_'))
 }

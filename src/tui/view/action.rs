@@ -15,6 +15,8 @@ pub(crate) enum Action {
     Captions,
     Left,
     Right,
+    NextLog,
+    PreviousLog,
 }
 
 impl Action {
@@ -41,6 +43,7 @@ impl Action {
             Self::Pin => model.is_pinned(),
             Self::Captions => view.captions_seen > 0,
             Self::Left | Self::Right => view.sheet_left_max > 0,
+            Self::NextLog | Self::PreviousLog => model.is_reading_logs(),
         }
     }
 }

@@ -1,8 +1,12 @@
 //! Broker, topic and partition metrics.
 
-use super::{jmx, millis, rate, served, value};
+use super::server::is_under_replicated;
+use super::{
+    Attribute, attribute, count, gauge, jmx, millis, rate, renamed, served, served_gauge, value,
+};
 use crate::insight::metrics::reading::{Reading, Spread, of_topic};
 use crate::sim::ids::TopicIndex;
+use crate::sim::simulation::monitoring::LeaderState;
 use crate::sim::view::{BrokerView, GroupView, PartitionView};
 
 table! {
@@ -10,7 +14,7 @@ table! {
     /// A broker metric.
     released BrokerFigure {
         LeaderCount "LeaderCount" Count
-            "Partitions led by the broker, excluding internal topics."
+            "Partitions led by the broker according to the controller, excluding internal topics."
             => jmx("kafka_server_replicamanager_leadercount", |_, it| Some(it.leaders.into()));
         Requests "kdrill-requests" Count
             "Pending requests, including those in purgatory."
@@ -34,12 +38,12 @@ table! {
     added {
         "ProducerIdCount" Count
             "Producer ids that the broker remembers, summed over its replicas."
-            => jmx("kafka_server_replicamanager_produceridcount", |run, it| {
+            => served_gauge("server_ReplicaManager_ProducerIdCount", |run, it| {
                 Some(run.simulation.producer_id_count(it.index) as f64)
             });
         "RequestQueueSize" Count
             "Requests that wait for a request handler."
-            => jmx("kafka_network_requestchannel_requestqueuesize", |run, it| {
+            => served_gauge("network_RequestChannel_RequestQueueSize", |run, it| {
                 Some(run.simulation.handlers(it.index).queue_size as f64)
             });
         "RequestHandlerAvgIdlePercent" Ratio
@@ -60,7 +64,122 @@ table! {
         "kdrill-network-utilization" Ratio
             "Recent share of `host-bandwidth` in use, in the busier direction."
             => value(|run, it| Some(run.simulation.broker_utilization(it.index).min(1.0)));
+        "kdrill-disk-size-bytes" Bytes
+            "`disk-size`."
+            => value(|run, it| Some(run.simulation.disk_size(it.index)? as f64));
+        "kdrill-disk-free-bytes" Bytes
+            "Bytes of `disk-size` not in use; 0 after `disk full`."
+            => value(|run, it| {
+                let size = run.simulation.disk_size(it.index)?;
+                let free = size.saturating_sub(run.simulation.disk_used(it.index));
+                Some(if run.simulation.is_disk_full(it.index) { 0.0 } else { free as f64 })
+            });
+        "kdrill-up" Count
+            "0 while the process is dead or paused, and has none of the metrics below; otherwise 1."
+            => value(|run, it| Some(run.simulation.broker_state_code(it.index).is_some().into()));
+        "BrokerState" Count
+            "1 while starting, 3 while running, 6 during a controlled shutdown."
+            => gauge("server_KafkaServer_BrokerState", |run, it| {
+                run.simulation.broker_state_code(it.index).map(f64::from)
+            });
+        "kdrill-own-leader-count" Count
+            "`LeaderCount` as the broker itself reports it, including `__transaction_state`."
+            => renamed("server_ReplicaManager_LeaderCount", |run, it| led(run, it, |_| true));
+        "PartitionCount" Count
+            "Replicas on the broker."
+            => gauge("server_ReplicaManager_PartitionCount", |run, it| {
+                run.simulation.meters(it.index)?;
+                Some(run.simulation.replica_states(it.index).count() as f64)
+            });
+        "UnderReplicatedPartitions" Count
+            "Partitions that the broker leads and whose ISR lacks a replica."
+            => gauge("server_ReplicaManager_UnderReplicatedPartitions", |run, it| {
+                led(run, it, is_under_replicated)
+            });
+        "UnderMinIsrPartitionCount" Count
+            "Partitions that it leads and whose ISR is smaller than `min.insync.replicas`."
+            => gauge("server_ReplicaManager_UnderMinIsrPartitionCount", |run, it| {
+                led(run, it, |it| it.isr < it.min_isr)
+            });
+        "AtMinIsrPartitionCount" Count
+            "Partitions that it leads and whose ISR has exactly `min.insync.replicas` members."
+            => gauge("server_ReplicaManager_AtMinIsrPartitionCount", |run, it| {
+                led(run, it, |it| it.isr == it.min_isr)
+            });
+        "ReassigningPartitions" Count
+            "Partitions that it leads and that are being reassigned."
+            => gauge("server_ReplicaManager_ReassigningPartitions", |run, it| {
+                led(run, it, |it| it.is_reassigning)
+            });
+        "IsrShrinksPerSec" PerSecond
+            "ISR shrinks that it requested over the last second. Fencing does not count."
+            => rate(|run, it| Some(run.simulation.meters(it.index)?.isr_shrinks as f64));
+        "IsrShrinksPerSec.Count" Count
+            "The same since the process started."
+            => count("server_ReplicaManager_IsrShrinksPerSec", |run, it| {
+                Some(run.simulation.meters(it.index)?.isr_shrinks as f64)
+            });
+        "IsrExpandsPerSec" PerSecond
+            "ISR expansions that it requested over the last second."
+            => rate(|run, it| Some(run.simulation.meters(it.index)?.isr_expands as f64));
+        "IsrExpandsPerSec.Count" Count
+            "The same since the process started."
+            => count("server_ReplicaManager_IsrExpandsPerSec", |run, it| {
+                Some(run.simulation.meters(it.index)?.isr_expands as f64)
+            });
+        "MaxLag" Records
+            "Largest lag behind a leader's high watermark, as of the last fetch response."
+            => gauge("server_ReplicaFetcherManager_MaxLag", |run, it| {
+                Some(run.simulation.max_fetcher_lag(it.index)? as f64)
+            });
+        "OfflineLogDirectoryCount" Count
+            "1 between the failure of the log directory and the end of the process; otherwise 0."
+            => gauge("log_LogManager_OfflineLogDirectoryCount", |run, it| {
+                run.simulation.meters(it.index)?;
+                Some(run.simulation.has_offline_log_directory(it.index).into())
+            });
+        "RequestHandlerAvgIdlePercent.MeanRate" Ratio
+            "Idle share of the request handlers since the process started."
+            => attribute(HANDLERS_IDLE, Attribute::MeanRate, |run, it| {
+                let (seconds, idle) = run.simulation.handlers_idle(it.index)?;
+                (seconds > 0.0).then(|| idle / seconds)
+            });
+        "RequestHandlerAvgIdlePercent.OneMinuteRate" Ratio
+            "The same as a one-minute moving average."
+            => attribute(HANDLERS_IDLE, Attribute::OneMinuteRate, |run, it| {
+                run.simulation.meters(it.index)?.recent_idle
+            });
+        "RequestHandlerAvgIdlePercent.Count" Nanoseconds
+            "Idle time of the average request handler since the process started."
+            => count(HANDLERS_IDLE, |run, it| {
+                Some((run.simulation.handlers_idle(it.index)?.1 * 1e9).round())
+            });
+        "ReplicationBytesInPerSec" BytesPerSecond
+            "Bytes fetched from leaders over the last second."
+            => rate(|run, it| Some(run.simulation.meters(it.index)?.replication_bytes_in as f64));
+        "ReplicationBytesInPerSec.Count" Bytes
+            "The same since the process started."
+            => count("server_BrokerTopicMetrics_ReplicationBytesInPerSec", |run, it| {
+                Some(run.simulation.meters(it.index)?.replication_bytes_in as f64)
+            });
+        "ReplicationBytesOutPerSec" BytesPerSecond
+            "Bytes sent to followers over the last second."
+            => rate(|run, it| Some(run.simulation.meters(it.index)?.replication_bytes_out as f64));
+        "ReplicationBytesOutPerSec.Count" Bytes
+            "The same since the process started."
+            => count("server_BrokerTopicMetrics_ReplicationBytesOutPerSec", |run, it| {
+                Some(run.simulation.meters(it.index)?.replication_bytes_out as f64)
+            });
     }
+}
+
+const HANDLERS_IDLE: &str = "server_KafkaRequestHandlerPool_RequestHandlerAvgIdlePercent";
+
+/// The partitions that a broker believes it leads, and that count.
+fn led(run: &Reading<'_>, broker: &BrokerView, counts: fn(LeaderState) -> bool) -> Option<f64> {
+    run.simulation.meters(broker.index)?;
+    let replicas = run.simulation.replica_states(broker.index);
+    Some(replicas.filter(|it| it.leader.is_some_and(counts)).count() as f64)
 }
 
 table! {
@@ -172,9 +291,6 @@ table! {
     }
 }
 
-fn sum(run: &Reading<'_>, topic: TopicIndex, count: impl Fn(&PartitionView) -> u64) -> f64 {
-    of_topic(run.partitions, topic)
-        .iter()
-        .map(count)
-        .sum::<u64>() as f64
+fn sum(run: &Reading<'_>, topic: TopicIndex, of: impl Fn(&PartitionView) -> u64) -> f64 {
+    of_topic(run.partitions, topic).iter().map(of).sum::<u64>() as f64
 }

@@ -1,7 +1,8 @@
 //! Scopes: groups of metrics that share a kind of subject, a path and a Prometheus prefix.
 
 use super::{
-    Definition, MetricId, REGISTRY, cluster, consumer, define, ledger, producer, transaction,
+    Definition, MetricId, REGISTRY, cluster, consumer, define, exporter, ledger, producer, server,
+    transaction,
 };
 use crate::insight::metrics::subject::{Statistics, Subject};
 use crate::kafka::metric_name::{
@@ -32,6 +33,11 @@ pub(crate) enum Scope {
     RdkafkaTopic,
     RdkafkaBroker,
     RdkafkaPartition,
+    Controller,
+    BrokerTopic,
+    GroupTopic,
+    GroupPartition,
+    Replica,
 }
 
 impl Scope {
@@ -41,11 +47,15 @@ impl Scope {
 
     /// Every metric of this scope for one subject.
     pub(crate) fn metrics(self, subject: Subject) -> impl Iterator<Item = MetricId> + Clone {
-        (0..self.definitions().len()).map(move |index| MetricId {
+        (0..self.definitions().len()).map(move |index| self.metric(subject, index))
+    }
+
+    pub(crate) const fn metric(self, subject: Subject, index: usize) -> MetricId {
+        MetricId {
             subject,
             scope: self,
             index,
-        })
+        }
     }
 
     /// The title and the path template.
@@ -68,6 +78,11 @@ impl Scope {
             Self::RdkafkaTopic => ("librdkafka by topic", "producer.NAME.topic.T"),
             Self::RdkafkaBroker => ("librdkafka by broker", "producer.NAME.node.N"),
             Self::RdkafkaPartition => ("librdkafka by partition", "producer.NAME.topic.T.P"),
+            Self::Controller => ("Controller", "controller"),
+            Self::BrokerTopic => ("Broker by topic", "broker.N.topic.T"),
+            Self::GroupTopic => ("Consumer group by topic", "consumer.GROUP.topic.T"),
+            Self::GroupPartition => ("Consumer group by partition", "consumer.GROUP.topic.T.P"),
+            Self::Replica => ("Replica", "replica.N.T.P"),
         }
     }
 
@@ -90,6 +105,10 @@ impl Scope {
             Self::RdkafkaTopic => "librdkafka_topic",
             Self::RdkafkaBroker => "librdkafka_broker",
             Self::RdkafkaPartition => "librdkafka_partition",
+            Self::Controller => "kdrill_controller",
+            Self::BrokerTopic => "kdrill_broker_topic",
+            Self::GroupTopic | Self::GroupPartition => "kafka_consumergroup",
+            Self::Replica => "kdrill_replica",
         };
         let name = name.trim_start_matches("kdrill-").replace(['-', '.'], "_");
         format!("{prefix}_{}", name.to_lowercase())
@@ -107,6 +126,11 @@ impl Scope {
                 | Self::GroupClient
                 | Self::Topic
                 | Self::Partition
+                | Self::Controller
+                | Self::BrokerTopic
+                | Self::GroupTopic
+                | Self::GroupPartition
+                | Self::Replica
         )
     }
 
@@ -137,16 +161,38 @@ impl Scope {
         }
         match self {
             Self::Ledger | Self::ProducerLedger => ledger::definitions(self),
-            Self::Broker => define(self, cluster::BROKER, |read, run, subject| match subject {
-                Subject::Broker(broker) => read(run, &run.simulation.broker(broker)),
+            Self::Broker => server::broker_definitions(),
+            Self::BrokerTopic => view!(server::TRAFFIC, |run, Subject::BrokerTopic(it, topic)| {
+                run.simulation.meters(it)?.topic(topic)?
+            }),
+            Self::Replica => define(self, server::REPLICA, |read, run, subject| match subject {
+                Subject::Replica(it, name) => read(run, &run.simulation.replica_state(it, name)?),
                 _ => None,
             }),
-            Self::Topic => view!(cluster::TOPIC, |run, Subject::Topic(topic)| {
-                run.simulation.config().topics.get(topic.index())?;
-                &topic
+            Self::Controller => view!(server::CONTROLLER, |run, Subject::Controller(it)| {
+                run.simulation.controller_image(it)?;
+                &it
             }),
-            Self::Partition => view!(cluster::PARTITION, |run, Subject::Partition(name)| {
-                run.partition(name)?
+            Self::GroupTopic => define(self, exporter::GROUP_TOPIC, |read, run, it| match it {
+                Subject::GroupTopic(group, topic) => read(run, &(group, topic)),
+                _ => None,
+            }),
+            Self::GroupPartition => {
+                define(self, exporter::GROUP_PARTITION, |read, run, it| match it {
+                    Subject::GroupPartition(group, name) => read(run, &(group, name)),
+                    _ => None,
+                })
+            }
+            Self::Topic => joined([cluster::TOPIC, exporter::TOPIC], |table| {
+                view!(table, |run, Subject::Topic(topic)| {
+                    run.simulation.config().topics.get(topic.index())?;
+                    &topic
+                })
+            }),
+            Self::Partition => joined([cluster::PARTITION, exporter::PARTITION], |table| {
+                view!(table, |run, Subject::Partition(name)| {
+                    run.partition(name)?
+                })
             }),
             Self::Producer => view!(producer::PRODUCER, |run, Subject::Producer(producer)| {
                 run.producers.get(producer.index())?
@@ -158,8 +204,10 @@ impl Scope {
                     run.transactions.of(owner.client.transactional_id()?)
                 }
             ),
-            Self::Group => view!(consumer::GROUP, |run, Subject::Group(group)| {
-                run.groups.get(group.index())?
+            Self::Group => joined([consumer::GROUP, exporter::GROUP], |table| {
+                view!(table, |run, Subject::Group(group)| {
+                    run.groups.get(group.index())?
+                })
             }),
             Self::GroupClient => client!(
                 ConsumerMetric::ALL,
@@ -220,4 +268,8 @@ impl Scope {
             }),
         }
     }
+}
+
+fn joined<T>(tables: [T; 2], define: impl Fn(T) -> Vec<Definition>) -> Vec<Definition> {
+    tables.into_iter().flat_map(define).collect()
 }

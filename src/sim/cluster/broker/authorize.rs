@@ -10,6 +10,7 @@ use crate::kafka::message;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
+use crate::sim::log_event::{BrokerEvent, Denial};
 use crate::sim::protocol::consumer::{CallId, ConsumerRequest};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAsk};
@@ -61,6 +62,14 @@ impl Check<'_, '_> {
         if authorizer.is_none_or(|it| it.allows(principal, operation, (kind, name))) {
             return Ok(());
         }
+        let denial = Denial {
+            principal: Arc::clone(principal),
+            operation,
+            resource: (kind, name.to_owned()),
+            rule: authorizer.and_then(|it| it.denying(principal, operation, (kind, name)).cloned()),
+        };
+        self.ctx
+            .log_broker(self.ends.1, BrokerEvent::Denied(Arc::new(denial)));
         self.report(operation, (kind, name));
         Err(error)
     }

@@ -9,6 +9,7 @@ use crate::sim::cluster::broker::Process;
 use crate::sim::config::{BrokerConfig, Config};
 use crate::sim::environment::{BrokerHost, Capacity};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::BrokerEvent;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
@@ -111,6 +112,10 @@ impl Cluster {
         let broker = &mut self.brokers[at.index()];
         broker.disk.space = Space::Full;
         if !matches!(broker.process, Process::Down | Process::Starting) {
+            ctx.log_broker(
+                at,
+                BrokerEvent::DiskFull(broker.replica_of.first().copied()),
+            );
             (broker.is_halting, self.has_exit_causes) = (true, true);
             let event = Event::LogDirectoryFailed {
                 broker: at,

@@ -114,10 +114,14 @@ impl Cluster {
     }
 
     fn respond_to_fetch(&mut self, ctx: &mut Context<'_>, session: u32, id: CallId) {
-        let Some((_, fetch)) = fetch_of(ctx.calls, id) else {
+        let Some((wire, fetch)) = fetch_of(ctx.calls, id) else {
             return;
         };
         self.fetch_sessions.complete(session, &fetch.parts);
+        let meters = &mut self.brokers[wire.broker().index()].meters;
+        for part in fetch.parts.iter().filter(|part| part.bytes > 0) {
+            meters.consumed(part.partition.name().topic, part.bytes);
+        }
         let parts = fetch.parts.iter();
         let parts = parts.map(|part| part.bytes + u64::from(FETCH_RESPONSE_PARTITION_BYTES));
         let bytes = u64::from(FETCH_RESPONSE_BYTES) + parts.sum::<u64>();

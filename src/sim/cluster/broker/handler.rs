@@ -92,6 +92,8 @@ impl Cluster {
                 done + broker.request_time + took,
                 if fits { bytes } else { 0 },
             );
+            broker.meters.queue_time.record(start.since(ctx.now));
+            broker.meters.local_time.record(done.since(start));
         }
         let broker = &mut self.brokers[at.index()];
         broker.handlers.occupy(start, done);
@@ -315,8 +317,10 @@ impl Cluster {
         }
         let throttle_ms = self.throttle_ms(ctx, at, id);
         let window = ctx.network.transport(at).listener.receive_window;
-        let socket = self.brokers[at.index()].producers.get_mut(channel);
-        let reopens_window = socket.is_some_and(|socket| {
+        let broker = &mut self.brokers[at.index()];
+        let reopens_window = broker.producers.get_mut(channel).is_some_and(|socket| {
+            let request = ctx.requests.get(id);
+            broker.meters.completed(request, socket.last_used, ctx.now);
             socket.unreported = socket.unreported.saturating_add(bytes);
             socket.unreported >= window / 2 && std::mem::take(&mut socket.unreported) > 0
         });
@@ -350,6 +354,10 @@ impl Cluster {
             ctx.requests.release(id);
             return;
         };
+        if api == ApiKey::Produce {
+            let request = ctx.requests.get(id);
+            broker.meters.completed(request, socket.last_used, ctx.now);
+        }
         if broker.swallow > 0 && api == ApiKey::Produce && !socket.swallows {
             socket.swallows = true;
             broker.swallow -= 1;

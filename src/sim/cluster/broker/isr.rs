@@ -117,6 +117,7 @@ impl Cluster {
         if isr == self.partitions[index.index()].isr {
             return;
         }
+        self.log_shrink(ctx, (at, index), &isr);
         self.partitions[index.index()].pending_isr = Some(isr.clone());
         let requests = &mut self.brokers[at.index()].isr_requests;
         requests.waiting.push(Proposal {
@@ -291,11 +292,17 @@ impl Cluster {
             let state = self.controller.image().partition(index);
             partition.pending_isr = None;
             if state.leader == Some(at) && state.epoch == proposal.leader_epoch {
+                let meters = &mut self.brokers[at.index()].meters;
+                if state.isr == proposal.isr {
+                    meters.isr_shrinks += u64::from(state.isr.len() < partition.isr.len());
+                    meters.isr_expands += u64::from(state.isr.len() > partition.isr.len());
+                }
                 partition.isr.clone_from(&state.isr);
             }
             if partition.advance_high_watermark() {
                 self.check_purgatory(ctx, index);
             }
+            self.log_isr(ctx, (at, index), &proposal.isr);
             self.propose_isr(ctx, (at, index), IsrChange::Expand);
         }
         if self.brokers[at.index()].isr_requests.sent.is_empty() {

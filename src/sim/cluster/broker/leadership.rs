@@ -29,19 +29,24 @@ impl Cluster {
         if broker.incarnation != incarnation || is_current || !broker.is_serving() {
             return;
         }
-        broker.image = self.controller.shared_image();
+        let before = std::mem::replace(&mut broker.image, self.controller.shared_image());
         self.apply_configs(ctx.config, at);
         self.apply_leaders(ctx, at);
         self.apply_followers(ctx, at);
+        self.log_epochs(ctx, at, Some(&before));
         self.serve_fetchers_of(ctx, at);
     }
 
     fn apply_leaders(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let image = self.brokers[at.index()].image.clone();
+        let mut is_led = vec![false; image.topics.len()];
         for index in self.brokers[at.index()].replica_of.clone() {
             let state = image.partition(index);
             if state.leader != Some(at) {
                 continue;
+            }
+            if let Some(is_led) = is_led.get_mut(index.name().topic.index()) {
+                *is_led = true;
             }
             let partition = &mut self.partitions[index.index()];
             if partition.serving != Some((at, state.epoch)) {
@@ -54,6 +59,8 @@ impl Cluster {
             }
             self.propose_isr(ctx, (at, index), IsrChange::Expand);
         }
+        let meters = &mut self.brokers[at.index()].meters;
+        meters.keep_topics(|topic| is_led.get(topic) == Some(&true));
     }
 
     fn apply_followers(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {

@@ -6,6 +6,7 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::handler::send_reset;
 use crate::sim::cluster::broker::isr::IsrRequests;
+use crate::sim::cluster::broker::meters::Meters;
 use crate::sim::cluster::broker::{Fencing, Heartbeats, LastEnd, Process, Space};
 use crate::sim::cluster::controller::election::Retirement;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
@@ -13,6 +14,7 @@ use crate::sim::cluster::transaction::schedule_scan;
 use crate::sim::command::BrokerFault;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
+use crate::sim::log_event::{BrokerEvent, Registration};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::queue::Rank;
@@ -66,6 +68,7 @@ impl Cluster {
     }
 
     fn say(&self, ctx: &mut Context<'_>, broker: BrokerIndex) {
+        self.log_process(ctx, broker);
         let state = self.brokers[broker.index()].state(self.controller.fencing(broker));
         ctx.fact(Rank::broker(broker), Fact::BrokerChanged { broker, state });
     }
@@ -133,6 +136,7 @@ impl Cluster {
             ctx.requests.release(id);
         }
         self.reset_connections(ctx, at, |_| true);
+        self.log_lost_leader(ctx, at);
         self.drop_fetchers(at);
         self.resign_leadership(at);
     }
@@ -209,6 +213,7 @@ impl Cluster {
     fn stop(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         if !self.brokers[at.index()].settings.controlled_shutdown {
             // The logs are flushed, but the controller notices only when the session expires.
+            ctx.log_broker(at, BrokerEvent::Stopped);
             self.end_process(ctx, at);
             self.hand_over_controller(ctx, at);
             return self.say(ctx, at);
@@ -226,6 +231,7 @@ impl Cluster {
         self.controller.begin_controlled_shutdown(at);
         let mut image = self.controller.image().clone();
         self.retire(&mut image, at, Retirement::Clean);
+        self.log_registration(ctx, (at, Registration::ShuttingDown), &image);
         self.publish(ctx, image);
         let broker = &self.brokers[at.index()];
         let linger = SimSpan::from_millis(broker.settings.controller.append_linger_ms);
@@ -252,6 +258,7 @@ impl Cluster {
             return;
         }
         let is_controlled = self.is_controlled(ctx);
+        ctx.log_broker(at, BrokerEvent::Stopped);
         self.end_process(ctx, at);
         self.brokers[at.index()].last_end = LastEnd::Clean;
         // A clean shutdown leaves no session behind that a restart would have to wait for.
@@ -301,6 +308,7 @@ impl Cluster {
     fn start(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
         broker.process = Process::Starting;
+        broker.meters = Meters::starting(ctx.now, broker.handlers_busy(ctx.now));
         broker.incarnation += 1;
         let incarnation = broker.incarnation;
         let settings = broker.settings.controller;
@@ -382,6 +390,8 @@ impl Cluster {
         let partitions = self.brokers[at.index()].replica_of.clone();
         self.follow(ctx, at, &partitions);
         self.welcome_fetchers(ctx, at);
+        self.log_epochs(ctx, at, None);
+        ctx.log_broker(at, BrokerEvent::Started);
     }
 
     /// The controller takes a new process for a broker: it is fenced at first. One that did not
@@ -400,6 +410,7 @@ impl Cluster {
             Retirement::Clean
         };
         self.retire(&mut image, at, why);
+        self.log_registration(ctx, (at, Registration::AfterCrash), &image);
         self.brokers[at.index()].last_end = LastEnd::Clean;
         self.publish(ctx, image);
     }

@@ -7,6 +7,7 @@ use crate::kafka::transaction::TransactionVersion;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Space;
 use crate::sim::cluster::broker::key_watch::{lacks_key, remember_keys};
+use crate::sim::cluster::log_events::log_small_isr;
 use crate::sim::fact::{Appended, Flow};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::log::partition::{Partition, Verdict, Waiting};
@@ -123,6 +124,7 @@ impl Cluster {
         } else if injected.is_some() && after_append.is_none() {
             injected
         } else if acks == -1 && !partition.has_enough_in_sync(at) {
+            log_small_isr(ctx, (at, part.partition), partition);
             Some(ErrorCode::NotEnoughReplicas)
         } else if partition.compaction.is_some() && lacks_key(ctx, producer, part) {
             Some(ErrorCode::InvalidRecord)
@@ -154,6 +156,7 @@ impl Cluster {
             .base_offset
             .map_or(0, |base| base + u64::from(part.records));
         part.error = part.error.or(after_append);
+        self.brokers[at.index()].meters.produced(part);
     }
 
     /// Whether the records of a request belong to a transaction.

@@ -177,6 +177,7 @@ impl Cluster {
             }
         }
         for leader in leaders {
+            self.brokers[follower.index()].meters.set_lag(leader, 0);
             self.bring_in(ctx, follower, leader);
         }
     }
@@ -394,6 +395,7 @@ impl Cluster {
             return;
         }
         (state.taking, state.bytes) = (taking, bytes);
+        self.brokers[leader.index()].meters.replication_bytes_out += bytes;
         self.respond(ctx, follower, leader);
     }
 
@@ -452,6 +454,7 @@ impl Cluster {
             return; // The broker is about to halt.
         }
         let broker = &mut self.brokers[fetcher.follower.index()];
+        broker.meters.replication_bytes_in += bytes;
         let done = if bytes == 0 {
             done
         } else {
@@ -496,7 +499,9 @@ impl Cluster {
         if self.fetchers[place].turn != fetcher.turn {
             return;
         }
+        let mut lag = 0;
         for taken in &self.fetchers[place].taking {
+            lag = lag.max(taken.high_watermark.saturating_sub(taken.end_offset));
             let partition = self.partitions.untracked(taken.partition.index());
             let source = partition.replica(follower).map(|replica| replica.source);
             if !matches!(source, Some(Source::Fetching(from, _)) if from == leader) {
@@ -508,6 +513,7 @@ impl Cluster {
                 replica.high_watermark = replica.high_watermark.max(high_watermark);
             }
         }
+        self.brokers[follower.index()].meters.set_lag(leader, lag);
         self.send_fetch(ctx, follower, leader);
     }
 

@@ -35,7 +35,7 @@ pub struct Socket<K, R> {
     /// Whether its responses vanish (`responses swallow`).
     pub swallows: bool,
     peer: PeerState,
-    last_used: SimTime,
+    pub last_used: SimTime,
     /// Bytes of `acks=0` requests read since the last TCP window update.
     pub unreported: u32,
     /// A consumer's fetch session.

@@ -15,6 +15,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::{FIRST_INCARNATION, Process};
 use crate::sim::fact::Fact;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::ControllerEvent;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
@@ -218,6 +219,10 @@ impl Cluster {
         } else if majority {
             self.elect_controller(ctx);
         } else {
+            if takes_part {
+                let (epoch, timeout_ms) = (self.quorum.epoch, timeout.as_millis() * 3 / 2);
+                self.log_controller(ctx, ControllerEvent::LostMajority { epoch, timeout_ms });
+            }
             let until = ctx.now + self.election_timeout();
             self.vacate(ctx, until);
         }
@@ -254,7 +259,7 @@ impl Cluster {
     }
 
     /// Whether a voter runs and reaches the others.
-    fn takes_part(&self, (now, network): Here<'_>, voter: BrokerIndex) -> bool {
+    pub(crate) fn takes_part(&self, (now, network): Here<'_>, voter: BrokerIndex) -> bool {
         let runs = match self.brokers[voter.index()].process {
             Process::Up | Process::ShuttingDown => true,
             Process::Starting => self.quorum.ready[voter.index()] <= now,

@@ -14,6 +14,7 @@ use crate::sim::cluster::group::{Came, FirstJoin, Member};
 use crate::sim::config::Config;
 use crate::sim::fact::{Fact, MemberLoss};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
+use crate::sim::log_event::Reason;
 use crate::sim::protocol::consumer::{
     CallId, ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
 };
@@ -158,7 +159,13 @@ impl Cluster {
             let generation = self.groups[index.index()].generation_for(member);
             return self.respond_to_join(ctx, id, generation);
         }
-        let earlier = known.joining.replace(id);
+        let (earlier, who) = (known.joining.replace(id), (known.consumer, member));
+        let reason = if is_changed {
+            Reason::Updated
+        } else {
+            Reason::LeaderRejoined
+        };
+        self.log_reason(ctx, index, who, reason);
         if let Some(earlier) = earlier {
             ctx.calls.take(earlier);
         }
@@ -195,6 +202,7 @@ impl Cluster {
             member,
         };
         ctx.queue.push(ctx.now + session, Rank::broker(at), event);
+        self.log_reason(ctx, index, (consumer, member), Reason::Added);
         self.prepare_rebalance(ctx, at, index);
     }
 
@@ -290,6 +298,8 @@ impl Cluster {
             }
             group.first_join = FirstJoin::No;
         }
+        self.log_late(ctx, index);
+        let group = &mut self.groups[index.index()];
         let mut late = Vec::new();
         group.members.retain(|member| {
             let stays = member.joining.is_some() || member.join.instance.is_some();
@@ -311,6 +321,7 @@ impl Cluster {
 
     /// A new generation begins with those who have joined.
     fn complete_join(&mut self, ctx: &mut Context<'_>, index: GroupIndex) {
+        self.log_generation(ctx, index);
         let group = &mut self.groups[index.index()];
         group.generation += 1;
         group.first_join = FirstJoin::No;
@@ -567,6 +578,7 @@ impl Cluster {
             ctx.calls.take(id);
         }
         let consumer = member.consumer;
+        self.log_reason(ctx, index, (consumer, member.id), Reason::Left(why));
         ctx.fact(Rank::broker(at), Fact::MemberLeft { consumer, why });
         if self.groups[index.index()].members.is_empty() {
             self.groups[index.index()].turn += 1;

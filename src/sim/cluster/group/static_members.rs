@@ -10,6 +10,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::group::{Group, Member};
 use crate::sim::extension::Occurrence;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
+use crate::sim::log_event::{GroupEvent, Reason};
 use crate::sim::protocol::consumer::{CallId, Join, MemberId};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -122,9 +123,11 @@ impl Cluster {
             }
             let occurrence = Occurrence::StaticMemberRejoined(consumer);
             ctx.outbox.occurrence(ctx.now, Rank::broker(at), occurrence);
+            self.log_group(ctx, index, GroupEvent::StaticRejoin);
             self.respond_to_join(ctx, id, joined);
         } else {
             group.members[place].joining = Some(id);
+            self.log_reason(ctx, index, (consumer, member), Reason::Updated);
             self.prepare_rebalance(ctx, at, index);
         }
         for waiting in old.joining.into_iter().chain(old.syncing) {

@@ -16,6 +16,7 @@ use crate::sim::cluster::transaction::{IdPlace, Loaded};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::log::batches::{LogBatch, Stamp};
+use crate::sim::log_event::BrokerEvent;
 use crate::sim::protocol::PeerCallId;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::TxnAnswer;
@@ -213,8 +214,14 @@ impl Cluster {
         });
         self.transactions.note_step(place, ctx.now, then.ended_by());
         self.say_transaction(ctx, at, place);
+        let id = self.transactions.id(place);
+        let (name, number) = (&id.name, id.partition.name().number);
         match then {
             Then::Initialised(request) => {
+                ctx.log_broker(
+                    at,
+                    BrokerEvent::Initialized(Arc::clone(name), target.producer(), number),
+                );
                 let answer = TxnAnswer::Producer(target.producer());
                 self.reply(ctx, (at, request), answer);
             }
@@ -222,6 +229,8 @@ impl Cluster {
                 if let Some(request) = request {
                     let answer = TxnAnswer::Error(ErrorCode::ConcurrentTransactions);
                     self.reply(ctx, (at, request), answer);
+                } else {
+                    ctx.log_broker(at, BrokerEvent::RolledBack(Arc::clone(name)));
                 }
                 self.begin_completion(ctx, at, place);
             }

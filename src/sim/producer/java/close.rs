@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::application::{AppCounts, Application, Waiting};
 use crate::sim::producer::connections::Connections;
@@ -19,6 +20,7 @@ impl Client {
     /// `close()`: everything queued is sent at once; then the client ends.
     pub fn close(&mut self, ctx: &mut Context<'_>) {
         if self.closing == Closing::No {
+            self.log(ctx, ProducerEvent::Closing);
             self.closing = Closing::Gracefully;
             self.sleep.wake_by(ctx.now);
         }

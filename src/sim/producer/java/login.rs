@@ -4,6 +4,7 @@
 
 use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::fact::{Disconnect, Fact};
+use crate::sim::log_event::{Endpoint, NetworkEvent};
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::client::{Client, Woken};
 use crate::sim::producer::java::idempotence::ProducerIdState;
@@ -63,6 +64,11 @@ impl Client {
             }
             Progress::Failed(exception) => {
                 self.disconnect(ctx, slot, Disconnect::Reset);
+                let to = Endpoint::Node(self.connections.node_of(slot));
+                self.log_network(
+                    ctx,
+                    NetworkEvent::AuthenticationFailed(to, exception.clone()),
+                );
                 self.metadata.authentication_error = Some(exception);
                 self.woken.push(Woken::Metadata);
                 // The sender loses its InitProducerId request to the exception and never makes

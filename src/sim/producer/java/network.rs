@@ -4,6 +4,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::wire::{init_producer_id_request_bytes, metadata_request_bytes};
 use crate::sim::fact::{Disconnect, Fact, Node};
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::operation::Address;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::{Connection, InFlight, Slot, Usable};
@@ -63,6 +64,7 @@ impl Client {
     /// A connection is gone: its requests fail, metadata is suspect, backoff begins.
     #[cold]
     pub fn disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
+        self.log_disconnect(ctx, slot, why);
         let now_ms = ctx.now.as_millis();
         let draw = self.draws.reconnect.bits32();
         let backoff = self.settings.reconnect_backoff;
@@ -320,6 +322,7 @@ impl Client {
         }
         self.sort_by_leader();
         self.woken.push(Woken::Metadata);
+        self.log(ctx, ProducerEvent::Rebootstrapped);
         ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
     }
 

@@ -9,6 +9,7 @@ use crate::kafka::message;
 use crate::sim::fact::{Acknowledged, Fact, Flow, Node};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::log::partition::next_sequence;
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::{BatchId, LeaderOfRetry, Stage};
 use crate::sim::producer::java::client::{Client, Left, Woken, exception};
@@ -94,6 +95,7 @@ impl Client {
             return;
         };
         self.idempotence.state = ProducerIdState::Ready { producer_id, epoch };
+        self.log(ctx, ProducerEvent::ProducerId((producer_id, epoch)));
         let producer = self.me;
         ctx.fact(
             self.rank,
@@ -118,11 +120,13 @@ impl Client {
         let mut wants_another = false;
         for &topic in &topics {
             if denied.contains(&topic) {
+                self.log_topic_error(ctx, topic, ErrorCode::TopicAuthorizationFailed);
                 self.forget_denied(topic, ctx.now);
                 continue;
             }
             let known = image.topic(topic);
             if !self.follow_deletions(topic, known.deletions) || known.partitions.is_empty() {
+                self.log_topic_error(ctx, topic, ErrorCode::UnknownTopicOrPartition);
                 wants_another = true;
                 continue;
             }
@@ -325,6 +329,7 @@ impl Client {
             return;
         }
         if error == ErrorCode::MessageTooLarge && batch.records > 1 {
+            self.log_retry(ctx, id, error, slot);
             self.split(ctx, id);
             return;
         }
@@ -332,6 +337,7 @@ impl Client {
             self.metadata.request_update();
         }
         if self.may_retry(ctx, id, error) {
+            self.log_retry(ctx, id, error, slot);
             self.retry(ctx, id, error);
             return;
         }
@@ -379,6 +385,7 @@ impl Client {
             exception: Arc::clone(&fatal),
         };
         ctx.fact(self.rank, fact);
+        self.log(ctx, ProducerEvent::Fatal(Arc::clone(&fatal)));
         self.fatal = Some(fatal);
         self.idempotence.state = ProducerIdState::Failed;
         self.sleep.wake_by(ctx.now);

@@ -7,6 +7,7 @@
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::fact::{ErrorClass, Exception, Fact};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::java::accumulator::{Patience, Readiness, Urgency};
 use crate::sim::producer::java::client::{Client, Left};
@@ -82,6 +83,7 @@ impl Client {
             self.idempotence.resolve(&mut self.accumulator);
             if self.idempotence.bump(&mut self.accumulator) {
                 let (producer_id, epoch) = self.idempotence.current();
+                self.log(ctx, ProducerEvent::ProducerId((producer_id, epoch)));
                 let producer = self.me;
                 let fact = Fact::ProducerIdAssigned {
                     producer,

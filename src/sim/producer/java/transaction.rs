@@ -19,6 +19,7 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::java::transaction::requests::{Current, TxnRequest};
 use crate::sim::view::TransactionalClientView;
@@ -37,6 +38,8 @@ pub struct TransactionManager {
     retry_backoff_ms: u64,
     state: State,
     last_error: Option<Arc<Exception>>,
+    /// A transition to an error state that the sender has not logged yet.
+    unlogged: Option<ProducerEvent>,
     /// Producer id and epoch, once there are any; the same as in `idempotence`.
     producer: Option<ProducerIdAndEpoch>,
     /// By queue: whether its partition takes part in the transaction.
@@ -103,6 +106,7 @@ impl TransactionManager {
             retry_backoff_ms: settings.retry_backoff_ms,
             state: State::Uninitialized,
             last_error: None,
+            unlogged: None,
             producer: None,
             memberships: Vec::new(),
             started: Started::No,

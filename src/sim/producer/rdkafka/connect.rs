@@ -8,6 +8,7 @@ use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::{self, RdkafkaEvent};
 use crate::sim::operation::Address;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::retry::Lost;
@@ -172,7 +173,10 @@ impl Rdkafka {
             }
             Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
             Progress::Ready => self.connected(ctx, broker),
-            Progress::Failed(_) => self.lose_connection(ctx, slot, Disconnect::Reset),
+            Progress::Failed(error) => {
+                self.log_failure(ctx, slot, log_event::Lost::Rejected(error));
+                self.drop_connection(ctx, slot, Disconnect::Reset);
+            }
         }
     }
 
@@ -205,6 +209,11 @@ impl Rdkafka {
 
     /// A connection is gone, or could not be made: what was on it comes back.
     pub(super) fn lose_connection(&mut self, ctx: &mut Context<'_>, slot: u16, why: Disconnect) {
+        self.log_disconnect(ctx, slot, why);
+        self.drop_connection(ctx, slot, why);
+    }
+
+    fn drop_connection(&mut self, ctx: &mut Context<'_>, slot: u16, why: Disconnect) {
         let broker = self.connections.broker_of(slot);
         let connection = self.connections.get_mut(slot);
         let stood = connection.state == ConnectionState::Ready;
@@ -261,6 +270,7 @@ impl Rdkafka {
         if !self.threads.iter().all(is_down) {
             return;
         }
+        self.log(ctx, RdkafkaEvent::AllBrokersDown);
         for thread in &mut self.threads {
             thread.health = Health::Fine;
         }

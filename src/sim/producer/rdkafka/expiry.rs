@@ -167,6 +167,7 @@ impl Rdkafka {
         if count == 0 {
             return;
         }
+        self.log_timeouts(ctx, slot, &late, late_out.len());
         self.statistics.brokers[broker.index()].request_timeouts += u64::from(count);
         for sent in late {
             self.give_up(ctx, (sent.request, sent.api), Lost::TimedOut);

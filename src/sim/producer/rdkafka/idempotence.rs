@@ -13,6 +13,7 @@ use crate::kafka::wire::init_producer_id_request_bytes;
 use crate::sim::fact::Fact;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::log::partition::next_sequence;
+use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader, again};
 use crate::sim::producer::rdkafka::serve::Outgoing;
@@ -451,6 +452,7 @@ impl Rdkafka {
             exception: Arc::clone(&fatal),
         };
         ctx.fact(self.rank, fact);
+        self.log(ctx, RdkafkaEvent::Fatal(Arc::clone(&fatal)));
         self.fatal = Some(fatal);
     }
 }

@@ -10,6 +10,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader};
 use crate::sim::producer::rdkafka::serve::Outgoing;
@@ -267,11 +268,13 @@ impl Rdkafka {
     ) {
         let known = self.topics[topic.index()].toppars.len();
         if known > 0 && known < partitions.len() {
+            let (from, to) = (known as u32, partitions.len() as u32);
+            self.log(ctx, RdkafkaEvent::PartitionCount { topic, from, to });
             let fact = Fact::PartitionsLearned {
                 producer: self.me,
                 topic,
-                from: known as u32,
-                to: partitions.len() as u32,
+                from,
+                to,
             };
             ctx.fact(self.rank, fact);
         }

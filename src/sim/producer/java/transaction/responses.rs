@@ -11,6 +11,7 @@ use crate::kafka::transaction::{
 };
 use crate::kafka::transaction_message as message;
 use crate::sim::fact::{Exception, Fact};
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::java::client::{Client, exception};
 use crate::sim::producer::java::transaction::requests::{
     CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
@@ -44,6 +45,7 @@ impl Client {
             },
             other => manager.current = other,
         }
+        self.log_transition(ctx, &mut manager);
         self.put_back(manager);
     }
 
@@ -108,6 +110,7 @@ impl Client {
         manager.producer = Some(producer);
         self.idempotence.adopt(producer);
         if is_news {
+            self.log(ctx, ProducerEvent::ProducerId(producer));
             let fact = Fact::ProducerIdAssigned {
                 producer: self.me,
                 producer_id,

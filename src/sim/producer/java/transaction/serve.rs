@@ -66,8 +66,15 @@ impl Client {
                 }
             }
         }
+        self.log_transition(ctx, &mut manager);
         self.put_back(manager);
         serving
+    }
+
+    pub(super) fn log_transition(&self, ctx: &mut Context<'_>, manager: &mut TransactionManager) {
+        if let Some(event) = manager.unlogged.take() {
+            self.log(ctx, event);
+        }
     }
 
     /// The manager is back in its place; who waits for an outcome may have it.

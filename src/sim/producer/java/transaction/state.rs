@@ -6,6 +6,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::transaction_message::{self as message, SequenceRecovery};
 use crate::sim::fact::Exception;
+use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::java::client::exception;
 use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 
@@ -88,12 +89,16 @@ impl TransactionManager {
             return;
         }
         if State::AbortableError.may_follow(self.state) {
+            if self.state != State::AbortableError {
+                self.unlogged = Some(ProducerEvent::Abortable(Arc::clone(&error)));
+            }
             (self.state, self.last_error) = (State::AbortableError, Some(error));
         }
     }
 
     /// Nothing helps now (`transitionToFatalError`); who waits is told.
     pub(super) fn fatal(&mut self, error: Arc<Exception>) {
+        self.unlogged = Some(ProducerEvent::Fatal(Arc::clone(&error)));
         (self.state, self.last_error) = (State::FatalError, Some(Arc::clone(&error)));
         self.finish(Err(error));
     }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Fact;
 use crate::sim::fact::exception::Remedy;
+use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::{Bump, Caller, Stage, Transactions};
@@ -140,6 +141,7 @@ impl Rdkafka {
             return;
         }
         let failed = exception_for(error, text, Remedy::Abort);
+        let event = RdkafkaEvent::Abortable(own.state.name(), Arc::clone(&failed));
         own.error = Some(Arc::clone(&failed));
         if own.state != State::BeginAbort {
             own.state = State::AbortableError;
@@ -148,6 +150,7 @@ impl Rdkafka {
             producer: self.me,
             exception: failed,
         };
+        self.log(ctx, event);
         ctx.fact(self.rank, fact);
         self.purge_transaction(ctx);
     }

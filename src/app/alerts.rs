@@ -1,0 +1,187 @@
+//! `kdrill alerts`: runs incidents against Prometheus rules, and reports which would have paged.
+
+mod coverage;
+mod drill;
+mod render;
+
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use clap::{Args, ValueEnum};
+
+use super::monitor_options::MonitorOptions;
+use crate::command::units;
+use crate::os::progress::{bar, interrupt_flag};
+use crate::os::{Exit, open_output, paint_for, print_error};
+use crate::scenario::{Loaded, Overrides, Source, library, open, select};
+use crate::sim::config::DURATION_MAX;
+use crate::sim::time::SimSpan;
+
+use coverage::Coverage;
+use drill::{Drill, Outcome};
+
+/// Options of `kdrill alerts`.
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+#[command(about = "Check which incidents your Prometheus rules would page for", long_about = None)]
+#[command(
+    after_help = "Exit codes: 0 every incident is caught and no rule fires on a healthy run, \
+    1 otherwise, 2 invalid usage, rules or scenario, 4 the report could not be written."
+)]
+pub struct AlertsOptions {
+    /// Rule file, `PrometheusRule` resource or folder of them; `builtin` is kdrill's producer
+    /// rules.
+    #[arg(value_name = "RULES")]
+    pub file: PathBuf,
+    /// Scenario files, folders or library names; the library's incidents by default.
+    #[arg(value_name = "SCENARIO")]
+    pub scenarios: Vec<PathBuf>,
+    /// Further rule files, and metric naming.
+    #[command(flatten)]
+    pub monitor: MonitorOptions,
+    /// Let an incident last at most this long; a rule with a longer `for` stays pending.
+    #[arg(long, value_name = "TIME", default_value = "1h", value_parser = duration)]
+    pub max_time: SimSpan,
+    /// Override the random seed.
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Override a value in every scenario, such as prometheus.scrape-interval=30s.
+    #[arg(long, value_name = "PATH=VALUE")]
+    pub set: Vec<String>,
+    /// Report format.
+    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
+    pub format: AlertsFormat,
+    /// Write the report to FILE atomically.
+    #[arg(short, long, value_name = "FILE")]
+    pub output: Option<PathBuf>,
+}
+
+/// A format of the alert coverage report.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
+pub enum AlertsFormat {
+    /// Human-readable text.
+    #[default]
+    Text,
+    /// JSON.
+    Json,
+    /// JUnit XML, with one test case per incident and per rule.
+    Junit,
+}
+
+fn duration(text: &str) -> Result<SimSpan, String> {
+    units::duration(text).map_err(|error| error.to_string())
+}
+
+/// Runs the scenarios and writes the report.
+pub fn run(options: &AlertsOptions) -> Exit {
+    let scenarios = match load(options) {
+        Ok(scenarios) => scenarios,
+        Err(problem) => {
+            print_error(&problem);
+            return Exit::Usage;
+        }
+    };
+    let interrupted = interrupt_flag();
+    let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
+    let destination = match open_output(options.output.as_deref(), inputs) {
+        Ok(destination) => destination,
+        Err(exit) => return exit,
+    };
+    let drills = scenarios
+        .iter()
+        .flat_map(|(it, length)| Drill::of(it, *length, options.max_time));
+    let Some(outcomes) = run_all(&drills.collect::<Vec<_>>(), &interrupted) else {
+        return Exit::Interrupted;
+    };
+    let coverage = Coverage::of(&outcomes);
+    let text = match options.format {
+        AlertsFormat::Text => render::text(&coverage),
+        AlertsFormat::Json => format!(
+            "{:#}\n",
+            serde_json::to_value(&coverage).unwrap_or_default()
+        ),
+        AlertsFormat::Junit => render::junit(&coverage),
+    };
+    match destination.write(&text) {
+        Ok(()) if coverage.passed => Exit::Held,
+        Ok(()) => Exit::Failed,
+        Err(error) => {
+            print_error(&format!("error: {error}"));
+            Exit::Unwritten
+        }
+    }
+}
+
+/// Each scenario, extended by the longest time that it may need, with its own duration.
+fn load(options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
+    let mut monitor = options.monitor.clone();
+    monitor.rules.insert(0, options.file.clone());
+    let mut set = options.set.clone();
+    // Only the given rules are checked.
+    set.extend(
+        monitor
+            .overrides()
+            .into_iter()
+            .chain(["prometheus.rules=[]".to_owned()]),
+    );
+    let sources = if options.scenarios.is_empty() {
+        let incidents = library::list()
+            .into_iter()
+            .filter(|it| it.category == "incidents");
+        incidents.map(|it| Ok(Source::Embedded(it.name))).collect()
+    } else {
+        select::select(&options.scenarios)
+    };
+    let open = |source: &Source, until| {
+        let overrides = Overrides {
+            seed: options.seed,
+            until,
+            set: set.clone(),
+            vary: None,
+        };
+        open(source.clone(), &overrides).map_err(|it| it.render(paint_for(&std::io::stderr())))
+    };
+    let load = |source: Result<Source, select::NothingThere>| {
+        let source = source.map_err(|nothing| nothing.to_string())?;
+        let length = open(&source, None)?.config.duration;
+        Ok((
+            open(&source, Some((length + options.max_time).min(DURATION_MAX)))?,
+            length,
+        ))
+    };
+    sources.into_iter().map(load).collect()
+}
+
+/// Runs on all cores, and returns the outcomes in order; `None` if interrupted.
+fn run_all(drills: &[Drill], interrupted: &AtomicBool) -> Option<Vec<Outcome>> {
+    let progress = bar(Some(drills.iter().map(|it| it.end.as_millis()).sum()));
+    let next = AtomicUsize::new(0);
+    let work = || {
+        let mut outcomes = Vec::new();
+        loop {
+            let index = next.fetch_add(1, Ordering::Relaxed);
+            let Some(drill) = drills.get(index) else {
+                return Some(outcomes);
+            };
+            let mut continues = |gained: SimSpan| {
+                progress.inc(gained.as_millis());
+                !interrupted.load(Ordering::Relaxed)
+            };
+            outcomes.push((index, drill.run(&mut continues)?));
+        }
+    };
+    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get);
+    let outcomes: Option<Vec<_>> = std::thread::scope(|scope| {
+        let threads: Vec<_> = (0..cores.min(drills.len()))
+            .map(|_| scope.spawn(work))
+            .collect();
+        let joined = threads.into_iter().map(std::thread::ScopedJoinHandle::join);
+        joined
+            .map(|it| it.unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
+    });
+    let mut outcomes: Vec<_> = outcomes?.into_iter().flatten().collect();
+    outcomes.sort_by_key(|(index, _)| *index);
+    Some(outcomes.into_iter().map(|(_, it)| it).collect())
+}

@@ -1,0 +1,181 @@
+//! The alert coverage report as text and as JUnit XML.
+
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+
+use super::coverage::{Coverage, Incident, Page, RuleResult};
+use crate::text::number::count;
+use crate::text::strings::{append, escaped, escaped_lines};
+use crate::text::wrap;
+
+const COLUMNS: usize = 80;
+
+pub(super) fn text(coverage: &Coverage) -> String {
+    let mut text = String::new();
+    for incident in &coverage.incidents {
+        line(
+            &mut text,
+            0,
+            &format!("{}: {}", incident.scenario, incident.title),
+        );
+        let width = incident.alerts.iter().map(|it| it.alert.len()).max();
+        for page in &incident.alerts {
+            let (name, width) = (escaped(&page.alert), width.unwrap_or(0));
+            append(
+                &mut text,
+                format_args!("  {name:width$}  {}\n", timing(page)),
+            );
+        }
+        if incident.alerts.is_empty() {
+            line(&mut text, 2, &format!("NOT CAUGHT {}", missed(incident)));
+        }
+        if !incident.pending.is_empty() {
+            line(
+                &mut text,
+                2,
+                &format!("still pending: {}", joined(&incident.pending)),
+            );
+        }
+    }
+    let rules = || coverage.rules.iter();
+    let noisy = rules().filter(|it| !it.fires_when_healthy.is_empty());
+    let noisy: Vec<_> = noisy
+        .map(|it| format!("{}: {}", it.name, noise(it, coverage)))
+        .collect();
+    let problems = |is_evaluated: bool| -> Vec<String> {
+        let rules = rules().filter(|it| it.is_evaluated == is_evaluated);
+        rules
+            .filter_map(|it| Some(format!("{}: {}", it.name, it.problem.as_ref()?)))
+            .collect()
+    };
+    section(&mut text, "Rules that are not evaluated", &problems(false));
+    section(&mut text, "Rules without data", &problems(true));
+    section(&mut text, "Rules that fire on a healthy run", &noisy);
+    if !coverage.missed.is_empty() {
+        section(
+            &mut text,
+            "Incidents that no rule caught",
+            &[joined(&coverage.missed)],
+        );
+    }
+    let summary = format!(
+        "Caught {} of {} incidents. Evaluated {} of {} rules with the {} naming profile. Rules \
+         that fire in {} healthy runs: {}.",
+        coverage.incidents.len() - coverage.missed.len(),
+        coverage.incidents.len(),
+        rules().filter(|it| it.is_evaluated).count(),
+        coverage.rules.len(),
+        coverage.naming,
+        coverage.healthy_runs,
+        noisy.len(),
+    );
+    text.push('\n');
+    line(&mut text, 0, &summary);
+    text.trim_start().to_owned()
+}
+
+pub(super) fn junit(coverage: &Coverage) -> String {
+    let failure = |message: String| {
+        let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+        status.set_message(message);
+        status
+    };
+    let mut incidents = TestSuite::new("incidents");
+    incidents.add_test_cases(coverage.incidents.iter().map(|incident| {
+        let status = match incident.alerts.len() {
+            0 => failure(format!("not caught {}", missed(incident))),
+            _ => TestCaseStatus::success(),
+        };
+        let pages = incident.alerts.iter();
+        let pages: Vec<_> = pages
+            .map(|it| format!("{} {}", it.alert, timing(it)))
+            .collect();
+        let mut case = TestCase::new(incident.scenario.as_str(), status);
+        case.set_classname("incidents")
+            .set_system_out(pages.join("\n"));
+        case
+    }));
+    let mut rules = TestSuite::new("rules");
+    rules.add_test_cases(coverage.rules.iter().map(|rule| {
+        let status = match &rule.problem {
+            _ if !rule.fires_when_healthy.is_empty() => {
+                failure(format!("fires without a fault {}", noise(rule, coverage)))
+            }
+            Some(problem) => {
+                let mut status = TestCaseStatus::skipped();
+                status.set_message(problem.as_str());
+                status
+            }
+            None => TestCaseStatus::success(),
+        };
+        let mut case = TestCase::new(rule.name.as_str(), status);
+        case.set_classname("rules");
+        case
+    }));
+    let mut report = Report::new("kdrill alerts");
+    report.add_test_suites([incidents, rules]);
+    // The writer fails only on I/O, and there is none.
+    format!(
+        "{}\n",
+        escaped_lines(&report.to_string().unwrap_or_default()).trim_end()
+    )
+}
+
+fn timing(page: &Page) -> String {
+    let (after, failed) = (
+        minutes(page.seconds_after_fault),
+        count(page.records_failed),
+    );
+    format!("after {after}, {failed} records failed")
+}
+
+fn missed(incident: &Incident) -> String {
+    let length = minutes(incident.simulated_seconds - incident.fault_seconds);
+    format!(
+        "in {length}, {} records failed",
+        count(incident.records_failed)
+    )
+}
+
+fn noise(rule: &RuleResult, coverage: &Coverage) -> String {
+    match rule.fires_when_healthy.len() {
+        runs @ 2.. if runs == coverage.healthy_runs => format!("in all {runs} scenarios"),
+        _ => format!("in {}", joined(&rule.fires_when_healthy)),
+    }
+}
+
+/// As Prometheus writes durations.
+fn minutes(seconds: f64) -> String {
+    match (seconds.round() as u64 / 60, seconds.round() as u64 % 60) {
+        (0, seconds) => format!("{seconds}s"),
+        (minutes, 0) => format!("{minutes}m"),
+        (minutes, seconds) => format!("{minutes}m{seconds}s"),
+    }
+}
+
+fn joined<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    names
+        .into_iter()
+        .map(String::as_str)
+        .collect::<Vec<_>>()
+        .join(", ")
+}
+
+fn section(text: &mut String, heading: &str, items: &[String]) {
+    if !items.is_empty() {
+        append(text, format_args!("\n{heading}\n"));
+        for item in items {
+            line(text, 2, item);
+        }
+    }
+}
+
+/// Wraps, and indents what continues an indented line further.
+fn line(text: &mut String, indent: usize, words: &str) {
+    for (index, line) in wrap::lines(&escaped(words), COLUMNS - 2 * indent)
+        .iter()
+        .enumerate()
+    {
+        let indent = if index == 0 { indent } else { 2 * indent };
+        append(text, format_args!("{:indent$}{line}\n", ""));
+    }
+}

@@ -1,0 +1,280 @@
+//! The metrics as a monitoring stack's Prometheus would store them.
+//!
+//! A [`Profile`] selects a catalog of [`Family`]s. Each [`Target`] is one scraped process, which
+//! reports the families of its role. Scraping only reads, and needs no sampled series.
+
+mod catalog;
+mod target;
+
+use std::fmt;
+use std::str::FromStr;
+
+use super::Insight;
+use super::metrics::subject::Subject;
+use crate::sim::Simulation;
+use crate::text::strings::{escaped, listed};
+
+pub(crate) use catalog::{Family, Kind, Role};
+pub(crate) use target::Target;
+
+/// Prometheus' own series for each target.
+pub(crate) const UP: &str = "up";
+
+const PROFILES: [(&str, Profile); 6] = [
+    ("kdrill", Profile::Kdrill),
+    ("strimzi", Profile::Strimzi),
+    ("jmx", Profile::Jmx),
+    ("confluent", Profile::Jmx),
+    ("grafana", Profile::Jmx),
+    ("wikimedia", Profile::Wikimedia),
+];
+
+/// Overriding one of these would merge distinct series.
+const IDENTIFYING: [&str; 17] = [
+    "instance",
+    "scenario",
+    "broker",
+    "topic",
+    "partition",
+    "request",
+    "quantile",
+    "clientId",
+    "clientid",
+    "client_type",
+    "node_id",
+    "producer",
+    "member",
+    "group",
+    "consumergroup",
+    "transactional_id",
+    "client_id",
+];
+
+/// A monitoring stack's conventions for names and labels.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
+pub(crate) enum Profile {
+    /// The names in the metric reference; all are gauges.
+    #[default]
+    Kdrill,
+    /// Lower case; `PerSec` becomes `_total` and `Percent` becomes `_percent`.
+    Strimzi,
+    /// The lower-case `MBean` name, as in Confluent's and Grafana's rules.
+    Jmx,
+    /// Strimzi's suffixes with the `MBean`'s capitals.
+    Wikimedia,
+}
+
+impl Profile {
+    /// Every name that a profile can be given by.
+    pub(crate) const NAMES: &[&str] = &[
+        "kdrill",
+        "strimzi",
+        "jmx",
+        "confluent",
+        "grafana",
+        "wikimedia",
+    ];
+}
+
+impl FromStr for Profile {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let found = PROFILES.iter().find(|(name, _)| *name == text);
+        found.map(|&(_, profile)| profile).ok_or_else(|| {
+            let known = listed(&PROFILES.map(|(name, _)| name), "or");
+            format!(
+                "unknown naming profile `{}`; expected {known}",
+                escaped(text)
+            )
+        })
+    }
+}
+
+impl fmt::Display for Profile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let found = PROFILES.iter().find(|(_, profile)| profile == self);
+        f.write_str(found.map_or("", |(name, _)| name))
+    }
+}
+
+/// A profile, and the labels that the user adds to every series.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Naming {
+    pub(crate) profile: Profile,
+    /// Each passes [`check_label`]. They override the profile's; an empty value removes one.
+    pub(crate) labels: Vec<(String, String)>,
+}
+
+/// Receives a series' name, its labels in no particular order, and its value.
+pub(crate) type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
+
+impl Naming {
+    /// Reads `NAME=VALUE`.
+    pub(crate) fn parse_label(text: &str) -> Result<(String, String), String> {
+        let (name, value) = text
+            .split_once('=')
+            .ok_or("expected NAME=VALUE, such as env=prod")?;
+        check_label(name)?;
+        Ok((name.to_owned(), value.to_owned()))
+    }
+
+    /// Adds a label, or replaces an earlier one with the same name.
+    pub(crate) fn set_label(&mut self, name: &str, value: &str) -> Result<(), String> {
+        check_label(name)?;
+        self.labels.retain(|(known, _)| known != name);
+        self.labels.push((name.to_owned(), value.to_owned()));
+        Ok(())
+    }
+
+    /// Every name that [`Naming::scrape`] can produce, some of them more than once.
+    pub(crate) fn metric_names(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let families = self.profile.catalog().iter();
+        families.map(|it| it.name.as_str()).chain([UP])
+    }
+
+    /// Passes on every current series whose name is wanted, with its target's labels.
+    pub(crate) fn scrape(
+        &self,
+        insight: &Insight,
+        simulation: &Simulation,
+        wanted: &dyn Fn(&str) -> bool,
+        out: &mut Sink<'_>,
+    ) {
+        let run = insight.reading(simulation);
+        let catalog = self.profile.catalog().iter();
+        let families: Vec<_> = catalog.filter(|it| wanted(&it.name)).collect();
+        let wants_up = wanted(UP);
+        for (target, is_up) in Target::all(self.profile, &run) {
+            if !wants_up && !families.iter().any(|it| it.role == target.role()) {
+                continue;
+            }
+            let own = self.target_labels(target, simulation);
+            let own: Vec<_> = own.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
+            if wants_up {
+                out(UP, &own, is_up.into());
+            }
+            if is_up {
+                target.read(
+                    self.profile,
+                    &families,
+                    &run,
+                    &mut |family, subject, value| {
+                        let more = family.labels(self.profile, subject, simulation.config());
+                        let mut all = Vec::with_capacity(own.len() + more.len());
+                        all.extend_from_slice(&own);
+                        all.extend(more.iter().map(|(k, v)| (*k, v.as_str())));
+                        out(&family.name, &all, value);
+                    },
+                );
+            }
+        }
+    }
+
+    /// The labels that Prometheus attaches to everything it scrapes from a target.
+    pub(crate) fn target_labels(
+        &self,
+        target: Target,
+        simulation: &Simulation,
+    ) -> Vec<(String, String)> {
+        let defaults = target.labels(self.profile, simulation).into_iter();
+        let kept = defaults.filter(|(name, _)| self.labels.iter().all(|it| it.0 != *name));
+        let kept = kept.map(|(name, value)| (name.to_owned(), value));
+        kept.chain(self.added_labels().cloned()).collect()
+    }
+
+    pub(crate) fn added_labels(&self) -> impl Iterator<Item = &(String, String)> {
+        self.labels.iter().filter(|(_, value)| !value.is_empty())
+    }
+}
+
+/// What the command line changes about a scenario's [`Naming`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NamingOverrides {
+    pub(crate) profile: Option<Profile>,
+    pub(crate) labels: Vec<(String, String)>,
+}
+
+impl NamingOverrides {
+    pub(crate) fn apply(&self, naming: &mut Naming) {
+        naming.profile = self.profile.unwrap_or(naming.profile);
+        for (name, value) in &self.labels {
+            let _checked = naming.set_label(name, value);
+        }
+    }
+}
+
+/// Checks the name of a label that the user adds.
+pub(crate) fn check_label(name: &str) -> Result<(), String> {
+    let is_valid = name.starts_with(|c: char| !c.is_ascii_digit())
+        && !name.starts_with("__")
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+    if !is_valid {
+        Err(format!(
+            "invalid label name `{}`; use letters, digits and `_`, and begin with neither a digit nor `__`",
+            escaped(name)
+        ))
+    } else if IDENTIFYING.contains(&name) {
+        Err(format!(
+            "label `{name}` tells series apart and cannot be set"
+        ))
+    } else {
+        Ok(())
+    }
+}
+
+/// Receives the value of a family for one subject.
+pub(crate) type Reader<'a> = dyn FnMut(&'static Family, Subject, f64) + 'a;
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+    use std::sync::Arc;
+
+    use strum::VariantArray;
+
+    use super::*;
+    use crate::sim::tests::support::{rdkafka, world};
+    use crate::sim::time::SimTime;
+
+    #[test]
+    fn every_scraped_series_is_unique_wanted_and_announced() {
+        let mut config = world();
+        config.producers.push(rdkafka("clicks", |_| {}));
+        let config = Arc::new(config);
+        let mut simulation = Simulation::from_setup(&Arc::clone(&config).into());
+        let _ = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
+        let mut insight = Insight::from_specs(&config, &Arc::default());
+        insight.sample(&simulation);
+        for &profile in Profile::VARIANTS {
+            let mut naming = Naming {
+                profile,
+                labels: Vec::new(),
+            };
+            naming.set_label("job", "ours").unwrap();
+            let names: BTreeSet<_> = naming.metric_names().collect();
+            let mut seen = BTreeSet::new();
+            let wanted = |name: &str| !name.starts_with("kafka_log");
+            naming.scrape(&insight, &simulation, &wanted, &mut |name, labels, _| {
+                let keys: BTreeSet<_> = labels.iter().map(|it| it.0).collect();
+                assert!(keys.len() == labels.len() && labels.contains(&("job", "ours")));
+                assert!(wanted(name) && names.contains(name), "{name}");
+                assert!(
+                    seen.insert(format!("{name} {labels:?}")),
+                    "{profile}: {name}"
+                );
+            });
+            for name in [
+                "up ",
+                "kafka_brokers ",
+                "librdkafka_msg_cnt ",
+                "kdrill_ledger_",
+            ] {
+                assert!(
+                    seen.iter().any(|it| it.starts_with(name)),
+                    "{profile}: {name}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! The series names of each profile, derived from the metric registry.
+
+use std::sync::LazyLock;
+
+use strum::VariantArray;
+
+use super::Profile;
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::registry::{Attribute, Definition, Origin, Scope};
+use crate::insight::metrics::subject::Subject;
+use crate::sim::config::Config;
+
+/// Registry metrics that other exporters have too: role, scope, registry name and series name.
+type Alias = (Role, Scope, &'static str, &'static str);
+
+const DISK_SIZE: &str = "kdrill-disk-size-bytes";
+const DISK_FREE: &str = "kdrill-disk-free-bytes";
+const KUBELET: [Alias; 3] = [
+    (
+        Role::Disk,
+        Scope::Broker,
+        DISK_SIZE,
+        "kubelet_volume_stats_capacity_bytes",
+    ),
+    (
+        Role::Disk,
+        Scope::Broker,
+        DISK_FREE,
+        "kubelet_volume_stats_available_bytes",
+    ),
+    (
+        Role::Disk,
+        Scope::Broker,
+        "kdrill-disk-used-bytes",
+        "kubelet_volume_stats_used_bytes",
+    ),
+];
+const NODE_EXPORTER: [Alias; 2] = [
+    (
+        Role::Disk,
+        Scope::Broker,
+        DISK_SIZE,
+        "node_filesystem_size_bytes",
+    ),
+    (
+        Role::Disk,
+        Scope::Broker,
+        DISK_FREE,
+        "node_filesystem_avail_bytes",
+    ),
+];
+const BURROW: [Alias; 2] = [
+    (
+        Role::Burrow,
+        Scope::Partition,
+        "current_offset",
+        "kafka_burrow_topic_partition_offset",
+    ),
+    (
+        Role::Burrow,
+        Scope::GroupPartition,
+        "current_offset",
+        "kafka_burrow_partition_current_offset",
+    ),
+];
+/// Metadata responses list the unfenced brokers.
+const BROKERS: Alias = (
+    Role::KafkaExporter,
+    Scope::Controller,
+    "ActiveBrokerCount",
+    "kafka_brokers",
+);
+
+/// The kind of process that reports a family.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Role {
+    /// Brokers and controllers.
+    Server,
+    Producer,
+    Consumer,
+    KafkaExporter,
+    Burrow,
+    /// The kubelet or the node exporter.
+    Disk,
+    /// kdrill, for what no real process knows.
+    Simulator,
+}
+
+/// The `TYPE` of a family.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Gauge,
+    Counter,
+    Untyped,
+}
+
+/// One registry metric under one series name.
+#[derive(Debug)]
+pub(crate) struct Family {
+    pub(crate) name: String,
+    pub(crate) kind: Kind,
+    pub(crate) role: Role,
+    pub(crate) scope: Scope,
+    index: usize,
+}
+
+impl Family {
+    pub(crate) fn metric(&self, subject: Subject) -> MetricId {
+        self.scope.metric(subject, self.index)
+    }
+
+    /// The labels of one series, without those of its target.
+    pub(crate) fn labels(
+        &self,
+        profile: Profile,
+        subject: Subject,
+        config: &Config,
+    ) -> Vec<(&'static str, String)> {
+        let mut labels = self.metric(subject).labels(config);
+        if profile == Profile::Kdrill {
+            return labels;
+        }
+        labels.retain(|(name, _)| match self.role {
+            Role::Server | Role::Disk => *name != "broker",
+            Role::Producer | Role::Consumer => !["client_id", "producer", "member"].contains(name),
+            Role::KafkaExporter | Role::Burrow | Role::Simulator => true,
+        });
+        for (name, _) in &mut labels {
+            match *name {
+                "clientId" if profile == Profile::Jmx => *name = "clientid",
+                "consumergroup" if self.role == Role::Burrow => *name = "group",
+                _ => {}
+            }
+        }
+        match self.scope {
+            Scope::Java | Scope::JavaTopic | Scope::JavaNode => {
+                labels.push(("client_type", "producer".to_owned()));
+            }
+            Scope::Member => labels.push(("client_type", "consumer".to_owned())),
+            _ => {}
+        }
+        labels
+    }
+}
+
+impl Profile {
+    /// Its families, ordered by role and scope.
+    pub(crate) fn catalog(self) -> &'static [Family] {
+        static ALL: LazyLock<Vec<Vec<Family>>> =
+            LazyLock::new(|| Profile::VARIANTS.iter().map(|it| it.build()).collect());
+        &ALL[self as usize]
+    }
+
+    /// The families that real processes report.
+    pub(crate) fn real_families(self) -> Vec<&'static Family> {
+        let all = self.catalog().iter();
+        all.filter(|it| it.role != Role::Simulator).collect()
+    }
+
+    fn build(self) -> Vec<Family> {
+        let mut aliases = vec![BROKERS];
+        match self {
+            Self::Kdrill => {}
+            Self::Strimzi => aliases.extend(KUBELET),
+            Self::Jmx | Self::Wikimedia => aliases.extend(NODE_EXPORTER.into_iter().chain(BURROW)),
+        }
+        let mut families = Vec::new();
+        for &scope in Scope::VARIANTS {
+            for (index, definition) in scope.definitions().iter().enumerate() {
+                let mut add = |role, (name, kind)| {
+                    families.push(Family {
+                        name,
+                        kind,
+                        role,
+                        scope,
+                        index,
+                    });
+                };
+                if let Some(role) = self
+                    .role(scope, definition)
+                    .filter(|_| definition.is_instant())
+                {
+                    self.names(role, definition).for_each(|it| add(role, it));
+                }
+                for alias in aliases
+                    .iter()
+                    .filter(|it| (it.1, it.2) == (scope, definition.name))
+                {
+                    add(alias.0, (alias.3.to_owned(), Kind::Gauge));
+                }
+            }
+        }
+        families.sort_by_key(|it| (it.role, it.scope));
+        families
+    }
+
+    /// Who reports a metric. Nobody does if another metric has its name in this profile.
+    pub(crate) fn role(self, scope: Scope, definition: &Definition) -> Option<Role> {
+        let is_own = definition.prometheus.starts_with("kdrill_");
+        Some(match (scope, definition.origin) {
+            (_, Origin::Bean(..)) => Role::Server,
+            (_, Origin::KafkaExporter(_)) => Role::KafkaExporter,
+            (Scope::GroupClient, _) => return None,
+            (Scope::Member, _) => Role::Consumer,
+            _ if is_own => Role::Simulator,
+            // The controller's view of leaders and partitions stands in for the brokers' own.
+            (Scope::Broker | Scope::Partition, _) if self != Self::Kdrill => return None,
+            (Scope::Broker, _) => Role::Server,
+            (Scope::Partition, _) => Role::Simulator,
+            _ => Role::Producer,
+        })
+    }
+
+    fn names(self, role: Role, definition: &Definition) -> impl Iterator<Item = (String, Kind)> {
+        let own = &definition.prometheus;
+        let name = match definition.origin {
+            Origin::Bean(bean, attribute) => self.bean_name(bean, attribute, own),
+            Origin::KafkaExporter(_) | Origin::Other => Some((own.clone(), Kind::Gauge)),
+        };
+        // From version 1.0 the JMX exporter removes `_total` from the name of a gauge.
+        let is_client = matches!(role, Role::Producer | Role::Consumer);
+        let is_cut = self == Self::Jmx && is_client && own.starts_with("kafka_");
+        let cut = own.strip_suffix("_total").filter(|_| is_cut);
+        name.into_iter()
+            .chain(cut.map(|it| (it.to_owned(), Kind::Gauge)))
+    }
+
+    fn bean_name(self, bean: &str, attribute: Attribute, own: &str) -> Option<(String, Kind)> {
+        let suffixed = attribute.suffixed(bean);
+        let kind = match attribute {
+            Attribute::Count => Kind::Counter,
+            _ => Kind::Gauge,
+        };
+        Some(match (self, attribute) {
+            (Self::Kdrill, _) => (own.to_owned(), Kind::Gauge),
+            (Self::Jmx, Attribute::MeanRate)
+            | (Self::Strimzi | Self::Wikimedia, Attribute::OneMinuteRate) => return None,
+            (Self::Strimzi, _) | (Self::Jmx, Attribute::OneMinuteRate) => {
+                (suffixed.to_lowercase(), kind)
+            }
+            (Self::Wikimedia, _) => (suffixed.replace("kafka_log_Log_", "kafka_log_"), kind),
+            (Self::Jmx, _) => {
+                // Confluent's rules give a type only to the metrics of a partition.
+                let is_typed = bean.starts_with("cluster_") || bean.starts_with("log_Log_");
+                let kind = if is_typed { kind } else { Kind::Untyped };
+                (format!("kafka_{bean}").to_lowercase(), kind)
+            }
+        })
+    }
+}

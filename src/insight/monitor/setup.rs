@@ -1,0 +1,183 @@
+//! The rules of a scenario, sorted into those that can be evaluated and those that cannot.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use strum::VariantArray;
+
+use crate::insight::exposition::{Naming, Profile};
+use crate::promql::rules::{Group, Kind, Rule};
+use crate::promql::{Query, Selector};
+use crate::sim::time::SimSpan;
+use crate::text::strings::nearest;
+
+/// The default scrape and evaluation interval.
+const INTERVAL: SimSpan = SimSpan::from_seconds(15);
+
+/// The name of the group of `[[alert]]` tables; a rule file cannot have an empty one.
+pub(crate) const INLINE: &str = "";
+
+/// The position of a group, and of a rule in it.
+pub(crate) type RuleId = (usize, usize);
+
+/// What the simulated Prometheus is configured with.
+#[derive(Clone, Debug)]
+pub(crate) struct Setup {
+    pub(crate) groups: Arc<[Group]>,
+    pub(crate) skipped: Vec<Skipped>,
+    pub(crate) naming: Naming,
+    pub(crate) scrape_interval: SimSpan,
+    pub(crate) evaluation_interval: SimSpan,
+}
+
+/// A rule that is not evaluated.
+#[derive(Clone, Debug)]
+pub(crate) struct Skipped {
+    pub(crate) group: usize,
+    pub(crate) name: String,
+    pub(crate) reason: String,
+}
+
+impl Default for Setup {
+    fn default() -> Self {
+        Self::new(Vec::new(), naming_of(Profile::Jmx), (INTERVAL, INTERVAL))
+    }
+}
+
+impl Setup {
+    pub(crate) fn new(
+        mut groups: Vec<Group>,
+        naming: Naming,
+        intervals: (SimSpan, SimSpan),
+    ) -> Self {
+        Self {
+            skipped: remove_unusable(&mut groups, &naming),
+            groups: groups.into(),
+            naming,
+            scrape_interval: intervals.0,
+            evaluation_interval: intervals.1,
+        }
+    }
+
+    pub(crate) fn rules(&self) -> impl Iterator<Item = (RuleId, &Rule)> {
+        self.groups.iter().enumerate().flat_map(|(group, it)| {
+            let rules = it.rules.iter().enumerate();
+            rules.map(move |(index, rule)| ((group, index), rule))
+        })
+    }
+
+    pub(crate) fn alerts(&self) -> impl Iterator<Item = (RuleId, &Rule)> {
+        self.rules().filter(|(_, rule)| rule.kind == Kind::Alert)
+    }
+
+    pub(crate) fn rule(&self, (group, index): RuleId) -> &Rule {
+        &self.groups[group].rules[index]
+    }
+
+    /// Whether a group is that of the scenario's `[[alert]]` tables.
+    pub(crate) fn is_inline(&self, group: usize) -> bool {
+        self.groups[group].name == INLINE
+    }
+
+    /// The exported metrics that a query selects.
+    pub(crate) fn inputs(&self, query: &Query) -> BTreeSet<String> {
+        let is_selected = |name: &&str| query.selectors().any(|it| it.matches_name(name));
+        self.naming
+            .metric_names()
+            .filter(is_selected)
+            .map(str::to_owned)
+            .collect()
+    }
+
+    /// Why a query can have no result in any scenario.
+    pub(crate) fn unknown_series(&self, query: &Query) -> Option<String> {
+        unknown_series(query, &known_names(&self.groups, &self.naming))
+    }
+
+    /// Whether rules write the series that a selector reads.
+    pub(super) fn is_derived(&self, selector: &Selector) -> bool {
+        written_names(&self.groups).any(|name| selector.matches_name(name))
+    }
+}
+
+/// The profile under which the most rules can be evaluated.
+pub(crate) fn detect_profile(groups: &[Group]) -> Profile {
+    let mut texts = groups.iter().flat_map(|it| &it.rules).flat_map(|rule| {
+        let annotations = rule.annotations.iter().map(|it| &it.1);
+        annotations.chain([&rule.expr])
+    });
+    let is_kubernetes = texts.any(|it| it.contains("strimzi") || it.contains("kubernetes_pod"));
+    let preferred = if is_kubernetes {
+        Profile::Strimzi
+    } else {
+        Profile::Jmx
+    };
+    let candidates = std::iter::once(preferred).chain(Profile::VARIANTS.iter().copied());
+    let skipped = |&it: &Profile| remove_unusable(&mut groups.to_vec(), &naming_of(it)).len();
+    candidates.min_by_key(skipped).unwrap_or(preferred)
+}
+
+fn naming_of(profile: Profile) -> Naming {
+    Naming {
+        profile,
+        labels: Vec::new(),
+    }
+}
+
+/// Repeats, because a rule can depend on a recording rule that is removed.
+fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
+    let mut skipped = Vec::new();
+    while groups.iter().any(|it| !it.rules.is_empty()) {
+        let (known, before) = (known_names(groups, naming), skipped.len());
+        for (group, it) in groups.iter_mut().enumerate() {
+            it.rules.retain(|rule| {
+                let reason = match &rule.query {
+                    Ok(query) => unknown_series(query, &known),
+                    Err(error) if rule.line == 0 => Some(error.to_string()),
+                    Err(error) => Some(format!("{error} (line {})", rule.line)),
+                };
+                let Some(reason) = reason else { return true };
+                let name = rule.name.clone();
+                skipped.push(Skipped {
+                    group,
+                    name,
+                    reason,
+                });
+                false
+            });
+        }
+        if skipped.len() == before {
+            break;
+        }
+    }
+    skipped
+}
+
+fn written_names(groups: &[Group]) -> impl Iterator<Item = &str> {
+    let rules = groups.iter().flat_map(|it| &it.rules);
+    rules.map(|rule| match rule.kind {
+        Kind::Record => rule.name.as_str(),
+        Kind::Alert => "ALERTS",
+    })
+}
+
+fn known_names(groups: &[Group], naming: &Naming) -> BTreeSet<String> {
+    let exported = naming.metric_names().map(str::to_owned);
+    exported
+        .chain(written_names(groups).map(str::to_owned))
+        .collect()
+}
+
+fn unknown_series(query: &Query, known: &BTreeSet<String>) -> Option<String> {
+    let missing = query.missing(&|_, selector| match selector.name() {
+        Some(name) => known.contains(name),
+        None => known.iter().any(|name| selector.matches_name(name)),
+    })?;
+    let name = missing
+        .name()
+        .map_or_else(|| missing.to_string(), str::to_owned);
+    Some(match nearest(&name, known.iter().map(String::as_str)) {
+        Some(near) => format!("unknown series `{name}`; did you mean `{near}`?"),
+        None => format!("unknown series `{name}`"),
+    })
+}

@@ -1,0 +1,132 @@
+//! Streams every entry of a run to one file per process.
+//!
+//! Text is buffered up to [`BUFFER_BYTES`] in all, and only one file is open at a time.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+
+use same_file::is_same_file;
+
+use super::fold::Fold;
+use super::{processes, render};
+use crate::insight::names;
+use crate::os::output::WriteError;
+use crate::sim::Simulation;
+use crate::sim::config::{Config, Peer};
+use crate::sim::fact::Stamped;
+use crate::sim::log_event::Process;
+
+const BUFFER_BYTES: usize = 4 << 20;
+const NAME_CHARS_MAX: usize = 100;
+
+#[derive(Debug)]
+pub(crate) struct Export {
+    fold: Fold,
+    /// Each file, and the text that it does not have yet.
+    files: BTreeMap<Process, (PathBuf, String)>,
+    buffered: usize,
+}
+
+impl Export {
+    /// Creates `directory` and an empty file for each process in `config`, replacing files of the
+    /// same names. If one of those is among `inputs`, it fails before it changes anything.
+    pub(crate) fn create(
+        directory: &Path,
+        config: &Config,
+        inputs: &[PathBuf],
+    ) -> Result<Self, WriteError> {
+        let path = |process| directory.join(file_name(config, process));
+        let files: BTreeMap<_, _> = processes(config, Peer::Any)
+            .map(|process| (process, (path(process), String::new())))
+            .collect();
+        // Only regular files: opening a named pipe would block.
+        let inputs: Vec<_> = inputs.iter().filter(|it| it.is_file()).collect();
+        for (path, _) in files.values().filter(|(path, _)| path.is_file()) {
+            if inputs
+                .iter()
+                .any(|it| is_same_file(it, path).unwrap_or(false))
+            {
+                return Err(failed(path)(io::Error::other("it is also an input")));
+            }
+        }
+        fs::create_dir_all(directory).map_err(failed(directory))?;
+        for (path, _) in files.values() {
+            // Removing it first keeps a link from being followed. If that fails, so does creating.
+            let _absent = fs::remove_file(path);
+            File::create_new(path).map_err(failed(path))?;
+        }
+        Ok(Self {
+            fold: Fold::default(),
+            files,
+            buffered: 0,
+        })
+    }
+
+    /// Takes one step of `Session::advance_telling`. It must see every step from time zero.
+    pub(crate) fn push(
+        &mut self,
+        facts: &[Stamped],
+        simulation: &Simulation,
+    ) -> Result<(), WriteError> {
+        for entry in self.fold.entries(facts, simulation) {
+            let Some((_, text)) = self.files.get_mut(&entry.process) else {
+                continue;
+            };
+            for line in render::lines(&entry, simulation) {
+                text.extend([&line.text, "\n"]);
+                self.buffered += line.text.len() + 1;
+            }
+            if self.buffered >= BUFFER_BYTES {
+                self.flush()?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes what is buffered. Call it at the end of the run.
+    pub(crate) fn flush(&mut self) -> Result<(), WriteError> {
+        self.buffered = 0;
+        for (path, text) in self.files.values_mut().filter(|(_, it)| !it.is_empty()) {
+            let text = std::mem::take(text);
+            let file = File::options().append(true).open(&*path);
+            file.and_then(|mut it| it.write_all(text.as_bytes()))
+                .map_err(failed(path))?;
+        }
+        Ok(())
+    }
+}
+
+fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
+    move |cause| WriteError {
+        destination: path.display().to_string(),
+        cause,
+    }
+}
+
+/// A name that is unique on any file system. One that had to be changed ends in `~INDEX`.
+fn file_name(config: &Config, process: Process) -> String {
+    let (name, index) = match process {
+        Process::Controller | Process::Broker(_) => (super::name(config, process), 0),
+        Process::Producer(it) => (format!("producer-{}", names::producer(config, it)), it.0),
+        Process::Consumer(it) => {
+            let consumer = &config.consumers[it.index()];
+            let group = names::group(config, consumer.group);
+            (format!("consumer-{group}-{}", consumer.number), it.0)
+        }
+    };
+    let safe = |c: char| match c.to_ascii_lowercase() {
+        c @ ('a'..='z' | '0'..='9' | '.' | '-') => c,
+        _ => '_',
+    };
+    match name
+        .chars()
+        .take(NAME_CHARS_MAX)
+        .map(safe)
+        .collect::<String>()
+    {
+        same if same == name => format!("{name}.log"),
+        changed => format!("{changed}~{index}.log"),
+    }
+}

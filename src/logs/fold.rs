@@ -1,0 +1,160 @@
+//! Merges log events, facts and symptoms into the entries of running processes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::sim::Simulation;
+use crate::sim::extension::Occurrence;
+use crate::sim::fact::{Fact, Stamped};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::{BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process};
+use crate::sim::symptom::SymptomKind;
+use crate::sim::time::SimTime;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Fold {
+    /// Brokers that are dead or paused.
+    silent: BTreeSet<Process>,
+}
+
+impl Fold {
+    /// The entries of the engine's last drain, in time order.
+    pub(super) fn entries(&mut self, facts: &[Stamped], simulation: &Simulation) -> Vec<LogEntry> {
+        let entry = |at: SimTime, (process, event)| LogEntry {
+            at,
+            process,
+            client: None,
+            event,
+        };
+        // At equal times a symptom precedes the halt that it causes.
+        let symptoms = simulation.occurrences().iter();
+        let mut entries: Vec<_> = symptoms
+            .filter_map(|(at, it)| Some(entry(*at, of_symptom(it)?)))
+            .chain(simulation.log_entries().iter().cloned())
+            .chain(
+                facts
+                    .iter()
+                    .filter_map(|it| Some(entry(it.at, of_fact(it)?))),
+            )
+            .collect();
+        entries.sort_by_key(|it| (it.at, it.process));
+        entries.retain(|it| self.is_written(it));
+        entries
+    }
+
+    fn is_written(&mut self, entry: &LogEntry) -> bool {
+        match entry.event {
+            LogEvent::Broker(BrokerEvent::Silenced) => {
+                self.silent.insert(entry.process);
+                false
+            }
+            LogEvent::Broker(BrokerEvent::Resumed) => {
+                self.silent.remove(&entry.process);
+                false
+            }
+            LogEvent::Broker(BrokerEvent::Stopped) => self.silent.insert(entry.process),
+            LogEvent::Broker(BrokerEvent::Starting { .. }) => {
+                self.silent.remove(&entry.process);
+                true
+            }
+            _ => !self.silent.contains(&entry.process),
+        }
+    }
+}
+
+fn of_symptom(occurrence: &Occurrence) -> Option<(Process, LogEvent)> {
+    let Occurrence::Symptom(symptom) = occurrence else {
+        return None;
+    };
+    let event = match symptom.kind {
+        SymptomKind::LogDirectoryFailed if symptom.detail.starts_with("startup") => {
+            BrokerEvent::StartFailed
+        }
+        SymptomKind::LogDirectoryFailed => BrokerEvent::Halted,
+        SymptomKind::OutOfMemory => BrokerEvent::OutOfMemory,
+        SymptomKind::AuthenticationFailed => {
+            // The detail is in the client's words. Of those, the broker chose only the SASL reason.
+            let start = symptom.detail.find("Authentication failed");
+            let reason = start.map_or("SSL handshake failed", |it| &symptom.detail[it..]);
+            BrokerEvent::AuthenticationFailed(reason.into())
+        }
+        _ => return None,
+    };
+    Some((Process::Broker(symptom.broker), LogEvent::Broker(event)))
+}
+
+#[expect(clippy::too_many_lines, reason = "one match")]
+fn of_fact(stamped: &Stamped) -> Option<(Process, LogEvent)> {
+    let at_broker = |broker, event| Some((Process::Broker(broker), LogEvent::Broker(event)));
+    let (producer, failure, exception) = match stamped.fact {
+        Fact::ControllerChanged {
+            broker: node @ Some(_),
+            epoch,
+        } => {
+            let event = LogEvent::Controller(node, ControllerEvent::Elected { epoch });
+            return Some((Process::Controller, event));
+        }
+        Fact::TailCut {
+            partition,
+            broker,
+            from_offset,
+            ..
+        } => {
+            return at_broker(broker, BrokerEvent::Truncated(partition, from_offset));
+        }
+        Fact::SegmentsDeleted {
+            partition,
+            log_start_offset,
+            ..
+        } => {
+            // Brokers have the ranks from 1.
+            let leader = BrokerIndex(stamped.rank as u16 - 1);
+            return at_broker(leader, BrokerEvent::LogStart(partition, log_start_offset));
+        }
+        Fact::ConsumerFailed {
+            consumer,
+            ref exception,
+        } => {
+            let event = LogEvent::Application(Failure::Exit, Arc::clone(exception));
+            return Some((Process::Consumer(consumer), event));
+        }
+        Fact::BatchFailed {
+            producer,
+            partition,
+            records,
+            ref exception,
+        } => {
+            let name = partition.name();
+            (
+                producer,
+                Failure::Records(name.topic, Some(name.number), records),
+                exception,
+            )
+        }
+        Fact::UnassignedFailed {
+            producer,
+            topic,
+            records,
+            ref exception,
+        } => (producer, Failure::Records(topic, None, records), exception),
+        Fact::RecordRefused {
+            producer,
+            topic,
+            ref exception,
+            ..
+        } => (producer, Failure::Records(topic, None, 1), exception),
+        Fact::TransactionCallFailed {
+            producer,
+            operation,
+            ref exception,
+        } => (producer, Failure::Transaction(operation), exception),
+        Fact::CallReturned {
+            producer,
+            call,
+            exception: Some(ref exception),
+        } => (producer, Failure::Call(call), exception),
+        _ => return None,
+    };
+    let event = LogEvent::Application(failure, Arc::clone(exception));
+    Some((Process::Producer(producer), event))
+}

@@ -1,0 +1,213 @@
+//! Turns an entry into lines, in the layout of Kafka's `log4j2.yaml` or of librdkafka.
+
+mod client;
+mod server;
+
+use std::fmt::Display;
+use std::time::{Duration, UNIX_EPOCH};
+
+use super::templates::Template;
+use crate::command::tools::common::uuid;
+use crate::insight::names;
+use crate::sim::Simulation;
+use crate::sim::config::Config;
+use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::log_event::{LISTED_MAX, LogEntry, LogEvent, Member, Process};
+use crate::sim::time::SimTime;
+use crate::text::strings::{append, escaped};
+
+const PORT: u16 = 9092;
+/// 9999-12-31, the last day that has a four-digit year.
+const EPOCH_MS_MAX: u64 = 253_402_300_799_999;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Level {
+    Info,
+    Warn,
+    Error,
+}
+
+/// One line of a log. An exception is a line of its own, with the level of its message.
+#[derive(Clone, Debug)]
+pub(crate) struct Line {
+    /// The name of the process, where several are merged.
+    pub(crate) label: String,
+    pub(crate) level: Level,
+    pub(crate) text: String,
+    /// Where `text` goes on after the timestamp.
+    pub(crate) body: usize,
+}
+
+impl Line {
+    pub(crate) fn labelled(&self) -> String {
+        format!("{}{}", self.label, self.text)
+    }
+}
+
+pub(super) fn lines(entry: &LogEntry, simulation: &Simulation) -> Vec<Line> {
+    let config = simulation.config();
+    let node = match (entry.process, &entry.event) {
+        (Process::Broker(it), _) | (_, &LogEvent::Controller(Some(it), _)) => {
+            config.brokers[it.index()].id.into()
+        }
+        // As in `kafka-metadata-quorum.sh`, dedicated controllers follow the brokers.
+        (Process::Controller, _) => {
+            let ids = config.brokers.iter().map(|it| i64::from(it.id));
+            ids.max().unwrap_or(0) + 1
+        }
+        _ => 0,
+    };
+    let mut out = Writer {
+        simulation,
+        config,
+        entry,
+        node,
+        thread: String::new(),
+        lines: Vec::new(),
+    };
+    match &entry.event {
+        LogEvent::Controller(_, event) => out.controller(event),
+        LogEvent::Broker(event) => out.broker(event),
+        LogEvent::Group(group, event) => out.group(*group, event),
+        LogEvent::Network(event) => out.network(event),
+        LogEvent::Producer(event) => out.producer(event),
+        LogEvent::Consumer(event) => {
+            if let Process::Consumer(me) = entry.process {
+                out.consumer(me, event);
+            }
+        }
+        LogEvent::Rdkafka(event) => out.rdkafka(event),
+        LogEvent::Application(failure, exception) => out.application(*failure, exception),
+    }
+    out.lines
+}
+
+struct Writer<'a> {
+    simulation: &'a Simulation,
+    config: &'a Config,
+    entry: &'a LogEntry,
+    /// The values of `%n` and `%b`.
+    node: i64,
+    thread: String,
+    lines: Vec<Line>,
+}
+
+impl Writer<'_> {
+    fn write(&mut self, template: &Template, arguments: &[&dyn Display]) {
+        let Template {
+            logger,
+            level,
+            text,
+        } = *template;
+        let mut arguments = arguments.iter();
+        let mut pieces = text.split('%');
+        let mut message = pieces.next().unwrap_or_default().to_owned();
+        for piece in pieces {
+            let (hole, rest) = piece.split_at(1);
+            message += &escaped(&match hole {
+                "n" => self.node.to_string(),
+                "l" => format!("/tmp/kafka-logs-{}", self.node),
+                "c" => self.context(),
+                "b" => self.thread.clone(),
+                _ => arguments.next().expect("an argument per hole").to_string(),
+            });
+            message += rest;
+        }
+        debug_assert!(arguments.next().is_none(), "too many arguments for {text}");
+        let (message, exception) = message.split_once('\n').unwrap_or((&message, ""));
+        let millis = self.epoch_ms(self.entry.at);
+        let (mut text, is_java) = (String::new(), level.len() > 1);
+        if is_java {
+            let time = UNIX_EPOCH + Duration::from_millis(millis);
+            let time = humantime::format_rfc3339_millis(time).to_string();
+            append(
+                &mut text,
+                format_args!("[{} {},{}] ", &time[..10], &time[11..19], &time[20..23]),
+            );
+        } else {
+            append(
+                &mut text,
+                format_args!("%{level}|{}.{:03}|", millis / 1000, millis % 1000),
+            );
+        }
+        let body = text.len();
+        if is_java {
+            append(&mut text, format_args!("{level} {message} ({logger})"));
+        } else {
+            let client = escaped(self.entry.client.as_deref().unwrap_or_default());
+            append(
+                &mut text,
+                format_args!("{logger}|{client}#producer-1| {message}"),
+            );
+        }
+        let level = match level {
+            "INFO" | "5" | "6" => Level::Info,
+            "WARN" | "4" => Level::Warn,
+            _ => Level::Error,
+        };
+        let exception = (!exception.is_empty()).then(|| (exception.to_owned(), 0));
+        for (text, body) in std::iter::once((text, body)).chain(exception) {
+            let label = String::new();
+            self.lines.push(Line {
+                label,
+                level,
+                text,
+                body,
+            });
+        }
+    }
+
+    fn epoch_ms(&self, at: SimTime) -> u64 {
+        (self.config.start_epoch_ms.max(0) as u64 + at.as_millis()).min(EPOCH_MS_MAX)
+    }
+
+    /// A Java client's `LogContext`.
+    fn context(&self) -> String {
+        let Process::Consumer(consumer) = self.entry.process else {
+            let client = self.entry.client.as_deref().unwrap_or_default();
+            return format!("Producer clientId={client}");
+        };
+        let instance = self.simulation.instance_id(consumer);
+        format!(
+            "Consumer {}clientId={}, groupId={}",
+            instance.map_or_else(String::new, |it| format!("instanceId={it}, ")),
+            self.simulation.consumer_client_id(consumer),
+            names::group(self.config, self.config.consumers[consumer.index()].group),
+        )
+    }
+
+    fn id(&self, broker: BrokerIndex) -> i64 {
+        self.config.brokers[broker.index()].id.into()
+    }
+
+    fn ids(&self, brokers: &[BrokerIndex], separator: &str) -> String {
+        let ids: Vec<_> = brokers.iter().map(|&it| self.id(it).to_string()).collect();
+        ids.join(separator)
+    }
+
+    fn partition(&self, partition: PartitionIndex) -> String {
+        names::partition(self.config, partition)
+    }
+
+    /// The id that `kafka-topics.sh` shows, until the topic is deleted.
+    fn topic_id(&self, topic: TopicIndex) -> String {
+        uuid(names::topic(self.config, topic), self.config.seed)
+    }
+
+    /// The id that `kafka-consumer-groups.sh` shows.
+    fn member(&self, (consumer, number): Member) -> String {
+        let prefix = self.simulation.instance_id(consumer);
+        let prefix = prefix.unwrap_or(self.simulation.consumer_client_id(consumer));
+        format!("{prefix}-00000000-0000-0000-0000-{number:012}")
+    }
+}
+
+fn list<T: Copy>(items: &[T], name: impl Fn(T) -> String) -> String {
+    let shown = items.iter().take(LISTED_MAX).map(|&it| name(it));
+    let more = (items.len() > LISTED_MAX).then(|| "...".to_owned());
+    shown.chain(more).collect::<Vec<_>>().join(", ")
+}
+
+fn ip(broker: BrokerIndex) -> String {
+    format!("10.0.0.{}", broker.0 + 1)
+}

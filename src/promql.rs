@@ -1,0 +1,36 @@
+//! `PromQL` and Prometheus rules over an in-memory store, with the semantics of Prometheus 2.42.
+//!
+//! Times are milliseconds since the Unix epoch. `docs/promql.md` lists what is supported.
+
+mod eval;
+mod evaluator;
+mod index;
+mod labels;
+mod query;
+pub(crate) mod rules;
+mod selector;
+mod store;
+mod template;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use eval::Value;
+pub(crate) use evaluator::{Evaluator, State, Transition};
+pub(crate) use labels::Labels;
+pub(crate) use query::{Query, QueryError};
+pub(crate) use selector::Selector;
+pub(crate) use store::Store;
+
+/// A regular expression that is compiled once.
+macro_rules! pattern {
+    ($text:expr) => {{
+        static PATTERN: std::sync::LazyLock<regex::Regex> =
+            std::sync::LazyLock::new(|| regex::Regex::new($text).expect("a valid pattern"));
+        &*PATTERN
+    }};
+}
+use pattern;
+
+/// A time and a value.
+type Point = (i64, f64);
+type Vector = Vec<(Labels, f64)>;

@@ -1,0 +1,272 @@
+//! Evaluates an expression tree at one instant.
+
+mod aggregate;
+mod binary;
+mod functions;
+mod math;
+mod relabel;
+
+use std::cell::Cell;
+
+use promql_parser::parser::LabelModifier;
+
+use super::index::Index;
+use super::labels::{NAME_KEY, key};
+use super::{Labels, Point, Selector, Store, Vector};
+
+pub(super) use aggregate::Aggregation;
+pub(super) use binary::Binary;
+pub(super) use functions::Function;
+pub(super) use relabel::Relabel;
+#[cfg(test)]
+pub(super) use {aggregate::AGGREGATIONS, binary::OPERATORS, functions::FUNCTIONS};
+
+/// Series that one evaluation may select, plus the steps and points of its subqueries.
+const WORK_MAX: usize = 10_000_000;
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Value {
+    Scalar(f64),
+    Vector(Vec<(Labels, f64)>),
+    /// Each series has times in milliseconds and values.
+    Matrix(Vec<(Labels, Vec<(i64, f64)>)>),
+    String(String),
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Node {
+    Number(f64),
+    String(String),
+    /// The position of a selector in the query, and its offset.
+    Instant(usize, i64),
+    Range(usize, Window),
+    /// The last field is the step.
+    Subquery(Box<Node>, Window, Option<i64>),
+    Negate(Box<Node>),
+    Call(Function, Vec<Node>),
+    Relabel(Box<(Node, Relabel)>),
+    Aggregate(Box<Aggregation>),
+    Binary(Box<Binary>),
+}
+
+impl Node {
+    /// Whether it has a selector, or else the first needed one that is not present.
+    pub(super) fn inputs(&self, is_present: &dyn Fn(usize) -> bool) -> Result<bool, usize> {
+        match self {
+            Self::Number(_) | Self::String(_) => Ok(false),
+            Self::Instant(index, _) | Self::Range(index, _) => {
+                is_present(*index).then_some(true).ok_or(*index)
+            }
+            Self::Subquery(inner, ..) | Self::Negate(inner) => inner.inputs(is_present),
+            Self::Call(_, arguments) => {
+                (arguments.iter()).try_fold(false, |any, it| Ok(any | it.inputs(is_present)?))
+            }
+            Self::Relabel(it) => it.0.inputs(is_present),
+            Self::Aggregate(it) => it.input.inputs(is_present),
+            Self::Binary(it) => match it.sides.each_ref().map(|side| side.inputs(is_present)) {
+                [Ok(true), _] | [_, Ok(true)] if matches!(it.operator, binary::Operator::Or) => {
+                    Ok(true)
+                }
+                [left, right] => Ok(left? | right?),
+            },
+        }
+    }
+
+    /// Whether the order of the result has a meaning.
+    pub(super) fn orders(&self) -> bool {
+        match self {
+            Self::Call(function, _) => matches!(function, Function::Sort(_)),
+            Self::Aggregate(aggregation) => aggregation.orders(),
+            _ => false,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Window {
+    pub(super) range_ms: i64,
+    pub(super) offset_ms: i64,
+}
+
+impl Window {
+    fn bounds(self, at_ms: i64) -> (i64, i64) {
+        let end_ms = at_ms - self.offset_ms;
+        (end_ms - self.range_ms, end_ms)
+    }
+}
+
+/// The labels that `by` and `on` list, or those that `without` and `ignoring` leave.
+#[derive(Clone, Debug)]
+struct Grouping {
+    keys: Vec<u64>,
+    keeps_listed: bool,
+}
+
+impl Grouping {
+    fn new(modifier: &LabelModifier) -> Self {
+        Self {
+            keys: modifier.labels().labels.iter().map(|it| key(it)).collect(),
+            keeps_listed: modifier.is_include(),
+        }
+    }
+
+    fn keeps(&self, key: u64) -> bool {
+        self.keys.contains(&key) == self.keeps_listed && (self.keeps_listed || key != NAME_KEY)
+    }
+
+    /// The id of [`Self::labels`].
+    fn id(&self, labels: &Labels) -> u64 {
+        match (self.keys.is_empty(), self.keeps_listed) {
+            (true, true) => 0,
+            (true, false) => labels.id().wrapping_sub(labels.name_id()),
+            (false, _) => labels.id_of(|key| self.keeps(key)),
+        }
+    }
+
+    fn labels(&self, labels: &Labels) -> Labels {
+        let mut labels = labels.clone();
+        labels.retain(|key| self.keeps(key));
+        labels
+    }
+}
+
+pub(super) struct Context<'a> {
+    store: &'a Store,
+    selectors: &'a [Selector],
+    default_step_ms: i64,
+    work: Cell<usize>,
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn new(store: &'a Store, selectors: &'a [Selector], default_step_ms: i64) -> Self {
+        Self {
+            store,
+            selectors,
+            default_step_ms,
+            work: Cell::new(0),
+        }
+    }
+
+    pub(super) fn value(&self, node: &Node, at_ms: i64) -> Result<Value, String> {
+        Ok(match node {
+            Node::Number(number) => Value::Scalar(*number),
+            Node::String(string) => Value::String(string.clone()),
+            Node::Instant(selector, offset_ms) => {
+                Value::Vector(self.instant(*selector, at_ms - offset_ms, |(_, value)| value)?)
+            }
+            Node::Range(..) | Node::Subquery(..) => {
+                let mut matrix = Vec::new();
+                self.each_series(node, at_ms, &mut |labels, points| {
+                    matrix.push((labels.clone(), points.to_vec()));
+                })?;
+                Value::Matrix(matrix)
+            }
+            Node::Negate(inner) => match self.value(inner, at_ms)? {
+                Value::Vector(vector) => Value::Vector(map_values(vector, |value| -value)?),
+                Value::Scalar(value) => Value::Scalar(-value),
+                _ => return Err("expected a scalar or an instant vector".to_owned()),
+            },
+            Node::Call(function, arguments) => function.call(self, arguments, at_ms)?,
+            Node::Relabel(it) => Value::Vector(it.1.apply(self.vector(&it.0, at_ms)?)?),
+            Node::Aggregate(aggregation) => Value::Vector(aggregation.eval(self, at_ms)?),
+            Node::Binary(binary) => binary.eval(self, at_ms)?,
+        })
+    }
+
+    fn vector(&self, node: &Node, at_ms: i64) -> Result<Vector, String> {
+        match self.value(node, at_ms)? {
+            Value::Vector(vector) => Ok(vector),
+            _ => Err("expected an instant vector".to_owned()),
+        }
+    }
+
+    fn scalar(&self, node: &Node, at_ms: i64) -> Result<f64, String> {
+        match self.value(node, at_ms)? {
+            Value::Scalar(value) => Ok(value),
+            _ => Err("expected a scalar".to_owned()),
+        }
+    }
+
+    fn instant(
+        &self,
+        selector: usize,
+        at_ms: i64,
+        map: fn(Point) -> f64,
+    ) -> Result<Vector, String> {
+        let vector = self.store.instant(&self.selectors[selector], at_ms, map);
+        self.spend(vector.len())?;
+        Ok(vector)
+    }
+
+    /// Visits the series of a range vector. Each has at least one point.
+    fn each_series(
+        &self,
+        node: &Node,
+        at_ms: i64,
+        visit: &mut dyn FnMut(&Labels, &[Point]),
+    ) -> Result<(), String> {
+        match node {
+            Node::Range(selector, window) => {
+                let (selector, mut count) = (&self.selectors[*selector], 0);
+                (self.store).range(selector, window.bounds(at_ms), &mut |labels, points| {
+                    count += 1;
+                    visit(labels, points);
+                });
+                self.spend(count)
+            }
+            Node::Subquery(inner, window, step_ms) => {
+                let step_ms = step_ms.unwrap_or(self.default_step_ms);
+                let (start_ms, end_ms) = window.bounds(at_ms);
+                let (mut rows, mut matrix) = (Index::default(), Vec::new());
+                // Steps are multiples of the step, whatever the time of evaluation.
+                for step in (start_ms - 1).div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms) {
+                    let vector = self.vector(inner, step * step_ms)?;
+                    self.spend(1 + vector.len())?;
+                    for (labels, value) in vector {
+                        let (row, is_new) = rows.insert(labels.id());
+                        matrix.extend(is_new.then(|| (labels, Vec::new())));
+                        matrix[row].1.push((step * step_ms, value));
+                    }
+                }
+                for (labels, points) in &matrix {
+                    visit(labels, points);
+                }
+                Ok(())
+            }
+            _ => Err("expected a range vector".to_owned()),
+        }
+    }
+
+    fn spend(&self, work: usize) -> Result<(), String> {
+        self.work.set(self.work.get() + work);
+        if self.work.get() > WORK_MAX {
+            return Err(format!("the query needs more than {WORK_MAX} samples"));
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn has_duplicates(vector: &Vector) -> bool {
+    let mut seen = Index::default();
+    vector.iter().any(|(labels, _)| !seen.insert(labels.id()).1)
+}
+
+fn unique(vector: Vector) -> Result<Vector, String> {
+    if has_duplicates(&vector) {
+        return Err("vector cannot contain metrics with the same labelset".to_owned());
+    }
+    Ok(vector)
+}
+
+/// Changes the values and drops the metric names.
+fn map_values(mut vector: Vector, map: impl Fn(f64) -> f64) -> Result<Vector, String> {
+    let first = vector.first().map(|(labels, _)| labels.name_id());
+    let mut is_mixed = false;
+    for (labels, value) in &mut vector {
+        is_mixed |= Some(labels.name_id()) != first;
+        labels.drop_name();
+        *value = map(*value);
+    }
+    // Only series of different metrics can have become equal.
+    if is_mixed { unique(vector) } else { Ok(vector) }
+}

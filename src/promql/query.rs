@@ -1,0 +1,266 @@
+//! Parses an expression, checks its size, and lowers it to the tree that is evaluated.
+
+use std::fmt;
+use std::panic::catch_unwind;
+use std::time::Duration;
+
+use promql_parser::parser::value::ValueType;
+use promql_parser::parser::{self as ast, Expr, Offset};
+
+use super::eval::{Aggregation, Binary, Context, Function, Node, Relabel, Window};
+use super::store::LOOKBACK_MS;
+use super::{Selector, Store, Value, pattern};
+
+/// Words and symbols of an expression at most. This bounds the parser's recursion.
+const TOKENS_MAX: usize = 2_000;
+/// Levels of the tree at most.
+const DEPTH_MAX: usize = 128;
+/// Evaluations of a subquery's expression at most, multiplied through nested subqueries.
+const STEPS_MAX: i64 = 100_000;
+/// Prometheus' own limit of about 292 years.
+pub(super) const DURATION_MS_MAX: i64 = i64::MAX / 1_000_000;
+/// The step of a subquery without one, outside rules: Prometheus' default evaluation interval.
+const DEFAULT_STEP_MS: i64 = 60_000;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum QueryError {
+    /// Not valid `PromQL`.
+    Syntax(String),
+    /// Names what is not supported, such as "function `sin`" or "the `@` modifier".
+    Unsupported(String),
+}
+
+impl fmt::Display for QueryError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Syntax(message) => write!(f, "syntax error: {message}"),
+            Self::Unsupported(what) => write!(f, "{what} is not supported"),
+        }
+    }
+}
+
+impl std::error::Error for QueryError {}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Query {
+    root: Node,
+    selectors: Vec<Selector>,
+    reach_ms: i64,
+}
+
+impl Query {
+    pub(crate) fn parse(text: &str) -> Result<Self, QueryError> {
+        check_text(text)?;
+        let parsed = catch_unwind(|| ast::parse(text));
+        let parsed = parsed.unwrap_or_else(|_| Err(INVALID.to_owned()));
+        let mut query = Self {
+            root: Node::Number(0.0),
+            selectors: Vec::new(),
+            reach_ms: 0,
+        };
+        let scope = Scope {
+            depth: 0,
+            back_ms: 0,
+            steps: 1,
+        };
+        query.root = query.lower(&parsed.map_err(parser_error)?, scope)?;
+        Ok(query)
+    }
+
+    /// Every selector, in the order written.
+    pub(crate) fn selectors(&self) -> impl Iterator<Item = &Selector> {
+        self.selectors.iter()
+    }
+
+    /// A selector that the result depends on, among those that are not present. One side of an
+    /// `or` is enough if it selects anything. The callback also gets the selector's position.
+    pub(crate) fn missing(
+        &self,
+        is_present: &dyn Fn(usize, &Selector) -> bool,
+    ) -> Option<&Selector> {
+        let inputs = self
+            .root
+            .inputs(&|index| is_present(index, &self.selectors[index]));
+        inputs.err().map(|index| &self.selectors[index])
+    }
+
+    /// The age of the oldest sample that can affect the result, including the lookback.
+    pub(crate) fn reach_ms(&self) -> i64 {
+        self.reach_ms
+    }
+
+    /// Series are ordered by labels, unless the outermost operation orders them by value.
+    pub(crate) fn eval(&self, store: &Store, at_ms: i64) -> Result<Value, String> {
+        let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS)?;
+        match &mut value {
+            Value::Vector(vector) if !self.root.orders() => vector.sort_by(|a, b| a.0.cmp(&b.0)),
+            Value::Matrix(matrix) => matrix.sort_by(|a, b| a.0.cmp(&b.0)),
+            _ => {}
+        }
+        Ok(value)
+    }
+
+    pub(super) fn eval_unordered(
+        &self,
+        store: &Store,
+        at_ms: i64,
+        default_step_ms: i64,
+    ) -> Result<Value, String> {
+        Context::new(store, &self.selectors, default_step_ms).value(&self.root, at_ms)
+    }
+
+    fn lower(&mut self, expr: &Expr, mut scope: Scope) -> Result<Node, QueryError> {
+        scope.depth += 1;
+        if scope.depth > DEPTH_MAX {
+            return unsupported(format!("nesting deeper than {DEPTH_MAX} levels"));
+        }
+        Ok(match expr {
+            Expr::NumberLiteral(number) => Node::Number(number.val),
+            Expr::StringLiteral(string) => Node::String(string.val.clone()),
+            Expr::Paren(inner) => self.lower(&inner.expr, scope)?,
+            Expr::Unary(inner) => Node::Negate(Box::new(self.lower(&inner.expr, scope)?)),
+            Expr::VectorSelector(it) => {
+                let (selector, window) = self.select(it, LOOKBACK_MS, scope)?;
+                Node::Instant(selector, window.offset_ms)
+            }
+            Expr::MatrixSelector(it) => {
+                let (selector, window) = self.select(&it.vs, millis(it.range)?, scope)?;
+                Node::Range(selector, window)
+            }
+            Expr::Subquery(it) => self.subquery(it, scope)?,
+            Expr::Call(it) => self.call(it, scope)?,
+            Expr::Aggregate(it) => {
+                let parameter = it.param.as_ref().map(|it| self.lower(it, scope));
+                let (parameter, input) = (parameter.transpose()?, self.lower(&it.expr, scope)?);
+                Node::Aggregate(Box::new(Aggregation::new(it, parameter, input)?))
+            }
+            Expr::Binary(it) => {
+                let sides = [self.lower(&it.lhs, scope)?, self.lower(&it.rhs, scope)?];
+                Node::Binary(Box::new(Binary::new(it, sides)?))
+            }
+            Expr::Extension(_) => return unsupported("an extension"),
+        })
+    }
+
+    fn select(
+        &mut self,
+        selector: &ast::VectorSelector,
+        range_ms: i64,
+        scope: Scope,
+    ) -> Result<(usize, Window), QueryError> {
+        if !selector.matchers.or_matchers.is_empty() {
+            return unsupported("`or` between label matchers");
+        }
+        let window = window(range_ms, selector.offset.as_ref(), selector.at.as_ref())?;
+        let reach_ms = scope.back_ms + window.offset_ms + range_ms;
+        self.reach_ms = self.reach_ms.max(reach_ms);
+        let (name, matchers) = (selector.name.as_deref(), &selector.matchers.matchers);
+        self.selectors.push(Selector::new(name, matchers));
+        Ok((self.selectors.len() - 1, window))
+    }
+
+    fn subquery(&mut self, it: &ast::SubqueryExpr, mut scope: Scope) -> Result<Node, QueryError> {
+        let window = window(millis(it.range)?, it.offset.as_ref(), it.at.as_ref())?;
+        let step_ms = it.step.map(millis).transpose()?;
+        scope.back_ms += window.offset_ms + window.range_ms;
+        scope.steps *= window.range_ms / step_ms.unwrap_or(DEFAULT_STEP_MS) + 1;
+        if scope.steps > STEPS_MAX {
+            return unsupported(format!("a subquery of more than {STEPS_MAX} steps"));
+        }
+        let inner = self.lower(&it.expr, scope)?;
+        Ok(Node::Subquery(Box::new(inner), window, step_ms))
+    }
+
+    fn call(&mut self, call: &ast::Call, scope: Scope) -> Result<Node, QueryError> {
+        let (name, arguments) = (call.func.name, &call.args.args);
+        let Some(function) = Function::named(name) else {
+            return unsupported(format!("function `{name}`"));
+        };
+        // The parser lets `ln(0)` and the like through.
+        if call.func.arg_types.first() == Some(&ValueType::Vector)
+            && (arguments.first()).is_some_and(|it| it.value_type() != ValueType::Vector)
+        {
+            return Err(QueryError::Syntax(format!("`{name}` takes a vector")));
+        }
+        let arguments = arguments.iter().map(|it| self.lower(it, scope));
+        let mut arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+        if matches!(function, Function::Relabel) {
+            let relabel = Relabel::new(name, &arguments[1..]).map_err(QueryError::Syntax)?;
+            return Ok(Node::Relabel(Box::new((arguments.swap_remove(0), relabel))));
+        }
+        Ok(Node::Call(function, arguments))
+    }
+}
+
+/// What the enclosing expressions add to a node.
+#[derive(Clone, Copy)]
+struct Scope {
+    depth: usize,
+    back_ms: i64,
+    steps: i64,
+}
+
+const INVALID: &str = "not a valid PromQL expression";
+const TOO_LONG: &str = "a duration is out of range";
+
+pub(super) fn unsupported<T>(what: impl Into<String>) -> Result<T, QueryError> {
+    Err(QueryError::Unsupported(what.into()))
+}
+
+fn parser_error(message: String) -> QueryError {
+    match message.strip_prefix("unknown function with name ") {
+        Some(name) => QueryError::Unsupported(format!("function `{}`", name.trim_matches('\''))),
+        None if message == "invalid promql query" => QueryError::Syntax(INVALID.to_owned()),
+        None => QueryError::Syntax(message),
+    }
+}
+
+/// Rejects what would make the parser panic or exhaust the stack. Catching a panic is not enough,
+/// because the panic hook runs first.
+fn check_text(text: &str) -> Result<(), QueryError> {
+    let code = pattern!(r#"(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\r\n]*"#);
+    let code = code.replace_all(text, " ");
+    if pattern!(r"\w+|\S")
+        .find_iter(&code)
+        .nth(TOKENS_MAX)
+        .is_some()
+    {
+        return unsupported(format!("an expression of more than {TOKENS_MAX} tokens"));
+    }
+    let brackets = pattern!(r"\[[^\]]*|(?i)(?:\boffset\b[\s+-]*)+(?:[eE][+-]|[\w.])+");
+    for place in brackets.find_iter(&code) {
+        for word in pattern!(r"(?:[eE][+-]|[\w.])+").find_iter(place.as_str()) {
+            let seconds = word.as_str().parse().unwrap_or(0.0);
+            let is_long = pattern!(r"\d{10}|^0[xX]\w{8}").is_match(word.as_str());
+            if is_long || !(0.0..1e10).contains(&seconds) {
+                return Err(QueryError::Syntax(TOO_LONG.to_owned()));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn millis(duration: Duration) -> Result<i64, QueryError> {
+    let ms = i64::try_from(duration.as_millis()).ok();
+    ms.filter(|ms| (1..=DURATION_MS_MAX).contains(ms))
+        .ok_or_else(|| QueryError::Syntax(TOO_LONG.to_owned()))
+}
+
+fn window(
+    range_ms: i64,
+    offset: Option<&Offset>,
+    at: Option<&ast::AtModifier>,
+) -> Result<Window, QueryError> {
+    if at.is_some() {
+        return unsupported("the `@` modifier");
+    }
+    let offset_ms = match offset {
+        None => 0,
+        Some(Offset::Pos(duration)) => millis(*duration)?,
+        Some(Offset::Neg(duration)) => -millis(*duration)?,
+    };
+    Ok(Window {
+        range_ms,
+        offset_ms,
+    })
+}

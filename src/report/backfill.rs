@@ -1,0 +1,99 @@
+//! `--format openmetrics` for headless runs, under a naming profile.
+//!
+//! kdrill's own names are those of the sampled series. Any other profile scrapes every target while
+//! the run goes on, and adds the sampled series that only the simulator has.
+
+use super::Measured;
+use super::build::series;
+use super::openmetrics::{Families, RunNames, labels};
+use crate::insight::exposition::Kind;
+use crate::insight::exposition::{Profile, Role, Target, UP};
+use crate::insight::metrics::MetricId;
+use crate::session::Session;
+use crate::sim::time::{SimSpan, SimTime};
+
+const INTERVAL_SECONDS_MIN: u64 = 5;
+/// The interval grows so that a run has about this many scraped samples at most.
+const SAMPLES_MAX: u64 = 500_000;
+
+#[derive(Default)]
+pub(crate) struct Backfill {
+    families: Families,
+    names: RunNames,
+    /// The current run's `scenario` label.
+    run: String,
+    next_scrape: SimTime,
+}
+
+impl Backfill {
+    pub(crate) fn begin(&mut self, session: &Session) {
+        self.run = self.names.next(&session.scenario().name);
+        self.next_scrape = match session.naming().profile {
+            Profile::Kdrill => SimTime::NEVER,
+            _ => SimTime::ZERO,
+        };
+    }
+
+    /// The run has to stop here for [`Backfill::scrape_if_due`].
+    pub(crate) const fn next_scrape(&self) -> SimTime {
+        self.next_scrape
+    }
+
+    pub(crate) fn scrape_if_due(&mut self, session: &Session) {
+        if session.now() < self.next_scrape {
+            return;
+        }
+        let (naming, simulation) = (session.naming(), session.simulation());
+        let (profile, config) = (naming.profile, simulation.config());
+        let at = Some(config.start_epoch_ms as f64 / 1e3 + session.now().as_seconds());
+        let (reading, families) = (
+            session.insight().reading(simulation),
+            profile.real_families(),
+        );
+        let mut samples = 0;
+        for (target, is_up) in Target::all(profile, &reading) {
+            let own = naming.target_labels(target, simulation);
+            let mut push = |family, more: &[_], value| {
+                let labels = labels(Some(&self.run), more, &own);
+                self.families
+                    .push(family, labels, Measured::new(Some(value)), at);
+                samples += 1;
+            };
+            push((UP, Kind::Gauge), &[], is_up.into());
+            if is_up {
+                target.read(
+                    profile,
+                    &families,
+                    &reading,
+                    &mut |family, subject, value| {
+                        let more = family.labels(profile, subject, config);
+                        push((&family.name, family.kind), &more, value);
+                    },
+                );
+            }
+        }
+        let seconds = (session.end().as_millis() / 1000).saturating_mul(samples) / SAMPLES_MAX;
+        self.next_scrape = session.now() + SimSpan::from_seconds(seconds.max(INTERVAL_SECONDS_MIN));
+    }
+
+    /// Adds the sampled series of a run that is over.
+    pub(crate) fn end(&mut self, session: &Session) {
+        let (naming, sampler) = (session.naming(), session.insight().sampler());
+        let keeps = |metric: MetricId, at| match naming.profile {
+            Profile::Kdrill => metric
+                .exporting_broker()
+                .is_none_or(|it| sampler.was_serving(it, at)),
+            profile => profile.role(metric.scope, metric.definition()) == Some(Role::Simulator),
+        };
+        let added: Vec<_> = naming.added_labels().cloned().collect();
+        let start_epoch_ms = session.simulation().config().start_epoch_ms;
+        for row in series(session, keeps) {
+            self.families
+                .push_row((&self.run, &added), start_epoch_ms, &row);
+        }
+    }
+
+    pub(crate) fn text(self) -> String {
+        self.families.openmetrics()
+    }
+}

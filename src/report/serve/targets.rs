@@ -1,0 +1,108 @@
+//! The values of every target at one moment, and the list for HTTP service discovery.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value, json};
+
+use crate::insight::exposition::{Family, Naming, Target};
+use crate::insight::metrics::subject::Subject;
+use crate::session::Session;
+use crate::sim::config::Config;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// With more series than this, targets are read only once per [`LARGE_INTERVAL`].
+const LARGE: usize = 10_000;
+const LARGE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
+
+#[derive(Debug)]
+pub(super) struct Targets {
+    pub(super) config: Arc<Config>,
+    at: SimTime,
+    pub(super) all: Vec<Scraped>,
+}
+
+#[derive(Debug)]
+pub(super) struct Scraped {
+    pub(super) target: Target,
+    pub(super) is_up: bool,
+    pub(super) labels: Vec<(String, String)>,
+    pub(super) values: Vec<(&'static Family, Subject, f64)>,
+}
+
+impl Targets {
+    pub(super) fn of(session: &Session, naming: &Naming) -> Self {
+        let (simulation, profile) = (session.simulation(), naming.profile);
+        let (reading, families) = (
+            session.insight().reading(simulation),
+            profile.real_families(),
+        );
+        let scrape = |(target, is_up): (Target, bool)| {
+            let mut values = Vec::new();
+            if is_up {
+                target.read(
+                    profile,
+                    &families,
+                    &reading,
+                    &mut |family, subject, value| {
+                        values.push((family, subject, value));
+                    },
+                );
+            }
+            Scraped {
+                target,
+                is_up,
+                labels: naming.target_labels(target, simulation),
+                values,
+            }
+        };
+        Self {
+            config: Arc::clone(simulation.shared_config()),
+            at: session.now(),
+            all: Target::all(profile, &reading)
+                .into_iter()
+                .map(scrape)
+                .collect(),
+        }
+    }
+
+    /// Whether reading them again would cost more than it is worth.
+    pub(super) fn can_be_reused(&self, session: &Session) -> bool {
+        self.all.iter().map(|it| it.values.len()).sum::<usize>() > LARGE
+            && Arc::ptr_eq(&self.config, session.simulation().shared_config())
+            && (self.at..self.at + LARGE_INTERVAL).contains(&session.now())
+            && !session.is_over()
+    }
+
+    pub(super) fn find(&self, path: &str) -> Option<&Scraped> {
+        self.all.iter().find(|it| self.path(it.target) == path)
+    }
+
+    /// The JSON for `http_sd_configs`. All targets are at `host`, under different paths.
+    pub(super) fn discovery(&self, host: &str, scenario: &str) -> String {
+        let group = |scraped: &Scraped| {
+            let labels = scraped.labels.iter().cloned();
+            let mut labels: Map<_, _> = labels.map(|(name, value)| (name, value.into())).collect();
+            labels.insert("scenario".to_owned(), scenario.into());
+            labels.insert(
+                "__metrics_path__".to_owned(),
+                self.path(scraped.target).into(),
+            );
+            json!({ "targets": [host], "labels": labels })
+        };
+        format!("{:#}\n", self.all.iter().map(group).collect::<Value>())
+    }
+
+    fn path(&self, target: Target) -> String {
+        let id = |broker: usize| self.config.brokers[broker].id;
+        match target {
+            Target::Broker(it) => format!("/metrics/broker/{}", id(it.index())),
+            Target::Disk(it) => format!("/metrics/disk/{}", id(it.index())),
+            Target::Controller(it) => format!("/metrics/controller/{it}"),
+            Target::Producer(it) => format!("/metrics/producer/{it}"),
+            Target::Consumer(it) => format!("/metrics/consumer/{it}"),
+            Target::KafkaExporter => "/metrics/kafka-exporter".to_owned(),
+            Target::Burrow => "/metrics/burrow".to_owned(),
+            Target::Simulator => "/metrics/kdrill".to_owned(),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! The `logs` command.
+
+use super::Session;
+use crate::command::CommandProblem;
+use crate::command::logs::{LogsCommand, parse};
+use crate::logs::{self, Line, Logs};
+use crate::sim::config::Peer;
+use crate::sim::log_event::Process;
+use crate::text::strings::append;
+
+/// The command prints at most this many lines, the newest.
+const LINES_MAX: usize = 5_000;
+
+impl Session {
+    pub(crate) const fn logs(&self) -> &Logs {
+        &self.logs
+    }
+
+    /// The output of a `logs` line; `None` for any other command.
+    pub(super) fn logs_command(&mut self, line: &str) -> Option<Result<String, CommandProblem>> {
+        Some(parse(line, &self.names)?.map(|command| self.read_logs(&command)))
+    }
+
+    pub(crate) fn read_logs(&mut self, command: &LogsCommand) -> String {
+        let Some(source) = command.source else {
+            return command
+                .greps
+                .iter()
+                .fold(self.log_sources(), |text, it| it.filter(&text));
+        };
+        self.viewed("logs");
+        let entries = self.logs.newest_first(source, self.now(), &self.simulation);
+        let mut lines: Vec<String> = entries
+            .flat_map(|lines| lines.into_iter().rev())
+            .take(command.tail.unwrap_or(usize::MAX))
+            .map(|line: Line| line.labelled() + "\n")
+            .filter(|line| command.greps.iter().all(|it| it.passes(line)))
+            .take(LINES_MAX + 1)
+            .collect();
+        let mut processes = logs::processes(self.simulation.config(), source);
+        let is_cut = lines.len() > LINES_MAX
+            || command.tail.is_none() && processes.any(|it| self.logs.counts(it).1 > 0);
+        lines.truncate(LINES_MAX);
+        if lines.is_empty() {
+            lines.push("-- no lines --\n".to_owned());
+        }
+        if is_cut {
+            lines.push(
+                "-- older lines are omitted; `kdrill run --logs DIR` writes all --\n".to_owned(),
+            );
+        }
+        lines.into_iter().rev().collect()
+    }
+
+    fn log_sources(&self) -> String {
+        let config = self.simulation.config();
+        let processes = logs::processes(config, Peer::Any);
+        let rows: Vec<_> = processes.map(|it| (logs::name(config, it), it)).collect();
+        let width = rows
+            .iter()
+            .map(|(name, _)| name.chars().count())
+            .max()
+            .unwrap_or(0);
+        let mut text = format!("{:width$}  {:19}  ENTRIES\n", "NAME", "KIND");
+        for (name, process) in rows {
+            let kind = match process {
+                Process::Controller => "active controller",
+                Process::Broker(_) => "broker",
+                Process::Producer(it) if config.producers[it.index()].client.java().is_some() => {
+                    "Java producer"
+                }
+                Process::Producer(_) => "librdkafka producer",
+                Process::Consumer(_) => "Java consumer",
+            };
+            let (kept, dropped) = self.logs.counts(process);
+            append(
+                &mut text,
+                format_args!("{name:width$}  {kind:19}  {}\n", kept as u64 + dropped),
+            );
+        }
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests;

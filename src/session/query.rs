@@ -1,0 +1,137 @@
+//! `query EXPR`: evaluates `PromQL` over the scrapes of the run so far.
+
+mod render;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::{Memory, Session};
+use crate::command::CommandProblem;
+use crate::insight::monitor::RETENTION_MS;
+use crate::promql::{Labels, Query, Store, Value};
+use crate::sim::time::{SimSpan, SimTime};
+
+const USAGE: &str =
+    "usage: query [--chart] EXPR, such as `query sum by (topic) (kafka_consumergroup_lag)`";
+/// The longest replay for the history of a metric that was not scraped, if somebody waits.
+const REPLAY_TIME_MAX: Duration = Duration::from_secs(2);
+/// Evaluations for a chart, and for a table's trend column.
+const CHART_STEPS: i64 = 60;
+const TREND_STEPS: i64 = 12;
+
+/// The times and values of each series.
+type History = Vec<(Labels, Vec<(i64, f64)>)>;
+
+impl Session {
+    /// Runs the line if it is a `query`.
+    pub(super) fn query(&mut self, line: &str) -> Option<Result<String, CommandProblem>> {
+        let rest = line.trim_start().strip_prefix("query")?;
+        if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
+            return None;
+        }
+        let chart = rest.trim_start().strip_prefix("--chart");
+        let expr = chart.unwrap_or(rest).trim_start();
+        let place = line.len() - expr.len()..line.len();
+        let answer = self.answer(unquoted(expr.trim_end()), chart.is_some());
+        Some(answer.map_err(|text| CommandProblem::new(text, place).hint(USAGE)))
+    }
+
+    fn answer(&mut self, expr: &str, is_chart: bool) -> Result<String, String> {
+        if expr.is_empty() {
+            return Err("`query` requires an expression".to_owned());
+        }
+        let query = Query::parse(expr).map_err(|error| error.to_string())?;
+        let setup = self.insight.monitor().setup();
+        if let Some(problem) = setup.unknown_series(&query) {
+            return Err(format!(
+                "{problem} (naming profile: {})",
+                setup.naming.profile
+            ));
+        }
+        let names = setup.inputs(&query);
+        let since = self.scrape_history(&names);
+        let (monitor, now) = (self.insight.monitor(), self.now());
+        let (at_ms, mut store) = (monitor.timestamp(now), monitor.store().clone());
+        if now < since {
+            store = Store::default();
+            store.scrape(
+                at_ms,
+                self.insight
+                    .scrape(&self.simulation, &|it| names.contains(it)),
+            );
+        }
+        let step_ms = monitor.setup().scrape_interval.as_millis() as i64;
+        let span_ms = (at_ms - monitor.timestamp(since)).clamp(0, RETENTION_MS);
+        let history = |steps| history(&query, &store, (at_ms, span_ms), (step_ms, steps));
+        let chart = |history: &History| render::charts(history, &|at| monitor.time_of(at));
+        let mut text = match query.eval(&store, at_ms)? {
+            Value::String(text) => render::line(&text),
+            Value::Matrix(series) => chart(&series),
+            _ if is_chart => chart(&history(CHART_STEPS)),
+            Value::Scalar(value) => render::line(&render::value(value)),
+            Value::Vector(vector) => render::table(&vector, &history(TREND_STEPS)),
+        };
+        let interval = SimSpan::from_millis(step_ms as u64);
+        text += &render::footer(now, interval, since);
+        Ok(text)
+    }
+
+    /// Starts scraping these metrics, and replays the run for their history if that is quick.
+    /// Returns the time of the first scrape that has all of them.
+    fn scrape_history(&mut self, names: &BTreeSet<String>) -> SimTime {
+        let is_quick = !self.snapshots.are_kept()
+            || self.replay_time(self.now().since(SimTime::ZERO)) <= REPLAY_TIME_MAX;
+        if self.insight.monitor().scraped_since(names).is_none() && is_quick {
+            let mut replay = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
+            let wanted = self.insight.monitor().wanted().chain(names);
+            replay.insight.monitor_mut().want(wanted.cloned());
+            replay.typed = self.typed[..self.given].to_vec();
+            let _reached = replay.advance_to(self.now(), u64::MAX);
+            std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
+        }
+        let monitor = self.insight.monitor_mut();
+        monitor.want(names.iter().cloned());
+        monitor.scraped_since(names).unwrap_or(SimTime::ZERO)
+    }
+
+    /// The names of all metrics that `query` knows.
+    pub(crate) fn query_names(&self) -> impl Iterator<Item = String> {
+        self.insight
+            .monitor()
+            .setup()
+            .naming
+            .metric_names()
+            .map(str::to_owned)
+    }
+}
+
+/// Removes the quotes that a shell would need.
+fn unquoted(expr: &str) -> &str {
+    let inner = expr.strip_prefix('\'').and_then(|it| it.strip_suffix('\''));
+    inner.filter(|it| !it.contains('\'')).unwrap_or(expr)
+}
+
+/// Evaluates at up to `steps` times that end at `at_ms` and are at least `step_ms` apart.
+fn history(
+    query: &Query,
+    store: &Store,
+    (at_ms, span_ms): (i64, i64),
+    (step_ms, steps): (i64, i64),
+) -> History {
+    let step_ms = step_ms.max((span_ms + steps - 2) / (steps - 1));
+    let mut series = std::collections::BTreeMap::<Labels, Vec<_>>::new();
+    for at_ms in (0..=span_ms / step_ms)
+        .rev()
+        .map(|back| at_ms - back * step_ms)
+    {
+        let vector = match query.eval(store, at_ms) {
+            Ok(Value::Vector(vector)) => vector,
+            Ok(Value::Scalar(value)) => vec![(Labels::new([]), value)],
+            _ => continue,
+        };
+        for (labels, value) in vector {
+            series.entry(labels).or_default().push((at_ms, value));
+        }
+    }
+    series.into_iter().collect()
+}

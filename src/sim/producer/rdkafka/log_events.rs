@@ -1,0 +1,135 @@
+//! What librdkafka writes to its log at the default `log_level`.
+//!
+//! Source: `rd_kafka_broker_set_error`, `rd_kafka_broker_bufq_timeout_scan`.
+
+use std::sync::Arc;
+
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::{Disconnect, Node};
+use crate::sim::log_event::{LogEvent, Lost, Process, RdkafkaEvent, ThreadEvent};
+use crate::sim::operation::{Address, AddressFault};
+use crate::sim::producer::connections::{InFlight, Slot};
+use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::protocol::request::ApiKey;
+use crate::sim::runtime::context::Context;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ConnectionState;
+
+/// A broker's error is logged this often while it repeats.
+const REPEAT_INTERVAL: SimSpan = SimSpan::from_seconds(30);
+/// Of requests that time out together, so many get a line each.
+const TIMEOUTS_LOGGED: usize = 5;
+
+/// The last error of a broker.
+#[derive(Clone, Debug)]
+pub(super) struct LastError {
+    why: Lost,
+    count: u32,
+    quiet_until: SimTime,
+}
+
+impl Rdkafka {
+    #[cold]
+    pub(super) fn log(&self, ctx: &mut Context<'_>, event: RdkafkaEvent) {
+        let client = Some(Arc::clone(&self.client_id));
+        ctx.log(Process::Producer(self.me), client, LogEvent::Rdkafka(event));
+    }
+
+    fn log_thread(&self, ctx: &mut Context<'_>, slot: Slot, event: ThreadEvent) {
+        let (broker, connection) = (self.connections.broker_of(slot), self.connections.get(slot));
+        // A bootstrap connection that is up stands for the one to the advertised address.
+        let node = if connection.syn.0 == Address::Bootstrap && self.metadata.is_bootstrapping {
+            Node::Bootstrap(broker)
+        } else {
+            Node::Broker(broker)
+        };
+        self.log(
+            ctx,
+            RdkafkaEvent::Thread(Arc::new((node, self.connections.transport, event))),
+        );
+    }
+
+    /// Before the connection's state is reset.
+    pub(super) fn log_disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
+        let connection = self.connections.get(slot);
+        let fault = ctx.address_fault(ClientIndex::Producer(self.me), connection.syn.0);
+        let is_up = connection.state == ConnectionState::Ready;
+        let why = match why {
+            Disconnect::Refused if fault == Some(AddressFault::Unresolvable) => Lost::Unresolvable,
+            Disconnect::Refused => Lost::Refused,
+            Disconnect::SetupTimeout => Lost::SetupTimeout,
+            Disconnect::RequestTimeout if !is_up => Lost::ApiVersionsTimeout,
+            Disconnect::Reset if is_up && !connection.in_flight.is_empty() => Lost::Reset,
+            Disconnect::Reset => Lost::Closed,
+            Disconnect::RequestTimeout | Disconnect::Idle | Disconnect::Local => return,
+        };
+        self.log_failure(ctx, slot, why);
+    }
+
+    pub(super) fn log_failure(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Lost) {
+        let broker = self.connections.broker_of(slot);
+        let state = match (&why, self.connections.get(slot).state) {
+            (Lost::Rejected(it), _) if it.text.starts_with("SASL") => "AUTH_REQ",
+            (Lost::Rejected(it), _) if it.text.starts_with("SSL") => "SSL_HANDSHAKE",
+            (_, ConnectionState::Ready) => "UP",
+            (_, ConnectionState::CheckingApiVersions) => "APIVERSION_QUERY",
+            _ => "CONNECT",
+        };
+        let since = self.statistics.brokers[broker.index()].state_since;
+        let last = self.last_errors.entry(broker).or_insert_with(|| LastError {
+            why: why.clone(),
+            count: 0,
+            quiet_until: SimTime::ZERO,
+        });
+        if last.why != why {
+            (last.why, last.count) = (why.clone(), 0);
+        }
+        if last.count > 0 {
+            if ctx.now < last.quiet_until {
+                last.count += 1;
+                return;
+            }
+            last.quiet_until = ctx.now + REPEAT_INTERVAL;
+        }
+        let event = ThreadEvent::Failed {
+            why,
+            state,
+            after_ms: ctx.now.since(since).as_millis(),
+            suppressed: std::mem::replace(&mut last.count, 1),
+        };
+        self.log_thread(ctx, slot, event);
+    }
+
+    pub(super) fn log_timeouts(
+        &self,
+        ctx: &mut Context<'_>,
+        slot: Slot,
+        late: &[InFlight],
+        queued: usize,
+    ) {
+        let named = |it: &InFlight| {
+            let api = match it.api {
+                ApiKey::ApiVersions => "ApiVersion",
+                ApiKey::Metadata => "Metadata",
+                ApiKey::InitProducerId => "InitProducerId",
+                ApiKey::Produce => "Produce",
+                ApiKey::Transactional => return None,
+            };
+            Some((api, ctx.now.since(it.sent).as_millis()))
+        };
+        let first = late
+            .iter()
+            .filter_map(named)
+            .take(TIMEOUTS_LOGGED)
+            .collect();
+        self.log_thread(
+            ctx,
+            slot,
+            ThreadEvent::TimedOut {
+                first,
+                in_flight: late.len(),
+                queued,
+            },
+        );
+    }
+}

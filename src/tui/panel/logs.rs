@@ -1,0 +1,128 @@
+//! The logs of one source, newest at the bottom. Only lines near the visible ones are rendered.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+
+use crate::command::pipe::Grep;
+use crate::logs::{self, Level};
+use crate::sim::config::Peer;
+use crate::sim::time::SimTime;
+use crate::tui::model::Extent;
+use crate::tui::pane::Pane;
+use crate::tui::panel::{Panel, list};
+use crate::tui::scene::Scene;
+use crate::tui::text;
+
+/// A filter searches this many of the newest entries.
+const SEARCHED_MAX: usize = 2_000;
+const INDENT: &str = "  ";
+
+/// What the pane is set to show.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct LogsView {
+    /// `None` is all processes.
+    pub(crate) source: Option<Peer>,
+    pub(crate) greps: Vec<Grep>,
+    /// While the pane is scrolled up, it shows nothing later than this.
+    pub(crate) held_at: Option<SimTime>,
+}
+
+impl LogsView {
+    pub(crate) fn source(&self) -> Peer {
+        self.source.unwrap_or(Peer::Any)
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct LogsPane<'a> {
+    scene: &'a Scene<'a>,
+    /// Newest first, up to a page beyond the visible ones.
+    rows: Vec<Line<'static>>,
+    is_filtered: bool,
+}
+
+impl<'a> LogsPane<'a> {
+    pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
+        let (view, session) = (&scene.model.view().logs, scene.session);
+        let until = view.held_at.unwrap_or(SimTime::NEVER);
+        let entries = session
+            .logs()
+            .newest_first(view.source(), until, session.simulation());
+        let scrolled = usize::from(scene.model.scroll[Pane::Events.index()]);
+        let rows = entries
+            .take(SEARCHED_MAX)
+            .filter(|lines| {
+                // A message and its exception pass the filter together.
+                scene.shows(Pane::Events, || {
+                    lines.iter().map(logs::Line::labelled).collect()
+                })
+            })
+            .flat_map(|lines| lines.into_iter().rev())
+            .filter(|line| view.greps.iter().all(|it| it.passes(&line.labelled())))
+            .flat_map(|line| rows(scene, &line, area.width).into_iter().rev())
+            .take(scrolled + 2 * usize::from(area.height))
+            .collect();
+        let is_filtered = scene.filter(Pane::Events).is_some() || !view.greps.is_empty();
+        Self {
+            scene,
+            rows,
+            is_filtered,
+        }
+    }
+}
+
+/// The expanded pane wraps whole lines. A small one has a row for each, without the timestamp.
+fn rows(scene: &Scene<'_>, line: &logs::Line, width: u16) -> Vec<Line<'static>> {
+    let styles = scene.theme().styles;
+    let style = match line.level {
+        Level::Info => styles.text.plain,
+        Level::Warn => styles.tone.warn,
+        Level::Error => styles.tone.bad,
+    };
+    if !scene.is_expanded() {
+        let label = Span::styled(line.label.clone(), styles.text.dim);
+        return vec![Line::from(vec![
+            label,
+            Span::styled(line.text[line.body..].to_owned(), style),
+        ])];
+    }
+    let parts = text::wrap(&line.labelled(), width.saturating_sub(text::width(INDENT)));
+    let indents = std::iter::once("").chain(std::iter::repeat(INDENT));
+    let row = |(indent, part)| Line::from(Span::styled(format!("{indent}{part}"), style));
+    indents.zip(parts).map(row).collect()
+}
+
+impl Panel for LogsPane<'_> {
+    fn value(&self, room: u16) -> Line<'static> {
+        let (view, theme) = (&self.scene.model.view().logs, self.scene.theme());
+        let name = logs::source_name(self.scene.config(), view.source());
+        let grep = if view.greps.is_empty() { "" } else { " | grep" };
+        let state = view
+            .held_at
+            .map_or("following".to_owned(), |at| format!("held at {at}"));
+        let text = format!("{name}{grep}, {state}");
+        let text = text::fit(&text, room, theme.glyphs.ellipsis).into_owned();
+        Span::styled(text, theme.styles.text.accent).into()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        list(self.rows.len(), area.height)
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let theme = self.scene.theme();
+        if self.rows.is_empty() {
+            let words = if self.is_filtered {
+                "no matching lines"
+            } else {
+                "no lines yet"
+            };
+            text::put(buffer, area, (0, 0), words, theme.styles.text.dim);
+        }
+        let visible = self.scene.visible(Pane::Events, &self.rows, area.height);
+        for (row, line) in (0..).zip(visible.iter().rev()) {
+            text::put_line_cut(buffer, area, row, line, theme.glyphs.ellipsis);
+        }
+    }
+}

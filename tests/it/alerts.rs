@@ -1,0 +1,199 @@
+//! Prometheus rules in a run, `query`, and `kdrill alerts`.
+
+use kdrill::session::{Memory, Session};
+
+use crate::sandbox::Sandbox;
+use crate::support::{open_text, rejection, report_of, run_text, seconds};
+
+const CLUSTER: &str = r#"# Does a stopped broker page?
+    [scenario]
+    format = 1
+    title = "A stopped broker"
+    duration = "100s"
+    [cluster]
+    brokers = 3
+    [[topic]]
+    name = "orders"
+    partitions = 3
+    replication-factor = 3
+    [[producer]]
+    name = "app"
+    load = [{ topic = "orders", rate = 10 }]
+    [[timeline]]
+    at = "20s"
+    do = "broker stop 2"
+"#;
+
+const RULES: &str = r#"
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+spec:
+  groups:
+    - name: kafka
+      rules:
+        - record: cluster:urp
+          expr: sum(kafka_server_replicamanager_underreplicatedpartitions)
+        - alert: UnderReplicated
+          expr: cluster:urp > 0
+          for: 30s
+          annotations: { summary: "{{ $value }} partitions" }
+        - alert: Watchdog
+          expr: vector(1)
+        - alert: NoContainer
+          expr: absent(container_last_seen)
+        - alert: Hidden
+          expr: (no_such_series or vector(0)) > 0
+        - alert: Wave
+          expr: sin(up) > 0
+        - alert: OtherJob
+          expr: up{job="elsewhere"} == 0
+"#;
+
+fn with_alert(expr: &str) -> String {
+    format!("{CLUSTER}[[alert]]\nname = 'Down'\nexpr = '{expr}'\nfor = '30s'\n")
+}
+
+fn sandbox() -> Sandbox {
+    let sandbox = Sandbox::of("import/java");
+    sandbox.write("stop.toml", CLUSTER);
+    sandbox.write("rules.yml", RULES);
+    sandbox
+}
+
+fn pages(session: &Session) -> Vec<f64> {
+    let pages = session.rehearsal().expect("it has alerts").pages().iter();
+    pages.map(|it| it.fired.as_seconds()).collect()
+}
+
+#[test]
+fn an_expression_fires_on_the_scrape_grid_and_again_after_a_rewind() {
+    let mut session = open_text(&with_alert("up == 0"), Memory::Snapshots);
+    let _ = session.advance_to(session.end(), u64::MAX);
+    // The first scrape after the stop at 20 s is at 30 s, and `for` adds 30 s.
+    assert_eq!(pages(&session), [60.0]);
+    let report = report_of(&session);
+    session.rewind_to(seconds(45.0));
+    assert!(pages(&session).is_empty());
+    let mut fork = session.clone();
+    fork.command("broker start 2").unwrap();
+    for branch in [&mut session, &mut fork] {
+        let _ = branch.advance_to(branch.end(), u64::MAX);
+    }
+    assert_eq!(report_of(&session), report);
+    assert!(pages(&fork).is_empty());
+}
+
+#[test]
+fn rules_do_not_change_a_run() {
+    let digests = [CLUSTER, &with_alert("up == 0")].map(|it| run_text(it).digest());
+    assert_eq!(digests[0], digests[1]);
+}
+
+#[test]
+fn an_alert_that_could_never_fire_is_an_error() {
+    assert!(rejection(&with_alert("no_such_series > 0")).contains("unknown series"));
+    assert!(rejection(&with_alert("sin(up) > 0")).contains("`sin` is not supported"));
+}
+
+#[test]
+fn a_run_names_every_rule_that_cannot_fire() {
+    sandbox()
+        .run("run stop.toml --rules rules.yml --headless", 0)
+        .has("alert UnderReplicated is firing: 3 partitions")
+        .has("rule NoContainer is not evaluated")
+        .has("rule Hidden is not evaluated")
+        .has("rule Wave is not evaluated")
+        .has("rule OtherJob finds no series");
+}
+
+#[test]
+fn a_query_has_the_history_of_a_metric_that_no_rule_uses() {
+    let mut session = open_text(CLUSTER, Memory::Snapshots);
+    let _ = session.advance_to(seconds(50.0), u64::MAX);
+    let mut first_value = |expr: &str| {
+        let table = session.command(&format!("query {expr}")).unwrap();
+        let row = table.lines().nth(1).unwrap();
+        row.split_whitespace().next().unwrap().to_owned()
+    };
+    // Scrapes at 0, 15, 30 and 45 s; the broker is down in the last two.
+    assert_eq!(first_value("max(count_over_time(up[5m]))"), "4");
+    assert_eq!(
+        first_value("min(sum_over_time(up{instance=~\".*2.*\"}[5m]))"),
+        "2"
+    );
+    assert!(
+        session
+            .command("query --chart sum(up)")
+            .unwrap()
+            .contains('█')
+    );
+    assert!(session.command("query no_such_series").is_err());
+}
+
+#[test]
+fn alerts_reports_pages_noise_and_unusable_rules() {
+    let sandbox = sandbox();
+    let report = sandbox
+        .run("alerts rules.yml stop.toml --format json", 1)
+        .json();
+    let alerts = report["incidents"][0]["alerts"].as_array().unwrap();
+    assert_eq!(alerts.len(), 1, "{alerts:?}");
+    assert_eq!(alerts[0]["alert"], "UnderReplicated");
+    // It fires at 60 s, as above, and the fault is at 20 s.
+    assert_eq!(alerts[0]["seconds_after_fault"], 40.0);
+    sandbox
+        .run("alerts rules.yml stop.toml", 1)
+        .has("Watchdog: in stop")
+        .has("NoContainer: unknown series")
+        .has("OtherJob: no series matches");
+    let junit = sandbox.run("alerts rules.yml stop.toml --format junit", 1);
+    junit.has("fires without a fault").has("<skipped");
+    sandbox.run("alerts stop.toml stop.toml", 2);
+}
+
+#[test]
+fn an_incident_lasts_long_enough_for_a_rule() {
+    let sandbox = sandbox();
+    let rule = "groups: [{name: g, rules: [{alert: Down, expr: up == 0, for: 10m}]}]";
+    sandbox.write("slow.yml", rule);
+    // Pending from the scrape at 30 s, which is 10 s after the fault.
+    sandbox
+        .run("alerts slow.yml stop.toml", 0)
+        .has("after 10m10s");
+    let cut_short = sandbox.run("alerts slow.yml stop.toml --max-time 5m", 1);
+    cut_short.has("NOT CAUGHT").has("still pending: Down");
+}
+
+#[test]
+fn the_builtin_rules_catch_a_quota_and_a_hanging_transaction() {
+    let report = sandbox().run("alerts builtin slow-reports stuck-payroll --format json", 0);
+    let report = report.json();
+    let mut rules = report["rules"].as_array().unwrap().iter();
+    assert!(rules.all(|it| it["is_evaluated"] == true));
+}
+
+#[test]
+fn every_query_of_the_grafana_dashboard_can_be_evaluated() {
+    let text = include_str!("../../monitoring/grafana-dashboard.json");
+    let dashboard: serde_json::Value = serde_json::from_str(text).unwrap();
+    let transactional = "transaction = { records = 5 } }]\nconfig.transactional.id = 'app'";
+    let scenario = CLUSTER.replace("rate = 10 }]", &format!("rate = 10, {transactional}"));
+    let mut session = open_text(&scenario, Memory::Snapshots);
+    let _ = session.advance_to(seconds(31.0), u64::MAX);
+    for panel in dashboard["panels"].as_array().unwrap() {
+        let targets = panel["targets"].as_array().unwrap().iter();
+        let query = |it: &serde_json::Value| format!("query {}", it["expr"].as_str().unwrap());
+        let tables: Vec<_> = targets
+            .map(|it| session.command(&query(it)).unwrap())
+            .collect();
+        assert!(tables[0].contains("VALUE"), "{}", tables[0]);
+    }
+}
+
+#[test]
+fn logs_are_exported_per_process() {
+    let sandbox = sandbox();
+    sandbox.run("run stop.toml --logs out", 0);
+    assert!(sandbox.read("out/broker-2.log").contains("INFO"));
+    sandbox.run("run stop.toml stop.toml --logs out", 2);
+}
