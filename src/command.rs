@@ -6,6 +6,7 @@
 //! stretch of the line that it is about, so that a caret can point there.
 
 mod complete;
+mod deploy;
 mod faults;
 mod grammar;
 pub(crate) mod logs;

@@ -85,6 +85,8 @@ pub struct Session {
     names: Names,
     /// The version of the metadata that the names follow.
     names_version: u64,
+    /// The changes of client settings that the names follow.
+    reconfigurations: u64,
     simulation: Simulation,
     insight: Insight,
     logs: Logs,
@@ -135,6 +137,7 @@ impl Session {
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
+            reconfigurations: 0,
             simulation: Simulation::from_setup(&scenario.setup),
             narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
@@ -449,6 +452,8 @@ impl Session {
     /// Everybody knows the producers and topics that the engine knows, and no others.
     fn follow_config(&mut self) {
         self.names = Names::of(self.simulation.config());
+        self.names.follow_clients(&self.simulation);
+        self.reconfigurations = self.simulation.reconfigurations();
         self.follow_topics();
         self.insight
             .follow_config(&self.simulation, self.next_sample);
@@ -529,6 +534,9 @@ impl Session {
         let occurrences = self.simulation.occurrences().iter();
         let events = facts.chain(occurrences.map(|(_, it)| Event::Occurrence(it)));
         self.narrator.observe(&events, self.simulation.config());
+        if self.reconfigurations != self.simulation.reconfigurations() {
+            self.follow_config();
+        }
         if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();
         }

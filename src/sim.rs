@@ -17,6 +17,7 @@ mod cluster;
 pub mod command;
 pub mod config;
 mod consumer;
+pub(crate) mod deploy;
 pub(crate) mod environment;
 pub mod extension;
 pub mod fact;

@@ -92,6 +92,9 @@ fn offers(done: &[&str], begun: &str, names: &Names) -> Vec<(String, String)> {
     if let Some(arg) = last.filter(takes_value) {
         return values(arg, (rest.last().copied(), begun), names);
     }
+    if let ["deploy", name, ..] = done {
+        return super::deploy::offers(name, names);
+    }
     let mut positionals = definition.get_positionals();
     let mut used = 0;
     let mut words = rest.iter();
@@ -145,7 +148,7 @@ fn values(
             .chain(brokers())
             .chain(racks(names))
             .collect(),
-        "client" | "from" | "principal" => producers().chain(groups()).collect(),
+        "application" | "client" | "from" | "principal" => producers().chain(groups()).collect(),
         "api" => Api::VARIANTS
             .iter()
             .map(|name| plain((*name).to_owned()))

@@ -84,6 +84,8 @@ pub(super) enum Verb {
     /// Change a configuration
     #[command(subcommand)]
     Set(SetVerb),
+    /// Restart a producer or a consumer group with changed client or application settings
+    Deploy(super::deploy::DeployArgs),
     /// Set a producer's send rate in records per second
     Rate {
         /// Producer name

@@ -2,7 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport;
+use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config, ConsumerConfig, PARTITIONS_MAX, Peer};
+use crate::sim::deploy::Target;
+use crate::sim::extension::Action;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
@@ -323,6 +328,36 @@ impl Names {
     pub fn client(&self, producer: ProducerIndex) -> Option<(ClientVersion, &[(String, String)])> {
         let producer = self.producers.get(producer.index())?;
         Some((producer.client, &producer.given))
+    }
+
+    /// Takes the producers' current properties from a run.
+    pub(crate) fn follow_clients(&mut self, simulation: &Simulation) {
+        for (index, producer) in (0..).map(ProducerIndex).zip(&mut self.producers) {
+            simulation
+                .client_properties(index)
+                .clone_into(&mut producer.given);
+        }
+    }
+
+    /// Takes the properties and transactional ids that an action gives to producers.
+    pub(crate) fn follow_action(&mut self, action: &Action) {
+        for deploy in action.client_changes() {
+            let Target::Producers(producers) = &deploy.target else {
+                continue;
+            };
+            for index in producers {
+                let producer = &mut self.producers[index.index()];
+                let component = match producer.client {
+                    ClientVersion::Java(_) => Component::Producer,
+                    ClientVersion::Rdkafka(_) => Component::Librdkafka,
+                };
+                deploy.change(component, &mut producer.given);
+                let id = transport::text(&producer.given, "transactional.id");
+                self.transactional_ids.extend(id.map(str::to_owned));
+            }
+            self.transactional_ids.sort_unstable();
+            self.transactional_ids.dedup();
+        }
     }
 
     /// A broker's id, as written.

@@ -257,16 +257,9 @@ impl Resolver<'_> {
             },
             Verb::Producer(verb) => return self.producer_verb(verb),
             Verb::Consumer(verb) => return self.consumer_verb(verb),
+            Verb::Deploy(args) => return self.deploy_verb(&args),
             Verb::Set(SetVerb::Producer { producer, setting }) => {
-                let index = self.producer(&producer)?;
-                let range = self.place.of(&setting);
-                let client = self.names.client(index);
-                let (key, value) = setting::parse(&setting, client, range)?;
-                Command::SetClient {
-                    producer: index,
-                    key,
-                    value,
-                }
+                return self.set_producer(&producer, setting);
             }
             Verb::Topic(TopicVerb::Config {
                 topic,
@@ -280,6 +273,22 @@ impl Resolver<'_> {
             },
         };
         Ok(command.into())
+    }
+
+    fn set_producer(&self, name: &str, setting: String) -> Result<Parsed, CommandProblem> {
+        let producer = self.producer(name)?;
+        let client = self.names.client(producer);
+        let (key, value) = setting::parse(&setting, client, self.place.of(&setting))?;
+        // Tools and metrics read the id from the run's configuration, which only a deploy changes.
+        if key == "transactional.id" {
+            return self.deploy(name, &[setting]);
+        }
+        Ok(Command::SetClient {
+            producer,
+            key,
+            value,
+        }
+        .into())
     }
 
     fn coordinator_kill(

@@ -40,12 +40,8 @@ pub(super) fn parse(
     let (key, value) = (key.trim(), shown(key.trim(), value.trim()));
     let (client, given) = client.unwrap_or((ClientVersion::Java(KafkaVersion::DEFAULT), &[]));
     if let ClientVersion::Java(version) = client
-        && !java::find(key)
-            .or_else(|| {
-                Component::Producer
-                    .find(key)
-                    .filter(|_| !Component::Producer.simulates(key))
-            })
+        && !Component::Producer
+            .find(key)
             .is_some_and(|known| known.is_known_to(version))
     {
         let names = java::table().filter(|known| known.is_known_to(version));
@@ -54,11 +50,6 @@ pub(super) fn parse(
             "unknown property `{key}` for Java client {version}"
         ))
         .maybe(near, || "the client would ignore it".to_owned()));
-    }
-    if key == "transactional.id" {
-        return Err(problem(
-            "`transactional.id` cannot change within a run".to_owned(),
-        ));
     }
     match refused(client, given, (key, value)).first() {
         Some(refused) => {

@@ -114,7 +114,6 @@ fn problems_point_at_the_word() {
         "set producer trips linger.ms=soon",
         "set producer trips acks=2",
         "set producer trips delivery.timeout.ms=1000",
-        "set producer trips transactional.id=t",
         "rate trips -5",
         "rate trips 10000001",
         "rate 'trips 5",

@@ -12,6 +12,7 @@
 mod application;
 mod assignor;
 mod connections;
+mod deploy;
 mod fetcher;
 mod in_flight;
 mod log_events;

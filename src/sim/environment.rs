@@ -52,6 +52,8 @@ pub(crate) struct ClientHost {
     pub(crate) principal: Option<String>,
     /// A consumer's transport. A producer's follows from its current configuration.
     pub(crate) transport: Option<ClientTransport>,
+    /// A consumer's properties, which a deploy starts from.
+    pub(crate) given: Vec<(String, String)>,
     /// By position in `ProducerConfig::loads`.
     pub(crate) loads: BTreeMap<usize, LoadWork>,
 }

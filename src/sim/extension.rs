@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
+use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::environment::Environment;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
 use crate::sim::operation::Step;
@@ -71,6 +72,27 @@ impl Action {
         match self {
             Self::Command(command) => vec![command.clone()],
             Self::Operation(operation) => operation.steps.iter().filter_map(part).collect(),
+        }
+    }
+
+    /// Its deploys, or its `set producer` in the form of one.
+    pub(crate) fn client_changes(&self) -> Vec<Deploy> {
+        let deploy = |step: &Step| match step {
+            Step::Deploy(deploy) => Some(deploy.clone()),
+            _ => None,
+        };
+        match self {
+            Self::Command(Command::SetClient {
+                producer,
+                key,
+                value,
+            }) => vec![Deploy {
+                target: Target::Producers(vec![*producer]),
+                settings: vec![(key.clone(), Some(value.clone()))],
+                application: ApplicationChanges::default(),
+            }],
+            Self::Command(_) => Vec::new(),
+            Self::Operation(operation) => operation.steps.iter().filter_map(deploy).collect(),
         }
     }
 

@@ -4,6 +4,7 @@ use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::api::Api;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
+use crate::sim::deploy::Deploy;
 use crate::sim::ids::BrokerIndex;
 
 use crate::sim::time::SimSpan;
@@ -42,6 +43,7 @@ pub(crate) enum Step {
     Credential(Credential, Validity),
     AddAcls(Vec<Acl>),
     RemoveAcls(AclFilter),
+    Deploy(Deploy),
 }
 
 /// Holds the next matching request in the network.

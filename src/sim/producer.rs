@@ -13,6 +13,7 @@ mod clients;
 mod clone;
 mod compressor;
 mod connections;
+mod deploy;
 mod dialect;
 mod inbox;
 mod java;
@@ -57,6 +58,8 @@ pub struct Producer {
     acts_at: SimTime,
     run_at: SimTime,
     lookahead: SimSpan,
+    /// During a deploy: when the old process is killed, unless it has closed its client.
+    kill_at: SimTime,
     /// The one `Event::Run` that counts, and when it is due.
     turn: u32,
     rank: Rank,
@@ -127,6 +130,7 @@ impl Producer {
             acts_at: SimTime::ZERO,
             turn: 0,
             run_at: SimTime::NEVER,
+            kill_at: SimTime::NEVER,
             stalled: VecDeque::new(),
             work: BTreeMap::new(),
             clients_created: 0,
@@ -150,6 +154,7 @@ impl Producer {
                     .min(application.next_at())
                     .min(self.looks.next_at())
                     .min(self.reads_at())
+                    .min(self.kill_at)
             }
             (ProcessState::Running, None, Some(application)) => application.next_at(),
             _ => SimTime::NEVER,
@@ -275,10 +280,13 @@ impl Producer {
             self.start_process(ctx);
             return;
         }
+        if self.kill_at <= ctx.now {
+            return self.replace_process(ctx);
+        }
         if self.read_stalled(ctx) {
             return;
         }
-        let horizon = horizon.min(self.reads_at());
+        let horizon = horizon.min(self.reads_at()).min(self.kill_at);
         let Some(application) = &mut self.application else {
             return;
         };
@@ -306,6 +314,9 @@ impl Producer {
         let wish = std::mem::replace(&mut application.wish, Wish::None);
         let is_closed = with_client!(client, client => client.is_closed());
         match wish {
+            _ if self.is_deploying() && (is_closed || wish != Wish::None) => {
+                self.replace_process(ctx);
+            }
             Wish::Exit => self.end_process(ctx, ProcessState::Exited),
             Wish::NewClient => self.replace_client(ctx),
             Wish::None if is_closed && self.next_client == NextClient::AfterClose => {
@@ -325,6 +336,7 @@ impl Producer {
         self.application = Some(application.with_work(&self.work));
         self.start_source(ctx);
         self.start_client(ctx);
+        self.rehash_keys();
     }
 
     /// A message reaches this producer, which then lives on alone up to `limit` (not included).
@@ -432,16 +444,8 @@ impl Producer {
             .with(&given)
             .ok_or("the client rejects this configuration")?;
         self.given = given;
-        if self.state == ProcessState::Running
-            && let Some(client) = &mut self.client
-        {
-            self.next_client = NextClient::AfterClose;
-            with_client!(client, client => client.close(ctx));
-            if let Some(application) = &mut self.application {
-                application.wait_for_new_client(ctx);
-            }
-            with_client!(client, client => client.run_threads(ctx));
-            self.after(ctx);
+        if self.state == ProcessState::Running {
+            self.close_client(ctx);
         }
         self.schedule(ctx);
         Ok(())
@@ -454,6 +458,7 @@ impl Producer {
     }
 
     fn exit(&mut self, ctx: &mut Context<'_>, state: ProcessState, records_lost: u64) {
+        self.kill_at = SimTime::NEVER;
         self.stop_source(ctx);
         if let Some(application) = self.application.take() {
             self.earlier.application.add(application.counts_at(ctx.now));

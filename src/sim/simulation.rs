@@ -8,6 +8,7 @@ mod added;
 pub mod admin;
 mod commands;
 mod delivery;
+mod deploy;
 mod dispatch;
 pub mod files;
 mod group_views;
@@ -31,7 +32,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::consumer::Consumer;
-use crate::sim::environment::ClientIndex;
+use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::extension::{Action, Occurrence, Setup};
 use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
@@ -58,6 +59,10 @@ const TICK: SimSpan = SimSpan::from_nanos(1);
 #[derive(Clone, Debug)]
 pub struct Simulation {
     pub(super) config: Arc<Config>,
+    /// Like `config`, as deploys have changed it.
+    environment: Arc<Environment>,
+    /// Deploys and `set producer` commands so far.
+    reconfigurations: u64,
     pub(super) now: SimTime,
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
@@ -147,6 +152,8 @@ impl Simulation {
             outbox.add_rank();
         }
         let mut simulation = Self {
+            environment: Arc::new(setup.environment.clone()),
+            reconfigurations: 0,
             now: SimTime::ZERO,
             producers,
             consumers,

@@ -3,6 +3,7 @@
 mod anything;
 mod brokers;
 mod clones;
+mod deploys;
 mod groups;
 mod inside;
 mod topics;

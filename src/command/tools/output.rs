@@ -34,6 +34,10 @@ pub(super) fn operation_outcome(
     simulation: &Simulation,
 ) -> Option<Result<String, CommandProblem>> {
     let result = match operation.steps.first()? {
+        Step::Deploy(deploy) => {
+            let why = simulation.deployed(deploy).err()?;
+            return Some(Err(CommandProblem::new(why, 0..line.trim_end().len())));
+        }
         Step::AddAcls(added) => acls::added(added, simulation),
         Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| String::new()),
         Step::Credential(credential, _) => Err(simulation.check_credential(credential).err()?),

@@ -38,6 +38,8 @@ const QUOTAS: &[&str] = &[
     "request_percentage",
     "controller_mutation_rate",
 ];
+/// The application's own settings in a `deploy`.
+const APPLICATION: &[&str] = &["callback-time", "members", "rate", "records-per-client"];
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Visibility {
@@ -52,6 +54,7 @@ static KEYS: LazyLock<BTreeMap<&str, Visibility>> = LazyLock::new(|| {
     use Component::{Broker, Consumer, Librdkafka, Producer, Topic};
     let mut keys: BTreeMap<_, _> = QUOTAS
         .iter()
+        .chain(APPLICATION)
         .map(|name| (*name, Visibility::Checked))
         .collect();
     for (name, key) in [Producer, Consumer, Librdkafka, Topic, Broker]

@@ -10,6 +10,7 @@ use crate::kafka::transport::ClientTransport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, ProducerConfig};
+use crate::sim::deploy::check_instance_id;
 use crate::sim::environment::{ClientHost, ClientIndex};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
@@ -18,9 +19,6 @@ use super::config_file::import;
 use super::settings::{Setting, Settings};
 use super::version::nearest_java;
 use super::{World, environment, is_reserved, source, too_many};
-
-/// Kafka validates an instance id like a topic name.
-const INSTANCE_ID_CHARS_MAX: usize = 249;
 
 /// A `[[consumer]]` or `source` table. Several can share a group.
 struct Plan<'a> {
@@ -153,6 +151,7 @@ fn host(world: &mut World<'_>, plan: &Plan<'_>, given: &Settings) -> ClientHost 
     };
     let transport = |given: &[_]| ClientTransport::of(Component::Consumer, given);
     host.transport = Some(transport(&given.pairs())).filter(|it| *it != transport(&[]));
+    host.given = given.pairs();
     host
 }
 
@@ -162,11 +161,7 @@ fn instance_ids(world: &mut World<'_>, given: &Settings, members: Range<usize>) 
         return;
     };
     let id = setting.value.trim();
-    let is_legal = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
-    if id.len() > INSTANCE_ID_CHARS_MAX || matches!(id, "." | "..") || !id.chars().all(is_legal) {
-        let label = format!(
-            "expected at most {INSTANCE_ID_CHARS_MAX} ASCII letters, digits, '.', '_' or '-'"
-        );
+    if let Err(label) = check_instance_id(id) {
         return world.problem(Problem::new("invalid `group.instance.id`").at(setting.place, label));
     }
     for (number, index) in (1..).zip(members.clone()) {

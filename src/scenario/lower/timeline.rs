@@ -23,7 +23,9 @@ pub(super) fn timeline(
     let clones = config.producers.iter().skip(world.producers.len());
     world.producers.extend(clones.map(|it| it.name.clone()));
     let names = &grown(root, &made(config, &newcomers));
-    let mut timeline = Vec::new();
+    // A line may depend on a setting or a transactional id that an earlier line gave.
+    let mut changed = names.clone();
+    let (mut timeline, mut changes) = (Vec::new(), Vec::new());
     for (fields, newcomer) in root.tables("timeline").into_iter().zip(newcomers) {
         if world.findings.is_full() {
             break;
@@ -39,7 +41,15 @@ pub(super) fn timeline(
             world.problem(problem.hint("type it at the prompt"));
             continue;
         }
-        match newcomer.map_or_else(|| command::parse_action(line, names), |it| Ok(it.into())) {
+        let parse = || {
+            command::parse_action(line, names).or_else(|_| command::parse_action(line, &changed))
+        };
+        let action = newcomer.map_or_else(parse, |it| Ok(it.into()));
+        if let (Ok(action), Some(at)) = (&action, at) {
+            changed.follow_action(action);
+            changes.push((at, action.clone(), fields.place_of("do")));
+        }
+        match action {
             Ok(Action::Command(command)) if config.lacks_place_for(&command) => {
                 let problem =
                     Problem::new("cannot clone a producer that a later timeline entry creates");
@@ -68,8 +78,34 @@ pub(super) fn timeline(
             }
         }
     }
+    check_deploys(world, config, changes);
     timeline.sort_by_key(|(at, _)| *at);
     timeline
+}
+
+/// Validates each deploy against the settings that its clients have by then.
+fn check_deploys(
+    world: &mut World<'_>,
+    config: &Config,
+    mut actions: Vec<(SimTime, Action, Place)>,
+) {
+    actions.retain(|(_, action, _)| !action.client_changes().is_empty());
+    let is_deploy = |action: &Action| action.command().is_none();
+    if !actions.iter().any(|(_, action, _)| is_deploy(action)) {
+        return;
+    }
+    actions.sort_by_key(|(at, ..)| *at);
+    let mut state = (config.clone(), world.environment.clone());
+    for (_, action, place) in actions {
+        for deploy in action.client_changes() {
+            let mut next = state.clone();
+            match deploy.apply(&mut next.0, &mut next.1) {
+                Ok(()) => state = next,
+                Err(why) if is_deploy(&action) => world.problem(Problem::new(why).at(place, "")),
+                Err(_) => {}
+            }
+        }
+    }
 }
 
 /// Gives places to clones and new topics, in the order in which they are written; by line, the

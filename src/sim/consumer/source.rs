@@ -82,7 +82,7 @@ impl Consumer {
     }
 
     /// Refuses commands that would separate the consumer from its producer's process.
-    pub(super) fn check_standalone(&self) -> Result<(), &'static str> {
+    pub(crate) fn check_standalone(&self) -> Result<(), &'static str> {
         match self.source {
             Some(_) => Err("the consumer belongs to a `source` load; use a `producer` command"),
             None => Ok(()),

@@ -144,9 +144,16 @@ impl Producer {
     pub(super) fn replace_client(&mut self, ctx: &mut Context<'_>) {
         self.abandon(ctx);
         self.start_client(ctx);
+        if let Some(application) = &mut self.application {
+            application.forget_calls(ctx);
+        }
+        self.rehash_keys();
+    }
+
+    /// The loads' key tables follow the current client's partitioner.
+    pub(super) fn rehash_keys(&mut self) {
         let hash = KeyHash::of(&self.settings);
         if let (Some(application), Some(client)) = (&mut self.application, &self.client) {
-            application.forget_calls(ctx);
             with_client!(client, client => application.hash_keys_by(hash, &**client));
         }
     }

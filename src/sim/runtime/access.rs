@@ -33,7 +33,7 @@ pub struct Access {
 #[derive(Clone, Debug)]
 struct Identity {
     principal: Arc<str>,
-    /// At the start of the run.
+    /// At the start of the run, or since the last deploy.
     transport: ClientTransport,
     credentials: Validity,
     certificate: Validity,
@@ -85,7 +85,17 @@ impl Access {
         &self.clients[&client].principal
     }
 
-    /// A client's transport at the start of the run.
+    pub(crate) fn set_transport(&mut self, client: ClientIndex, transport: ClientTransport) {
+        if let Some(identity) = self.clients.get_mut(&client) {
+            identity.transport = transport;
+        }
+        if let ClientIndex::Consumer(consumer) = client {
+            Arc::make_mut(&mut self.receive_windows)[consumer.index()] =
+                transport.buffers.receive_window;
+        }
+    }
+
+    /// A client's transport at the start of the run, or since the last deploy.
     pub(crate) fn transport(&self, client: ClientIndex) -> ClientTransport {
         self.clients[&client].transport
     }

@@ -162,6 +162,7 @@ impl Simulation {
                 if key == "client.id" {
                     cluster.name_client(*producer, value);
                 }
+                self.reconfigurations += 1;
             }
             Command::SetRate {
                 producer,

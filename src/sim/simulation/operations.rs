@@ -112,6 +112,7 @@ impl Simulation {
                 self.access.check(credential)?;
                 self.access.set_credential(credential, validity);
             }
+            Step::Deploy(ref deploy) => self.deploy(at, deploy)?,
             Step::AddAcls(ref acls) => self.authorizer_mut()?.acls.extend(acls.iter().cloned()),
             Step::RemoveAcls(ref filter) => self
                 .authorizer_mut()?

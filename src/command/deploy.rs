@@ -1,0 +1,188 @@
+//! `deploy NAME KEY=VALUE...`: names and keys. The engine validates the settings together.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::shown;
+use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
+use crate::sim::extension::Action;
+use crate::sim::ids::ProducerIndex;
+use crate::sim::operation::{Operation, Step};
+use crate::sim::time::SimSpan;
+use crate::text::strings::nearest;
+
+use super::names::Names;
+use super::parse::{Parsed, Resolver};
+use super::problem::CommandProblem;
+use super::setting::ClientVersion;
+use super::units;
+
+const PRODUCER_KEYS: [(&str, &str); 3] = [
+    ("rate", "Records per second that the application sends."),
+    ("callback-time", "Time that each delivery callback takes."),
+    (
+        "records-per-client",
+        "Records after which the application creates a new client; empty reuses one client.",
+    ),
+];
+const GROUP_KEYS: [(&str, &str); 2] = [
+    ("rate", "Records per second that one member can process."),
+    ("members", "Number of members that run."),
+];
+/// A longer callback is a typing error.
+const CALLBACK_TIME_MAX: SimSpan = SimSpan::from_seconds(3600);
+
+#[derive(Debug, clap::Args)]
+pub(super) struct DeployArgs {
+    /// A producer, all instances of one with a `count`, or a consumer group
+    #[arg(value_name = "NAME")]
+    application: String,
+    /// Client settings, or the application's `rate`, `callback-time`, `records-per-client` or
+    /// `members`; `KEY=` removes a setting
+    #[arg(value_name = "KEY=VALUE", required = true)]
+    changes: Vec<String>,
+}
+
+impl Resolver<'_> {
+    pub(super) fn deploy_verb(&self, args: &DeployArgs) -> Result<Parsed, CommandProblem> {
+        self.deploy(&args.application, &args.changes)
+    }
+
+    pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, CommandProblem> {
+        let target = target(name, self.names).ok_or_else(|| {
+            let known = self.names.producers().chain(self.names.groups());
+            let known: Vec<String> = known.map(str::to_owned).collect();
+            self.unknown("producer or consumer group", name, &known)
+        })?;
+        let known = keys(&target, self.names);
+        let mut application = ApplicationChanges::default();
+        let mut settings = BTreeMap::new();
+        let mut words = vec!["deploy".to_owned(), shell_words::quote(name).into_owned()];
+        let mut seen = Vec::new();
+        for change in changes {
+            let problem = |message: String| CommandProblem::new(message, self.place.of(change));
+            let Some((key, value)) = change.split_once('=').filter(|it| !it.0.trim().is_empty())
+            else {
+                let problem = problem(format!("`{change}` is not KEY=VALUE"));
+                return Err(problem.hint("for example, linger.ms=20"));
+            };
+            let (key, value) = (key.trim(), value.trim());
+            if known.iter().all(|(name, _)| *name != key) {
+                let near = nearest(key, known.iter().map(|(name, _)| *name));
+                let hint = || format!("neither the client of {name} nor its application reads it");
+                return Err(problem(format!("unknown setting `{key}`")).maybe(near, hint));
+            }
+            if seen.contains(&key) {
+                return Err(problem(format!("`{key}` is given twice")));
+            }
+            seen.push(key);
+            if key == "group.id" && matches!(target, Target::Group(_)) {
+                return Err(problem("`group.id` cannot change within a run".to_owned()));
+            }
+            let value = shown(key, value);
+            if application_keys(&target).iter().any(|it| it.0 == key) {
+                change_application(&mut application, &target, (key, value))
+                    .map_err(|why| problem(format!("invalid {key}: {why}")))?;
+            } else {
+                let value = (!value.is_empty()).then(|| value.to_owned());
+                settings.insert(key.to_owned(), value);
+            }
+            words.push(match value {
+                "" => format!("{key}="),
+                _ => format!("{key}={}", shell_words::quote(value)),
+            });
+        }
+        let deploy = Deploy {
+            target,
+            settings: settings.into_iter().collect(),
+            application,
+        };
+        Ok(Parsed::Action(Action::Operation(Operation {
+            line: words.join(" "),
+            steps: vec![Step::Deploy(deploy)],
+            duration: None,
+        })))
+    }
+}
+
+fn change_application(
+    changes: &mut ApplicationChanges,
+    target: &Target,
+    (key, value): (&str, &str),
+) -> Result<(), String> {
+    const WHOLE: &str = "expected a non-negative integer";
+    match (key, value) {
+        ("callback-time", "" | "0") => changes.callback_time = Some(SimSpan::ZERO),
+        ("callback-time", _) => {
+            let time = units::duration(value).map_err(|why| why.to_string())?;
+            if time > CALLBACK_TIME_MAX {
+                return Err("expected at most 1h".to_owned());
+            }
+            changes.callback_time = Some(time);
+        }
+        ("records-per-client", "") => changes.records_per_client = Some(0),
+        ("records-per-client", _) => {
+            changes.records_per_client = Some(value.parse().map_err(|_| WHOLE)?);
+        }
+        ("members", _) => changes.members = Some(value.parse().map_err(|_| WHOLE)?),
+        _ => {
+            let rate = units::record_rate(value).map_err(|why| why.to_string())?;
+            if rate == 0 && matches!(target, Target::Group(_)) {
+                return Err("expected more than 0; `members=0` stops the group".to_owned());
+            }
+            changes.rate = Some(rate);
+        }
+    }
+    Ok(())
+}
+
+fn target(name: &str, names: &Names) -> Option<Target> {
+    if let Some(producer) = names.producer(name) {
+        return Some(Target::Producers(vec![producer]));
+    }
+    if let Some(group) = names.group(name) {
+        return Some(Target::Group(group));
+    }
+    let is_instance = |producer: &str| {
+        let parts = producer.rsplit_once('-');
+        parts.is_some_and(|(stem, number)| stem == name && number.parse::<u16>().is_ok())
+    };
+    let all = (0..).map(ProducerIndex).zip(names.producers());
+    let instances: Vec<_> = all.filter(|it| is_instance(it.1)).map(|it| it.0).collect();
+    (!instances.is_empty()).then_some(Target::Producers(instances))
+}
+
+fn application_keys(target: &Target) -> &'static [(&'static str, &'static str)] {
+    match target {
+        Target::Producers(_) => &PRODUCER_KEYS,
+        Target::Group(_) => &GROUP_KEYS,
+    }
+}
+
+/// Every key that the target reads, with its description.
+fn keys(target: &Target, names: &Names) -> Vec<(&'static str, &'static str)> {
+    let client = match target {
+        Target::Producers(producers) => producers.first().and_then(|&it| names.client(it)),
+        Target::Group(_) => None,
+    };
+    let (component, version) = match client {
+        Some((ClientVersion::Java(version), _)) => (Component::Producer, Some(version)),
+        Some((ClientVersion::Rdkafka(_), _)) => (Component::Librdkafka, None),
+        None => (Component::Consumer, None),
+    };
+    let mut keys = application_keys(target).to_vec();
+    let mut seen = BTreeSet::new();
+    for (name, key) in component.keys() {
+        if seen.insert(name) && version.is_none_or(|version| key.is_known_to(version)) {
+            keys.push((name, key.help));
+        }
+    }
+    keys
+}
+
+/// Completions for the settings of the named application.
+pub(super) fn offers(name: &str, names: &Names) -> Vec<(String, String)> {
+    let keys = target(name, names).map(|target| keys(&target, names));
+    let offer = |(key, help): (&str, &str)| (format!("{key}="), help.to_owned());
+    keys.into_iter().flatten().map(offer).collect()
+}

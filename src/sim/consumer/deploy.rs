@@ -1,0 +1,49 @@
+//! Replaces a consumer's process with one that has the run's current configuration.
+
+use std::sync::Arc;
+
+use super::Consumer;
+use crate::sim::config::Config;
+use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
+use crate::sim::view::ProcessState;
+
+impl Consumer {
+    /// A running consumer commits and leaves its group; a frozen one is killed.
+    pub(crate) fn stop_for_deploy(&mut self, ctx: &mut Context<'_>) {
+        match self.state {
+            ProcessState::Running => self.close(ctx),
+            ProcessState::Paused => self.end_process(ctx, ProcessState::Exited),
+            _ => {}
+        }
+    }
+
+    pub(crate) fn reconfigure(
+        &mut self,
+        config: &Config,
+        instance: Option<Arc<str>>,
+        rate: Option<u64>,
+    ) {
+        let fresh = Self::new(config, self.me);
+        (self.settings, self.client_id) = (fresh.settings, fresh.client_id);
+        self.micro_records_per_second = rate.or(self.micro_records_per_second);
+        self.instance = None;
+        if let Some(instance) = instance {
+            self.make_static(config, instance);
+        }
+    }
+
+    /// `is_wanted` is set if the deploy gives a member count. Without one, a member that has not
+    /// started keeps its start time, and one that was scaled away stays stopped.
+    pub(crate) fn start_after_deploy(&mut self, ctx: &mut Context<'_>, is_wanted: Option<bool>) {
+        match is_wanted {
+            Some(true) => self.start = ctx.now,
+            Some(false) => self.start = SimTime::NEVER,
+            None => {}
+        }
+        if self.start <= ctx.now {
+            self.start_process(ctx);
+        }
+        self.act(ctx);
+    }
+}

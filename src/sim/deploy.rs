@@ -1,0 +1,212 @@
+//! A redeploy: what it changes in a run's configuration, and what a client would refuse.
+
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::{ConfigProblem, consumer, java, rdkafka};
+use crate::kafka::transport::{self, ClientTransport};
+use crate::sim::config::{ClientConfig, Config, Rate, RateStep};
+use crate::sim::environment::{ClientIndex, Environment};
+use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
+use crate::sim::time::{SimSpan, SimTime};
+
+pub(crate) const INSTANCE_ID: &str = "group.instance.id";
+/// Kafka validates an instance id like a topic name.
+const INSTANCE_ID_CHARS_MAX: usize = 249;
+
+/// Restarts an application with other settings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Deploy {
+    pub(crate) target: Target,
+    /// Client settings, sorted by key, with secrets masked. `None` removes one.
+    pub(crate) settings: Vec<(String, Option<String>)>,
+    pub(crate) application: ApplicationChanges,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Target {
+    /// One producer, or all instances of a `count`.
+    Producers(Vec<ProducerIndex>),
+    Group(GroupIndex),
+}
+
+/// What the application does differently. `None` keeps the current behavior.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ApplicationChanges {
+    /// Millionths of records per second that a producer sends or a member processes.
+    pub(crate) rate: Option<u64>,
+    pub(crate) callback_time: Option<SimSpan>,
+    /// 0 keeps one client for the life of the process.
+    pub(crate) records_per_client: Option<u32>,
+    /// How many of a group's members run.
+    pub(crate) members: Option<u16>,
+}
+
+/// The members of a group, in order.
+pub(crate) fn members(config: &Config, group: GroupIndex) -> Vec<ConsumerIndex> {
+    let all = (0..).map(ConsumerIndex).zip(&config.consumers);
+    all.filter(|(_, it)| it.group == group)
+        .map(|(index, _)| index)
+        .collect()
+}
+
+impl Deploy {
+    /// Applies the changed settings to a client's properties.
+    pub(crate) fn change(&self, component: Component, given: &mut Vec<(String, String)>) {
+        // librdkafka has aliases.
+        let canonical = |name: &str| component.find(name).map(|key| key.name);
+        for (key, value) in &self.settings {
+            let name = canonical(key);
+            given.retain(|(known, _)| known != key && (name.is_none() || canonical(known) != name));
+            given.extend(value.clone().map(|value| (key.clone(), value)));
+        }
+    }
+
+    /// Changes the configuration, which is incomplete after an error.
+    pub(crate) fn apply(
+        &self,
+        config: &mut Config,
+        environment: &mut Environment,
+    ) -> Result<(), String> {
+        match self.target {
+            Target::Producers(ref producers) => {
+                for &producer in producers {
+                    self.apply_to_client(config, producer)?;
+                    self.apply_to_loads(config, environment, producer)?;
+                }
+                config.check_buffer_limit([])
+            }
+            Target::Group(group) => self.apply_to_group(config, environment, group),
+        }
+    }
+
+    fn apply_to_client(&self, config: &mut Config, index: ProducerIndex) -> Result<(), String> {
+        let producer = &mut config.producers[index.index()];
+        self.change(producer.client.component(), &mut producer.given);
+        let client = match &producer.client {
+            ClientConfig::Java(old) => java::validate(old.version, &producer.given)
+                .map(|(settings, _)| ClientConfig::Java(settings.into())),
+            ClientConfig::Rdkafka(old) => rdkafka::change(old, &producer.given)
+                .map(|settings| ClientConfig::Rdkafka(settings.into())),
+        };
+        let client = client.map_err(|problems| refusal(&problems))?;
+        let name = &producer.name;
+        match (
+            producer.client.transactional_id(),
+            client.transactional_id(),
+        ) {
+            (Some(_), None) => Err(format!(
+                "`{name}` uses transactions, so it needs a `transactional.id`"
+            )),
+            (None, Some(_)) => Err(format!(
+                "`{name}` does not use transactions, so it cannot send with a `transactional.id`"
+            )),
+            _ => {
+                producer.client = client;
+                Ok(())
+            }
+        }
+    }
+
+    fn apply_to_loads(
+        &self,
+        config: &mut Config,
+        environment: &mut Environment,
+        index: ProducerIndex,
+    ) -> Result<(), String> {
+        let (producer, changes) = (&mut config.producers[index.index()], self.application);
+        if changes == ApplicationChanges::default() {
+            return Ok(());
+        }
+        if producer.loads.is_empty() {
+            return Err(format!("`{}` has no generated load", producer.name));
+        }
+        let can_churn = matches!(&producer.loads[..], [it] if it.threads == 1 && it.replay.is_none())
+            && producer.script.is_empty()
+            && producer.client.transactional_id().is_none();
+        if changes.records_per_client.is_some_and(|it| it > 0) && !can_churn {
+            let needs = "one generated load, one thread, and no script or transactions";
+            return Err(format!("`records-per-client` needs {needs}"));
+        }
+        let host = environment.clients.entry(ClientIndex::Producer(index));
+        let (works, count) = (&mut host.or_default().loads, producer.loads.len() as u64);
+        for (number, load) in producer.loads.iter_mut().enumerate() {
+            let work = works.entry(number).or_default();
+            work.callback_time = changes.callback_time.unwrap_or(work.callback_time);
+            if let Some(records) = changes.records_per_client {
+                work.records_per_client = (records > 0).then_some(records);
+            }
+            if let Some(rate) = changes.rate {
+                load.rate = Rate::Steps(vec![RateStep {
+                    from: SimTime::ZERO,
+                    micro_records_per_second: rate / count,
+                    ramp: SimSpan::ZERO,
+                }]);
+            }
+        }
+        Ok(())
+    }
+
+    fn apply_to_group(
+        &self,
+        config: &mut Config,
+        environment: &mut Environment,
+        group: GroupIndex,
+    ) -> Result<(), String> {
+        let members = members(config, group);
+        if self.application.members > Some(members.len() as u16) {
+            return Err(format!(
+                "the scenario has hosts for at most {} member(s) of `{}`",
+                members.len(),
+                config.groups[group.index()].name
+            ));
+        }
+        for (number, &index) in (1..).zip(&members) {
+            let member = &mut config.consumers[index.index()];
+            let host = environment.clients.entry(ClientIndex::Consumer(index));
+            let host = host.or_default();
+            self.change(Component::Consumer, &mut host.given);
+            (member.settings, _) = consumer::validate(member.settings.version, &host.given)
+                .map_err(|problems| refusal(&problems))?;
+            host.transport = Some(ClientTransport::of(Component::Consumer, &host.given));
+            member.micro_records_per_second =
+                self.application.rate.or(member.micro_records_per_second);
+            if self.changes(INSTANCE_ID) {
+                name_instance(&mut host.given, (members.len() > 1).then_some(number))?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn changes(&self, key: &str) -> bool {
+        self.settings.iter().any(|(changed, _)| changed == key)
+    }
+}
+
+/// Validates `group.instance.id`, and makes it unique with the member's number.
+fn name_instance(given: &mut Vec<(String, String)>, number: Option<u16>) -> Result<(), String> {
+    let Some(id) = transport::text(given, INSTANCE_ID).map(str::to_owned) else {
+        return Ok(());
+    };
+    check_instance_id(&id).map_err(|why| format!("invalid `{INSTANCE_ID}`: {why}"))?;
+    if let Some(number) = number {
+        given.retain(|(key, _)| key != INSTANCE_ID);
+        given.push((INSTANCE_ID.to_owned(), format!("{id}-{number}")));
+    }
+    Ok(())
+}
+
+pub(crate) fn check_instance_id(id: &str) -> Result<(), String> {
+    let is_legal = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
+    if id.len() > INSTANCE_ID_CHARS_MAX || matches!(id, "." | "..") || !id.chars().all(is_legal) {
+        return Err(format!(
+            "expected at most {INSTANCE_ID_CHARS_MAX} ASCII letters, digits, '.', '_' or '-'"
+        ));
+    }
+    Ok(())
+}
+
+/// The first exception that the client's constructor throws.
+fn refusal(problems: &[ConfigProblem]) -> String {
+    let text =
+        |it: &ConfigProblem| format!("{}: {}", it.error.name(), it.text.trim_end_matches('.'));
+    problems.first().map(text).unwrap_or_default()
+}

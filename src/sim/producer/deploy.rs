@@ -1,0 +1,77 @@
+//! Replaces a producer's process with one that has the run's current configuration.
+
+use std::collections::BTreeMap;
+
+use super::dialect::{Dialect, with_client};
+use super::{NextClient, Producer};
+use crate::sim::environment::LoadWork;
+use crate::sim::runtime::context::Context;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::ProcessState;
+
+/// How long the old process may flush before it is killed. Kubernetes' default.
+const GRACE_PERIOD: SimSpan = SimSpan::from_seconds(30);
+
+impl Producer {
+    pub(crate) fn properties(&self) -> &[(String, String)] {
+        &self.given
+    }
+
+    pub(crate) fn work(&self) -> &BTreeMap<usize, LoadWork> {
+        &self.work
+    }
+
+    /// Closes the client, if it runs, and then starts another process.
+    pub(crate) fn deploy(
+        &mut self,
+        ctx: &mut Context<'_>,
+        work: BTreeMap<usize, LoadWork>,
+        rate: Option<u64>,
+    ) {
+        let config = &ctx.config.producers[self.me.index()];
+        (self.settings, self.given) = (config.client.clone(), config.given.clone());
+        self.work = work;
+        // The new configuration has the rate.
+        self.rate_set = self.rate_set.filter(|_| rate.is_none());
+        match self.state {
+            ProcessState::NotStarted => {}
+            ProcessState::Running if self.client.is_some() => {
+                self.kill_at = self.kill_at.min(ctx.now + GRACE_PERIOD);
+                self.close_client(ctx);
+            }
+            _ => self.replace_process(ctx),
+        }
+        self.schedule(ctx);
+    }
+
+    /// Stops the application's threads and closes the client. Another client follows.
+    pub(super) fn close_client(&mut self, ctx: &mut Context<'_>) {
+        let Some(client) = &mut self.client else {
+            return;
+        };
+        self.next_client = NextClient::AfterClose;
+        with_client!(client, client => client.close(ctx));
+        if let Some(application) = &mut self.application {
+            application.wait_for_new_client(ctx);
+        }
+        with_client!(client, client => client.run_threads(ctx));
+        self.after(ctx);
+    }
+
+    pub(super) fn is_deploying(&self) -> bool {
+        self.kill_at != SimTime::NEVER
+    }
+
+    /// Ends the old process and starts the new one, which gets the same traffic.
+    pub(super) fn replace_process(&mut self, ctx: &mut Context<'_>) {
+        let rate = self.rate_set;
+        if self.state != ProcessState::Exited {
+            self.end_process(ctx, ProcessState::Exited);
+        }
+        self.start_process(ctx);
+        self.rate_set = rate;
+        if let (Some(application), Some(rate)) = (&mut self.application, rate) {
+            application.set_rate(rate, ctx.now);
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Applies a [`Deploy`] to the configuration and restarts its clients.
+
+use std::sync::Arc;
+
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport;
+use crate::sim::config::Config;
+use crate::sim::deploy::{self, Deploy, INSTANCE_ID, Target};
+use crate::sim::environment::{ClientIndex, Environment};
+use crate::sim::extension::Occurrence;
+use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::runtime::queue::Rank;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
+
+impl Simulation {
+    /// Grows whenever client settings change.
+    pub(crate) fn reconfigurations(&self) -> u64 {
+        self.reconfigurations
+    }
+
+    /// A producer's current client properties.
+    pub(crate) fn client_properties(&self, producer: ProducerIndex) -> &[(String, String)] {
+        self.producers[producer.index()].properties()
+    }
+
+    /// The configuration after a deploy, or why the deploy fails.
+    pub(crate) fn deployed(&self, deploy: &Deploy) -> Result<(Config, Environment), String> {
+        let mut config = Config::clone(&self.config);
+        let mut environment = Environment::clone(&self.environment);
+        match deploy.target {
+            // `set producer` and `producer clone` change only the producer itself.
+            Target::Producers(ref producers) => {
+                for &index in producers {
+                    let producer = &self.producers[index.index()];
+                    config.producers[index.index()].given = producer.properties().to_vec();
+                    let host = environment.clients.entry(ClientIndex::Producer(index));
+                    host.or_default().loads.clone_from(producer.work());
+                }
+            }
+            Target::Group(group) => {
+                for member in deploy::members(&config, group) {
+                    self.consumers[member.index()].check_standalone()?;
+                }
+            }
+        }
+        deploy.apply(&mut config, &mut environment)?;
+        Ok((config, environment))
+    }
+
+    pub(super) fn deploy(&mut self, at: SimTime, deploy: &Deploy) -> Result<(), String> {
+        let (config, environment) = self.deployed(deploy)?;
+        let environment = Arc::new(environment);
+        (self.config, self.environment) = (Arc::new(config), Arc::clone(&environment));
+        self.reconfigurations += 1;
+        let mut component = Component::Consumer;
+        match deploy.target {
+            Target::Producers(ref indexes) => {
+                let (mut ctx, cluster, producers) = self.split(at);
+                for &index in indexes {
+                    let client = ClientIndex::Producer(index);
+                    let transport = environment.transport(ctx.config, client);
+                    ctx.access.set_transport(client, transport);
+                    let producer = &mut producers[index.index()];
+                    let work = environment.client(client).loads;
+                    producer.deploy(&mut ctx, work, deploy.application.rate);
+                    cluster.name_client(index, producer.client_id());
+                    component = ctx.config.producers[index.index()].client.component();
+                }
+            }
+            Target::Group(group) => self.deploy_group(at, group, deploy),
+        }
+        for (key, _) in &deploy.settings {
+            if !component.simulates(key) {
+                let occurrence = Occurrence::ConfigNotSimulated(key.clone());
+                self.outbox.occurrence(at, Rank::CONTROLLER, occurrence);
+            }
+        }
+        Ok(())
+    }
+
+    fn deploy_group(&mut self, at: SimTime, group: GroupIndex, deploy: &Deploy) {
+        let environment = Arc::clone(&self.environment);
+        let (mut ctx, consumers) = self.split_consumers(at);
+        for (number, index) in (1..).zip(deploy::members(ctx.config, group)) {
+            let (client, consumer) = (ClientIndex::Consumer(index), &mut consumers[index.index()]);
+            let instance = if deploy.changes(INSTANCE_ID) {
+                transport::text(&environment.client(client).given, INSTANCE_ID).map(Arc::from)
+            } else {
+                consumer.instance_id().map(Arc::from)
+            };
+            consumer.stop_for_deploy(&mut ctx);
+            let transport = environment.transport(ctx.config, client);
+            ctx.access.set_transport(client, transport);
+            consumer.reconfigure(ctx.config, instance, deploy.application.rate);
+            let is_wanted = deploy.application.members.map(|count| number <= count);
+            consumer.start_after_deploy(&mut ctx, is_wanted);
+        }
+    }
+}
