@@ -184,6 +184,8 @@ pub(crate) enum NetworkEvent {
     /// With the milliseconds that a connection attempt took.
     Disconnected(Endpoint, Disconnect, u64),
     UnknownHost(Endpoint),
+    /// Nothing listens at the address that the broker advertises.
+    WrongAddress(Endpoint),
     AuthenticationFailed(Endpoint, Arc<Exception>),
     /// With the correlation id.
     TopicError(TopicIndex, ErrorCode, u64),
@@ -294,6 +296,8 @@ pub(crate) enum ThreadEvent {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Lost {
     Refused,
+    /// Nothing listens at the address that the broker advertises.
+    WrongAddress,
     Unresolvable,
     SetupTimeout,
     ApiVersionsTimeout,

@@ -63,6 +63,13 @@ pub(crate) enum Address {
     Advertised(BrokerIndex),
 }
 
+impl Address {
+    /// Whether a broker advertises an address at which nothing listens. Logs show `localhost`.
+    pub(crate) fn is_wrong(self, fault: Option<AddressFault>) -> bool {
+        self != Self::Bootstrap && fault == Some(AddressFault::Refused)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AddressFault {
     /// Nothing listens there.

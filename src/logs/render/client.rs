@@ -18,6 +18,7 @@ use crate::sim::log_event::{
 
 /// The one name in `bootstrap.servers`, which resolves to every broker.
 const BOOTSTRAP: &str = "bootstrap";
+const LOOPBACK: &str = "127.0.0.1";
 
 impl Writer<'_> {
     /// The node id, host name and broker of a connection.
@@ -62,6 +63,12 @@ impl Writer<'_> {
                 if matches!(to, Endpoint::Node(Node::Bootstrap(_))) {
                     self.write(t::BOOTSTRAP_DISCONNECTED, &[&self.described(to)]);
                 }
+            }
+            NetworkEvent::WrongAddress(to) => {
+                let (id, ..) = self.endpoint(to);
+                self.write(t::DISCONNECTED, &[&id]);
+                let address = format!("localhost/{LOOPBACK}:{PORT}");
+                self.write(t::NOT_ESTABLISHED, &[&id, &address]);
             }
             NetworkEvent::UnknownHost(to) => {
                 self.write(
@@ -296,6 +303,7 @@ impl Writer<'_> {
             } => {
                 let (template, detail) = match why {
                     Lost::Refused => (t::RD_REFUSED, Some(format!("{}:{PORT}", ip(broker)))),
+                    Lost::WrongAddress => (t::RD_REFUSED, Some(format!("{LOOPBACK}:{PORT}"))),
                     Lost::Unresolvable => (t::RD_UNRESOLVABLE, Some(format!("{host}:{PORT}"))),
                     Lost::SetupTimeout => (t::RD_SETUP_TIMEOUT, Some((*state).to_owned())),
                     Lost::ApiVersionsTimeout => (t::RD_API_VERSIONS, None),

@@ -39,6 +39,8 @@ impl Consumer {
         let fault = ctx.address_fault(ClientIndex::Consumer(self.me), address);
         let event = if why == Disconnect::Refused && fault == Some(AddressFault::Unresolvable) {
             NetworkEvent::UnknownHost(to)
+        } else if why == Disconnect::Refused && address.is_wrong(fault) {
+            NetworkEvent::WrongAddress(to)
         } else {
             NetworkEvent::Disconnected(to, why, ctx.now.since(sent.at).as_millis())
         };

@@ -106,6 +106,12 @@ table! {
             => value(|run, it| {
                 Some(run.simulation.logins(it.index).reauthentication.successful as f64)
             });
+        "kdrill-longest-wait-ms" Milliseconds
+            "Age of the oldest unacknowledged record; 0 if there is none."
+            => value(|_, it| {
+                let age = it.queue.map_or(it.buffer.oldest_batch_age, |q| q.oldest_age);
+                Some(age.map_or(0.0, millis))
+            });
         "kdrill-clients-created" Count
             "Total clients that the application has created."
             => value(|run, it| Some(run.simulation.clients_created(it.index) as f64));

@@ -63,6 +63,8 @@ impl Client {
         let fault = ctx.address_fault(ClientIndex::Producer(self.me), connection.syn.0);
         let event = if why == Disconnect::Refused && fault == Some(AddressFault::Unresolvable) {
             NetworkEvent::UnknownHost(Endpoint::Node(node))
+        } else if why == Disconnect::Refused && connection.syn.0.is_wrong(fault) {
+            NetworkEvent::WrongAddress(Endpoint::Node(node))
         } else {
             let took_ms = ctx.now.since(connection.attempted).as_millis();
             NetworkEvent::Disconnected(Endpoint::Node(node), why, took_ms)

@@ -56,6 +56,7 @@ impl Rdkafka {
         let is_up = connection.state == ConnectionState::Ready;
         let why = match why {
             Disconnect::Refused if fault == Some(AddressFault::Unresolvable) => Lost::Unresolvable,
+            Disconnect::Refused if connection.syn.0.is_wrong(fault) => Lost::WrongAddress,
             Disconnect::Refused => Lost::Refused,
             Disconnect::SetupTimeout => Lost::SetupTimeout,
             Disconnect::RequestTimeout if !is_up => Lost::ApiVersionsTimeout,
