@@ -29,7 +29,7 @@ fn acknowledged_in(desk: &mut Desk, seconds: f64) -> u64 {
 #[test]
 fn a_deploy_flushes_the_buffer_that_a_restart_loses() {
     for client in ["", RDKAFKA] {
-        let more = format!("{client}config.linger.ms = 20000\n");
+        let more = format!("{client}config.linger.ms = 20000\nconfig.batch.size = 1000000\n");
         let (mut deployed, mut restarted) = (shop(&more), shop(&more));
         deployed.types("deploy shop linger.ms=20001").waits(3.0);
         restarted.types("producer restart shop").waits(3.0);
