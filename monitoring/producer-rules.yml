@@ -62,6 +62,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps recreating its client. Check for a shared transactional.id."
+      - alert: ProducerAuthenticationFailing
+        expr: |
+          increase(kafka_producer_producer_metrics_failed_authentication_total[2m]) > 0
+            or increase(kafka_producer_producer_metrics_failed_reauthentication_total[2m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} fails to authenticate. Check its credentials and certificates."
+      - alert: ProducerStoppedCommitting
+        expr: |
+          changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[1m]) == 0
+            and changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[10m]) > 1
+            and increase(kafka_producer_producer_metrics_record_send_total[1m]) > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} sends records but no longer commits transactions."
   - name: librdkafka
     rules:
       - alert: LibrdkafkaQueueFilling

@@ -40,7 +40,7 @@ pub struct AlertsOptions {
     #[command(flatten)]
     pub monitor: MonitorOptions,
     /// Let an incident last at most this long; a rule with a longer `for` stays pending.
-    #[arg(long, value_name = "TIME", default_value = "1h", value_parser = duration)]
+    #[arg(long, value_name = "TIME", default_value = "1h", value_parser = units::duration)]
     pub max_time: SimSpan,
     /// Override the random seed.
     #[arg(long, value_name = "N")]
@@ -67,10 +67,6 @@ pub enum AlertsFormat {
     Json,
     /// JUnit XML, with one test case per incident and per rule.
     Junit,
-}
-
-fn duration(text: &str) -> Result<SimSpan, String> {
-    units::duration(text).map_err(|error| error.to_string())
 }
 
 /// Runs the scenarios and writes the report.

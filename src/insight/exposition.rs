@@ -66,14 +66,14 @@ pub(crate) enum Profile {
 
 impl Profile {
     /// Every name that a profile can be given by.
-    pub(crate) const NAMES: &[&str] = &[
-        "kdrill",
-        "strimzi",
-        "jmx",
-        "confluent",
-        "grafana",
-        "wikimedia",
-    ];
+    pub(crate) const NAMES: &[&str] = &{
+        let (mut names, mut index) = ([""; PROFILES.len()], 0);
+        while index < names.len() {
+            names[index] = PROFILES[index].0;
+            index += 1;
+        }
+        names
+    };
 }
 
 impl FromStr for Profile {
@@ -82,7 +82,7 @@ impl FromStr for Profile {
     fn from_str(text: &str) -> Result<Self, String> {
         let found = PROFILES.iter().find(|(name, _)| *name == text);
         found.map(|&(_, profile)| profile).ok_or_else(|| {
-            let known = listed(&PROFILES.map(|(name, _)| name), "or");
+            let known = listed(Self::NAMES, "or");
             format!(
                 "unknown naming profile `{}`; expected {known}",
                 escaped(text)

@@ -43,6 +43,8 @@ pub(crate) struct Monitor {
     /// The first evaluation error of each rule.
     errors: BTreeMap<RuleId, String>,
     has_reported_unmatched: bool,
+    /// The events of the latest evaluation that had any.
+    latest_events: Vec<(SimTime, Occurrence)>,
 }
 
 /// A rule with at least one pending or firing alert.
@@ -89,6 +91,7 @@ impl Monitor {
             unmatched: queries().map(|(id, it)| (id, derived(it))).collect(),
             errors: BTreeMap::new(),
             has_reported_unmatched: false,
+            latest_events: Vec::new(),
         }
     }
 
@@ -128,6 +131,10 @@ impl Monitor {
 
     pub(crate) fn firings(&self) -> impl DoubleEndedIterator<Item = &Firing> {
         self.firings.iter().map(|it| &**it)
+    }
+
+    pub(crate) fn latest_events(&self) -> &[(SimTime, Occurrence)] {
+        &self.latest_events
     }
 
     pub(crate) fn error(&self, rule: RuleId) -> Option<&str> {
@@ -307,6 +314,9 @@ impl Insight {
             let events = self.monitor.evaluate(now, &self.ledger.total());
             let events: Vec<_> = events.into_iter().map(|it| (now, it)).collect();
             self.observe_events(&events);
+            if !events.is_empty() {
+                self.monitor.latest_events = events;
+            }
         }
     }
 }

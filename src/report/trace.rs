@@ -42,6 +42,8 @@ pub struct Trace<W> {
     facts_max: u64,
     /// Facts that passed the filter, written or not.
     wanted: u64,
+    /// The time of the current run's last rule events that were taken.
+    rules_taken: Option<SimTime>,
 }
 
 impl<W: Write> Trace<W> {
@@ -52,6 +54,7 @@ impl<W: Write> Trace<W> {
             filter,
             facts_max,
             wanted: 0,
+            rules_taken: None,
         }
     }
 
@@ -67,6 +70,7 @@ impl<W: Write> Trace<W> {
 
     /// Takes the facts of one step and the occurrences that came with them.
     pub(crate) fn push_step(&mut self, facts: &[Stamped], session: &Session) -> io::Result<()> {
+        self.push_rule_events(session)?;
         let mut events: Vec<_> = facts
             .iter()
             .map(|it| (it.at, Event::Fact(&it.fact)))
@@ -77,6 +81,18 @@ impl<W: Write> Trace<W> {
         events
             .into_iter()
             .try_for_each(|(at, event)| self.write(at, event, session.scenario(), session.names()))
+    }
+
+    /// Takes the events of the latest rule evaluation, which follows a step, unless it has them.
+    pub(crate) fn push_rule_events(&mut self, session: &Session) -> io::Result<()> {
+        let events = session.insight().monitor().latest_events();
+        let latest = events.first().map(|(at, _)| *at);
+        if std::mem::replace(&mut self.rules_taken, latest) == latest {
+            return Ok(());
+        }
+        let (scenario, names) = (session.scenario(), session.names());
+        (events.iter())
+            .try_for_each(|(at, it)| self.write(*at, Event::Occurrence(it), scenario, names))
     }
 
     fn write(

@@ -13,7 +13,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 const USAGE: &str =
     "usage: query [--chart] EXPR, such as `query sum by (topic) (kafka_consumergroup_lag)`";
-/// The longest replay for the history of a metric that was not scraped, if somebody waits.
+/// The longest replay for the history of a metric that was not scraped, in an interactive run.
 const REPLAY_TIME_MAX: Duration = Duration::from_secs(2);
 /// Evaluations for a chart, and for a table's trend column.
 const CHART_STEPS: i64 = 60;

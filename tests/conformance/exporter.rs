@@ -98,6 +98,10 @@ fn broker(mut comparison: Comparison, (real, simulated): &(Page, Page)) -> Compa
     let (mut expected, mut found) = (Vec::new(), Vec::new());
     let absent = Default::default();
     for (name, (kind, series)) in simulated {
+        // A second name for the one-minute idle share, which the probe's rules do not give.
+        if name.contains("controlplane") {
+            continue;
+        }
         let (real_kind, real_series) = real.get(name).unwrap_or(&absent);
         let lower = name.to_lowercase();
         let is = |parts: &[&str]| parts.iter().any(|it| lower.contains(it));

@@ -197,3 +197,19 @@ fn logs_are_exported_per_process() {
     assert!(sandbox.read("out/broker-2.log").contains("INFO"));
     sandbox.run("run stop.toml stop.toml --logs out", 2);
 }
+
+#[test]
+fn a_trace_has_each_rule_event_once_and_in_order() {
+    let sandbox = sandbox();
+    sandbox.write("down.toml", with_alert("up == 0"));
+    let trace = sandbox.run("run down.toml down.toml --until 60s --trace -", 0);
+    let events: Vec<serde_json::Value> = (trace.out.lines())
+        .map(|it| serde_json::from_str(it).unwrap())
+        .collect();
+    // The alert fires at 60 s, the last moment of each run.
+    for run in events.chunks(events.len() / 2) {
+        let (last, earlier) = run.split_last().unwrap();
+        assert!(last["kind"] == "alert-firing" && last["rule"] == "Down");
+        assert!(earlier.iter().all(|it| it["kind"] != "alert-firing"));
+    }
+}

@@ -121,3 +121,25 @@ fn a_dead_brokers_target_is_listed_and_fails() {
         2
     );
 }
+
+/// A commit takes at least one round trip of 20 ms. With a pause of a second between them, at least
+/// five fit into 10 s, and they cannot take longer than the run.
+#[test]
+fn a_java_producer_reports_its_transaction_times_and_logins() {
+    assert_kept(&run(
+        "scenario = { title = 't', duration = '10s' }
+        cluster = { brokers = 3, link.rtt = '20ms' }
+        topic = [{ name = 't', partitions = 1 }]
+        producer = [{ name = 'p', config.transactional.id = 'p', load = [
+          { topic = 't', rate = 10, transaction.every = '1s' },
+        ] }]",
+        "expect = [
+          { metric = 'producer.p.txn-commit-time-ns-total', above = 1e8 },
+          { metric = 'producer.p.txn-commit-time-ns-total', below = 1e10 },
+          { metric = 'producer.p.txn-init-time-ns-total', above = 2e7 },
+          { metric = 'producer.p.txn-abort-time-ns-total', equals = 0 },
+          { metric = 'producer.p.failed-authentication-total', equals = 0 },
+          { metric = 'producer.p.successful-authentication-total', above = 0 },
+        ]",
+    ));
+}

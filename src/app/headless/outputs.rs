@@ -82,6 +82,7 @@ impl<'a> Outputs<'a> {
         });
         logged.map_err(|error| fail(Exit::Unwritten, error))?;
         if let Some((path, trace)) = &mut self.trace {
+            let written = written.and_then(|()| trace.push_rule_events(session));
             let flushed = written.and_then(|()| trace.flush());
             flushed.map_err(|cause| unwritten(path, cause))?;
         }

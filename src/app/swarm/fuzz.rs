@@ -13,6 +13,7 @@ use super::progress::Progress;
 use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::catalog;
 use crate::os::output::Destination;
+use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, paint_for, print_error};
 use crate::scenario::select;
 use crate::scenario::{Overrides, open};
@@ -38,10 +39,7 @@ pub struct Request {
 
 /// Runs the request and prints the results.
 pub fn run(request: &Request) -> Exit {
-    let interrupted = Arc::new(AtomicBool::new(false));
-    // Without a handler Ctrl+C still ends the process, only less gracefully.
-    let _registered =
-        signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&interrupted));
+    let interrupted = interrupt_flag();
     if request.scenarios.is_empty() {
         fuzz(request, &interrupted)
     } else {

@@ -63,6 +63,14 @@ const BURROW: [Alias; 2] = [
         "kafka_burrow_partition_current_offset",
     ),
 ];
+/// The exporter rules of Confluent for Kubernetes give this name to the ordinary handlers' idle
+/// share. Only brokers with `ZooKeeper` had a control plane pool of their own.
+const CONTROL_PLANE_IDLE: Alias = (
+    Role::Server,
+    Scope::Broker,
+    "RequestHandlerAvgIdlePercent.OneMinuteRate",
+    "kafka_server_kafkarequesthandlerpool_controlplanerequesthandleravgidlepercent",
+);
 /// Metadata responses list the unfenced brokers.
 const BROKERS: Alias = (
     Role::KafkaExporter,
@@ -164,6 +172,7 @@ impl Profile {
             Self::Strimzi => aliases.extend(KUBELET),
             Self::Jmx | Self::Wikimedia => aliases.extend(NODE_EXPORTER.into_iter().chain(BURROW)),
         }
+        aliases.extend((self == Self::Jmx).then_some(CONTROL_PLANE_IDLE));
         let mut families = Vec::new();
         for &scope in Scope::VARIANTS {
             for (index, definition) in scope.definitions().iter().enumerate() {

@@ -30,12 +30,12 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
             })
         }
         Event::Occurrence(Occurrence::StaticMemberRejoined(it)) => line.consumer(*it),
-        // These come from the simulated Prometheus, and a trace has only the engine's events.
         Event::Occurrence(
-            Occurrence::AlertFiring(..)
-            | Occurrence::AlertResolved(_)
-            | Occurrence::RuleProblem(..),
-        ) => line,
+            Occurrence::AlertFiring(rule, message) | Occurrence::RuleProblem(rule, message),
+        ) => line
+            .with("rule", rule.as_str())
+            .with("message", message.as_str()),
+        Event::Occurrence(Occurrence::AlertResolved(rule)) => line.with("rule", rule.as_str()),
     }
 }
 

@@ -57,18 +57,15 @@ pub(super) fn lower(world: &mut World<'_>, root: Fields<'_>, sample: SimSpan) ->
 }
 
 fn labels(world: &mut World<'_>, table: &Fields<'_>) -> Vec<(String, String)> {
-    let mut labels = Vec::new();
+    let mut naming = Naming::default();
     for node in table.items("labels") {
-        match node.as_text().map(Naming::parse_label) {
-            Some(Ok(label)) => {
-                labels.retain(|it: &(String, String)| it.0 != label.0);
-                labels.push(label);
-            }
-            Some(Err(why)) => world.problem(Problem::new("invalid label").at(node.place, why)),
-            None => {}
+        if let Some(label) = node.as_text().map(Naming::parse_label)
+            && let Err(why) = label.and_then(|(name, value)| naming.set_label(&name, &value))
+        {
+            world.problem(Problem::new("invalid label").at(node.place, why));
         }
     }
-    labels
+    naming.labels
 }
 
 fn read(world: &mut World<'_>, node: &Node) -> Vec<Group> {

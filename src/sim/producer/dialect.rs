@@ -75,7 +75,7 @@ pub trait Dialect: Sized {
     fn transact(&mut self, ctx: &mut Context<'_>, call: &Call) -> Transacted;
 
     /// What became of the transactional call that waits, once that is known.
-    fn transacted(&mut self) -> Option<Result<(), Arc<Exception>>>;
+    fn transacted(&mut self, ctx: &Context<'_>) -> Option<Result<(), Arc<Exception>>>;
 
     /// The time that a transactional call may wait is over.
     fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception>;

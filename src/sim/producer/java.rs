@@ -127,8 +127,8 @@ impl Dialect for Client {
         Self::transact(self, ctx, call)
     }
 
-    fn transacted(&mut self) -> Option<Result<(), Arc<Exception>>> {
-        Self::transacted(self)
+    fn transacted(&mut self, ctx: &Context<'_>) -> Option<Result<(), Arc<Exception>>> {
+        Self::transacted(self, ctx)
     }
 
     fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception> {

@@ -1,8 +1,27 @@
-//! Producer metrics that kdrill measures itself.
+//! Producer metrics that kdrill measures itself, and the Java client's authentication counters.
 
 use super::{Derivation, derived, millis, rate, served, value};
 use crate::sim::environment::ClientIndex;
+use crate::sim::symptom::Logins;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
+
+table! {
+    JAVA_LOGINS: Logins;
+    added {
+        "failed-authentication-total" Count
+            "Connections whose authentication failed."
+            => value(|_, it| Some(it.authentication.failed as f64));
+        "successful-authentication-total" Count
+            "Connections that authenticated or needed no authentication."
+            => value(|_, it| Some(it.authentication.successful as f64));
+        "failed-reauthentication-total" Count
+            "Failed re-authentications."
+            => value(|_, it| Some(it.reauthentication.failed as f64));
+        "successful-reauthentication-total" Count
+            "Successful re-authentications."
+            => value(|_, it| Some(it.reauthentication.successful as f64));
+    }
+}
 
 table! {
     PRODUCER: ProducerView;
@@ -88,24 +107,9 @@ table! {
             => value(|_, it| Some(it.totals.cross_rack_bytes as f64));
     }
     added {
-        "failed-authentication-total" Count
-            "Connections of the current client whose authentication failed."
+        "kdrill-failed-authentications" Count
+            "Connections of the current client whose authentication failed, in either library."
             => value(|run, it| Some(run.simulation.logins(it.index).authentication.failed as f64));
-        "successful-authentication-total" Count
-            "Connections of the current client that authenticated or needed no authentication."
-            => value(|run, it| {
-                Some(run.simulation.logins(it.index).authentication.successful as f64)
-            });
-        "failed-reauthentication-total" Count
-            "Failed re-authentications of the current client."
-            => value(|run, it| {
-                Some(run.simulation.logins(it.index).reauthentication.failed as f64)
-            });
-        "successful-reauthentication-total" Count
-            "Successful re-authentications of the current client."
-            => value(|run, it| {
-                Some(run.simulation.logins(it.index).reauthentication.successful as f64)
-            });
         "kdrill-longest-wait-ms" Milliseconds
             "Age of the oldest unacknowledged record; 0 if there is none."
             => value(|_, it| {

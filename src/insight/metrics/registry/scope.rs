@@ -218,9 +218,22 @@ impl Scope {
             Self::Member => client!(ConsumerMetric::ALL, |run, metric, Subject::Member(it)| {
                 run.simulation.consumer_metric(it, *metric)
             }),
-            Self::Java => client!(ProducerMetric::ALL, |run, metric, Subject::Producer(it)| {
-                run.simulation.producer_metric(run.existing(it)?, *metric)
-            }),
+            Self::Java => {
+                let mut all: Vec<_> =
+                    client!(ProducerMetric::ALL, |run, metric, Subject::Producer(it)| {
+                        run.simulation.producer_metric(run.existing(it)?, *metric)
+                    });
+                all.extend(view!(
+                    producer::JAVA_LOGINS,
+                    |run, Subject::Producer(it)| {
+                        // They exist while the client's other metrics do.
+                        let other = ProducerMetric::BufferTotalBytes;
+                        run.simulation.producer_metric(run.existing(it)?, other)?;
+                        &run.simulation.logins(it)
+                    }
+                ));
+                all
+            }
             Self::JavaTopic => {
                 client!(
                     ProducerTopicMetric::ALL,

@@ -40,7 +40,7 @@ impl Application {
             )
         });
         let Some(place) = waits else { return };
-        let Some(outcome) = client.transacted() else {
+        let Some(outcome) = client.transacted(ctx) else {
             return;
         };
         let Waiting::Blocked {

@@ -9,6 +9,7 @@ use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopi
 use crate::kafka::metric_window::{Figures, Group, MetricWindow, Sensor};
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::size::upper_bound_estimate;
+use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::Sparse;
 use crate::sim::cache::{prefetch, prefetch_start};
 use crate::sim::producer::java::batch::Batch;
@@ -38,6 +39,16 @@ pub struct ClientMetrics {
     connection_creation: Sensor,
     connection_close: Sensor,
     wire: Wire,
+    transaction_ns: TransactionTimes,
+}
+
+/// Nanoseconds spent in successful transactional calls.
+#[derive(Clone, Copy, Debug, Default)]
+struct TransactionTimes {
+    init: u64,
+    send_offsets: u64,
+    commit: u64,
+    abort: u64,
 }
 
 /// Batches of one topic that one request takes along, recorded together.
@@ -122,6 +133,7 @@ impl ClientMetrics {
             batch_split: Sensor::new(window),
             flush_time_ns: 0,
             metadata_wait_ns: 0,
+            transaction_ns: TransactionTimes::default(),
             connection_creation: Sensor::new(window),
             connection_close: Sensor::new(window),
             wire: Wire::new(window),
@@ -190,6 +202,17 @@ impl ClientMetrics {
     /// A `flush()` returned.
     pub fn flushed(&mut self, took_ns: u64) {
         self.flush_time_ns += took_ns;
+    }
+
+    /// A transactional call succeeded.
+    pub fn transacted(&mut self, operation: AwaitedOperation, took_ns: u64) {
+        use AwaitedOperation as Op;
+        *match operation {
+            Op::InitProducerId => &mut self.transaction_ns.init,
+            Op::AddOffsetsToTxn | Op::TxnOffsetCommit => &mut self.transaction_ns.send_offsets,
+            Op::Commit => &mut self.transaction_ns.commit,
+            Op::Abort => &mut self.transaction_ns.abort,
+        } += took_ns;
     }
 
     /// `send()` itself failed.
@@ -369,6 +392,12 @@ impl ClientMetrics {
             M::BufferExhaustedTotal => self.buffer_exhausted.total(),
             M::FlushTimeNsTotal => Some(self.flush_time_ns as f64),
             M::MetadataWaitTimeNsTotal => Some(self.metadata_wait_ns as f64),
+            M::TxnInitTimeNsTotal => Some(self.transaction_ns.init as f64),
+            // `beginTransaction()` sends no request.
+            M::TxnBeginTimeNsTotal => Some(0.0),
+            M::TxnSendOffsetsTimeNsTotal => Some(self.transaction_ns.send_offsets as f64),
+            M::TxnCommitTimeNsTotal => Some(self.transaction_ns.commit as f64),
+            M::TxnAbortTimeNsTotal => Some(self.transaction_ns.abort as f64),
             M::BatchSplitRate => self.batch_split.rate(now_ms),
             M::BatchSplitTotal => self.batch_split.total(),
             _ => self.read_wire(metric, now_ms),

@@ -22,6 +22,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::java::transaction::requests::{Current, TxnRequest};
+use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
 
 pub use serve::Serving;
@@ -59,6 +60,8 @@ pub struct TransactionManager {
     offsets: Option<(GroupIndex, Vec<(TopicPartition, u64)>)>,
     /// The call that waits, or that gave up waiting.
     awaited: Option<Awaited>,
+    /// When the latest transactional call began.
+    called_at: SimTime,
 }
 
 /// Whether a partition takes part in the transaction.
@@ -117,6 +120,7 @@ impl TransactionManager {
             group_coordinator: None,
             offsets: None,
             awaited: None,
+            called_at: SimTime::ZERO,
         }))
     }
 

@@ -78,7 +78,7 @@ impl Dialect for Rdkafka {
         Self::transact(self, ctx, call)
     }
 
-    fn transacted(&mut self) -> Option<Result<(), Arc<Exception>>> {
+    fn transacted(&mut self, _ctx: &Context<'_>) -> Option<Result<(), Arc<Exception>>> {
         Self::transacted(self)
     }
 

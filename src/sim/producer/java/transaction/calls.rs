@@ -38,6 +38,7 @@ impl Client {
             };
             return Transacted::Threw(exception(ExceptionClass::IllegalState, text));
         };
+        manager.called_at = ctx.now;
         let begun = match call {
             Call::InitTransactions => manager.init_transactions().map(Some),
             Call::BeginTransaction => manager.begin().map(|()| None),
@@ -52,7 +53,7 @@ impl Client {
             Ok(Some(operation)) => operation,
         };
         self.sleep.wake_by(ctx.now);
-        match self.transacted() {
+        match self.transacted(ctx) {
             Some(Ok(())) => Transacted::Returned,
             Some(Err(thrown)) => Transacted::Threw(thrown),
             None => {
@@ -63,10 +64,15 @@ impl Client {
     }
 
     /// What became of the call that waits, once that is known; it is over then.
-    pub fn transacted(&mut self) -> Option<Outcome> {
+    pub fn transacted(&mut self, ctx: &Context<'_>) -> Option<Outcome> {
         let manager = self.transaction.as_mut()?;
         manager.awaited.as_ref()?.outcome.as_ref()?;
-        manager.awaited.take()?.outcome
+        let Awaited { operation, outcome } = manager.awaited.take()?;
+        if matches!(outcome, Some(Ok(()))) {
+            let took = ctx.now.since(manager.called_at);
+            self.metrics.transacted(operation, took.as_nanos());
+        }
+        outcome
     }
 
     /// `max.block.ms` is over for a transactional call: the operation goes on, and the same call
