@@ -4,23 +4,13 @@
 /// An explanation, and the `(probe/case, value)` pairs that it covers.
 pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
     (
-        "A simulated leader counts every ISR change that it requests. The recorded brokers, which \
-         were also controllers, counted none of theirs. The cause is not established; the new \
-         metadata may have reached them before the `AlterPartition` response.",
-        &[
-            (
-                "exporter/recovered/jmx/1",
-                "kafka_server_replicamanager_isrexpandspersec",
-            ),
-            (
-                "exporter/recovered/jmx/1",
-                "kafka_server_replicamanager_isrshrinkspersec",
-            ),
-            (
-                "exporter/recovered/jmx/2",
-                "kafka_server_replicamanager_isrexpandspersec",
-            ),
-        ],
+        "Kafka counts an ISR change only if the `AlterPartition` response reaches the leader before \
+         the new metadata. On a broker that is not the active controller, either can come first; \
+         in the simulator the response always does.",
+        &[(
+            "exporter/recovered/jmx/2",
+            "kafka_server_replicamanager_isrexpandspersec",
+        )],
     ),
     (
         "A controlled shutdown is faster and cleaner in the simulator. The recorded times \

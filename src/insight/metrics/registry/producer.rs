@@ -2,24 +2,26 @@
 
 use super::{Derivation, derived, millis, rate, served, value};
 use crate::sim::environment::ClientIndex;
-use crate::sim::symptom::Logins;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 
 table! {
-    JAVA_LOGINS: Logins;
+    JAVA_LOGINS: ProducerIndex;
     added {
         "failed-authentication-total" Count
             "Connections whose authentication failed."
-            => value(|_, it| Some(it.authentication.failed as f64));
+            => value(|run, &it| Some(run.simulation.logins(it).authentication.failed as f64));
         "successful-authentication-total" Count
             "Connections that authenticated or needed no authentication."
-            => value(|_, it| Some(it.authentication.successful as f64));
+            => value(|run, &it| Some(run.simulation.logins(it).authentication.successful as f64));
         "failed-reauthentication-total" Count
             "Failed re-authentications."
-            => value(|_, it| Some(it.reauthentication.failed as f64));
+            => value(|run, &it| Some(run.simulation.logins(it).reauthentication.failed as f64));
         "successful-reauthentication-total" Count
             "Successful re-authentications."
-            => value(|_, it| Some(it.reauthentication.successful as f64));
+            => value(|run, &it| {
+                Some(run.simulation.logins(it).reauthentication.successful as f64)
+            });
     }
 }
 

@@ -229,7 +229,7 @@ impl Scope {
                         // They exist while the client's other metrics do.
                         let other = ProducerMetric::BufferTotalBytes;
                         run.simulation.producer_metric(run.existing(it)?, other)?;
-                        &run.simulation.logins(it)
+                        &it
                     }
                 ));
                 all

@@ -283,7 +283,9 @@ impl Cluster {
         if broker.incarnation != incarnation {
             return;
         }
-        for proposal in std::mem::take(&mut broker.isr_requests.sent) {
+        let sent = std::mem::take(&mut broker.isr_requests.sent);
+        let is_controller = self.active_controller() == Some(at);
+        for proposal in sent {
             let index = proposal.partition;
             let partition = &mut self.partitions[index.index()];
             if partition.serving != Some((at, proposal.leader_epoch)) {
@@ -293,7 +295,9 @@ impl Cluster {
             partition.pending_isr = None;
             if state.leader == Some(at) && state.epoch == proposal.leader_epoch {
                 let meters = &mut self.brokers[at.index()].meters;
-                if state.isr == proposal.isr {
+                // Kafka ignores a response that the new metadata overtook, as it does when the
+                // leader is the active controller (`Partition.submitAlterPartition`).
+                if state.isr == proposal.isr && !is_controller {
                     meters.isr_shrinks += u64::from(state.isr.len() < partition.isr.len());
                     meters.isr_expands += u64::from(state.isr.len() > partition.isr.len());
                 }
