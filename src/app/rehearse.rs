@@ -1,6 +1,7 @@
 //! Scripted headless rehearsals.
 
 pub mod attempts;
+pub mod own_cluster;
 pub mod picker;
 
 use std::fmt;

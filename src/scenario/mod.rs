@@ -28,6 +28,7 @@ mod shape;
 mod sources;
 #[cfg(test)]
 mod tests;
+pub(crate) mod transplant;
 mod tree;
 mod vary;
 pub mod view;

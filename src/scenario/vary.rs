@@ -108,10 +108,10 @@ fn written(value: &Value) -> String {
 }
 
 /// Draws for one word, independent of those for others.
-struct Draws(ChaCha8Rng);
+pub(super) struct Draws(ChaCha8Rng);
 
 impl Draws {
-    fn new(seed: u64, word: &str) -> Self {
+    pub(super) fn new(seed: u64, word: &str) -> Self {
         // FNV-1a: an identity, no secret.
         let hash = word.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
@@ -122,7 +122,7 @@ impl Draws {
     }
 
     /// A uniform whole number below `bound`.
-    fn below(&mut self, bound: u64) -> u64 {
+    pub(super) fn below(&mut self, bound: u64) -> u64 {
         ((u128::from(self.0.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 }

@@ -8,12 +8,7 @@ const FOLDER: &str = "incidents";
 /// An incident of the library, drawn by `seed` among those of `level` (1 is the easiest); the one
 /// that came `last` only where there is no other.
 pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> {
-    let entries = library::list().into_iter();
-    let incidents = entries.filter(|entry| entry.category == FOLDER);
-    let mut names: Vec<String> = incidents
-        .map(|entry| entry.name)
-        .filter(|name| level.is_none_or(|level| level_of(name) == Some(level)))
-        .collect();
+    let mut names = names(level);
     if 1 < names.len() {
         names.retain(|name| Some(name.as_str()) != last);
     }
@@ -21,6 +16,23 @@ pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> 
     // The same numbers vary the incident by the same seed: this draw must not be one of those.
     let place = mixed(seed).checked_rem(count)? as usize;
     names.get(place).cloned().map(Source::Embedded)
+}
+
+/// The names of the incidents of `level`, in an order that `seed` draws.
+pub(super) fn shuffled(seed: u64, level: Option<u8>) -> Vec<String> {
+    let draws = (0..).map(|index| mixed(mixed(seed).wrapping_add(index)));
+    let mut drawn: Vec<_> = draws.zip(names(level)).collect();
+    drawn.sort();
+    drawn.into_iter().map(|(_, name)| name).collect()
+}
+
+fn names(level: Option<u8>) -> Vec<String> {
+    let entries = library::list().into_iter();
+    let incidents = entries.filter(|entry| entry.category == FOLDER);
+    incidents
+        .map(|entry| entry.name)
+        .filter(|name| level.is_none_or(|level| level_of(name) == Some(level)))
+        .collect()
 }
 
 /// 1 to 3.

@@ -3,9 +3,11 @@
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use kdrill::cli::{DebriefFormatName, RehearseArgs};
+use kdrill::cli::{DebriefFormatName, OwnClusterOptions, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
-use kdrill::headless::rehearse::{Format, Request, open_rehearsal_with, publish, run_with};
+use kdrill::headless::rehearse::{
+    Format, Request, open_rehearsal_with, own_cluster, publish, run_with,
+};
 use kdrill::headless::{Exit, print_error, protect_inputs, select, wheel};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
@@ -18,12 +20,26 @@ use crate::screen;
 const DRAWN_SEEDS: u64 = 1_000_000;
 
 /// Rehearses.
-pub fn run(args: &RehearseArgs, set: &[String]) -> ExitCode {
+pub fn run(args: &RehearseArgs, own: &OwnClusterOptions, set: &[String]) -> ExitCode {
+    let set = &[set, &own.set].concat();
     // What is picked without a name is drawn anew each time.
     let seed = args
         .seed
         .or_else(|| args.scenario.is_none().then(fresh_seed));
-    let source = match source(args, seed.unwrap_or(0)) {
+    let source = match &own.on {
+        None => source(args, seed.unwrap_or(0)),
+        Some(on) if args.scenario.is_none() => {
+            own_cluster::pick(on, seed.unwrap_or(0), args.level, set)
+        }
+        Some(on) => {
+            // The combined scenario does not refer to the incident's file.
+            if let Err(exit) = protect_inputs(args.debrief.as_deref(), &args.scenario) {
+                return exit.into();
+            }
+            source(args, 0).and_then(|incident| own_cluster::apply(&incident, on, seed, set))
+        }
+    };
+    let source = match source {
         Ok(source) => source,
         Err(problem) => {
             print_error(&problem);

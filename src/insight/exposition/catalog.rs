@@ -165,6 +165,19 @@ impl Profile {
         all.filter(|it| it.role != Role::Simulator).collect()
     }
 
+    /// The series names that `other` lacks, each with its name for the same metric.
+    pub(crate) fn renamed_in(self, other: Self) -> Vec<(String, String)> {
+        let renamed = |own: &Family| {
+            let same = other.catalog().iter();
+            let mut same =
+                same.filter(|it| (it.role, it.scope, it.index) == (own.role, own.scope, own.index));
+            let first = same.next()?;
+            let is_shared = first.name == own.name || same.any(|it| it.name == own.name);
+            (!is_shared).then(|| (own.name.clone(), first.name.clone()))
+        };
+        self.catalog().iter().filter_map(renamed).collect()
+    }
+
     fn build(self) -> Vec<Family> {
         let mut aliases = vec![BROKERS];
         match self {

@@ -9,6 +9,7 @@ mod host;
 mod keys;
 mod load;
 mod narration;
+mod portable;
 mod producer;
 mod prometheus;
 mod rehearsal;

@@ -4,6 +4,7 @@ use super::host::{
     ACL, DISK_SIZE, DISK_USED, HEAP_SIZE, HEAP_USED, HOST_BANDWIDTH, IDLE_TIMEOUT, RECOVERY_RATE,
 };
 use super::narration::{NARRATION, VIEW};
+use super::portable::PORTABLE;
 use super::prometheus::PROMETHEUS;
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
@@ -98,6 +99,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "victory",
             Kind::Tables(&VICTORY, Merge::Replace),
             "recovery conditions that win a rehearsal",
+        ),
+        optional(
+            "portable",
+            Kind::Table(&PORTABLE),
+            "how `kdrill rehearse --on` applies the incident to another scenario",
         ),
         optional(
             "prometheus",
@@ -384,7 +390,7 @@ static QUOTA: TableSpec = TableSpec {
     ],
 };
 
-static TIMELINE: TableSpec = TableSpec {
+pub(super) static TIMELINE: TableSpec = TableSpec {
     name: "[[timeline]]",
     help: "A scheduled command",
     fields: &[

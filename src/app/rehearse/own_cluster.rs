@@ -1,0 +1,231 @@
+//! `kdrill rehearse --on`: applies an incident to a team's own scenario.
+//!
+//! An incident applies only if it was seen to work: with the chosen victims, doing nothing loses
+//! and the reference solution wins.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+
+use crate::insight::metrics::path::resolve;
+use crate::rehearsal::Verdict;
+use crate::rehearsal::script::ScriptLine;
+use crate::scenario::transplant::{Host, Incident, PartitionLoad, Victims, changes_host};
+use crate::scenario::{Loaded, Overrides, Source, select};
+use crate::session::{Memory, Session};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::{append, escaped, listed};
+
+use super::{open_rehearsal, open_rehearsal_with, picker, play};
+
+/// The host's load is measured over this long, after as long a warm-up.
+const MEASURED_SECONDS: u64 = 10;
+/// Choices of victims that are played before an incident is rejected.
+const TRIALS_MAX: u64 = 3;
+
+// clap would take a doc comment for the description of the command that this extends.
+#[cfg_attr(doc, doc = "The scenario that an incident happens in.")]
+#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
+#[derive(Clone, Debug, Default, Args)]
+#[non_exhaustive]
+pub struct OwnClusterOptions {
+    /// Apply the incident to your own scenario, with victims chosen by the seed.
+    #[arg(long, value_name = "SCENARIO")]
+    pub on: Option<PathBuf>,
+    /// Override a scenario value, such as producer.trips.config.linger.ms=20.
+    #[arg(long, value_name = "PATH=VALUE")]
+    pub set: Vec<String>,
+}
+
+/// Loads an incident as it happens in the scenario `on`. The error is what to print.
+pub fn open(
+    incident: &Source,
+    on: &Path,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Loaded, String> {
+    open_rehearsal_with(&apply(incident, on, seed, set)?, seed, set)
+}
+
+/// The scenario that [`open`] loads. Open it with the same `seed` and `set`.
+pub fn apply(
+    incident: &Source,
+    on: &Path,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Source, String> {
+    let loaded = open_rehearsal(incident, None)?;
+    let host = survey(on, seed, set)?;
+    let name = escaped(&loaded.name);
+    let trial = Trial { host, seed, set };
+    let shown = &trial.host.shown;
+    (trial.fit(loaded)).map_err(|why| format!("error: `{name}` does not apply to {shown}: {why}"))
+}
+
+/// [`apply`] for an incident of the library that the seed picks among those that apply.
+pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
+    let trial = Trial {
+        host: survey(on, Some(seed), set)?,
+        seed: Some(seed),
+        set,
+    };
+    let mut reasons = format!("error: no incident applies to {}", trial.host.shown);
+    for name in picker::shuffled(seed, level) {
+        match trial.fit(open_rehearsal(&Source::Embedded(name.clone()), None)?) {
+            Ok(source) => return Ok(source),
+            Err(why) => append(&mut reasons, format_args!("\n  {name}: {why}")),
+        }
+    }
+    Err(reasons)
+}
+
+/// Loads the host, and measures its load in a run without faults.
+fn survey(on: &Path, seed: Option<u64>, set: &[String]) -> Result<Host, String> {
+    let shown = escaped(&on.display().to_string());
+    if on.exists() && !on.is_file() || on == Path::new("-") {
+        return Err(format!("error: {shown}: --on needs a regular file"));
+    }
+    let overrides = Overrides {
+        seed,
+        set: set.iter().filter(|it| changes_host(it)).cloned().collect(),
+        until: Some(SimSpan::from_seconds(2 * MEASURED_SECONDS)),
+        vary: None,
+    };
+    let loaded = select::open_one(on, &overrides)?;
+    let reference = match &loaded.origin.source {
+        Source::Path(path) => std::path::absolute(path)
+            .ok()
+            .and_then(|it| it.to_str().map(str::to_owned))
+            .ok_or_else(|| format!("error: {shown}: the path is not valid UTF-8"))?,
+        Source::Embedded(name) | Source::Text { name, .. } => name.clone(),
+    };
+    let mut session = Session::open(loaded.without_timeline(), Memory::ForwardsOnly);
+    let [(acked_before, before), (acked, after)] = [1, 2].map(|it| {
+        let _reached = session.advance_to(SimTime::from_seconds(it * MEASURED_SECONDS), u64::MAX);
+        (
+            acknowledged(&session),
+            session.insight().partitions().to_vec(),
+        )
+    });
+    let per_second = |count: u64| count as f64 / MEASURED_SECONDS as f64;
+    let partitions = before.iter().zip(&after).filter_map(|(before, it)| {
+        let leader = it.leader?;
+        let followers = it.replicas.iter().copied().filter(|it| *it != leader);
+        Some(PartitionLoad {
+            topic: it.topic,
+            number: it.number,
+            replicas: std::iter::once(leader).chain(followers).collect(),
+            min_isr: it.min_isr,
+            records: per_second(it.records_in.saturating_sub(before.records_in)),
+            bytes: per_second(it.bytes_in.saturating_sub(before.bytes_in)),
+        })
+    });
+    let acked = acked.iter().zip(acked_before);
+    Ok(Host {
+        producer_rates: acked
+            .map(|(now, then)| per_second(now.saturating_sub(then)))
+            .collect(),
+        partitions: partitions.collect(),
+        loaded,
+        reference,
+        shown,
+    })
+}
+
+/// Each producer's acknowledged records so far.
+fn acknowledged(session: &Session) -> Vec<u64> {
+    let config = &session.scenario().config;
+    let count = |name: &str| {
+        let metric = resolve(&format!("producer.{name}.kdrill-records-acked"), config).ok()?;
+        session.insight().value(metric, session.simulation())
+    };
+    let producers = config.producers.iter();
+    producers
+        .map(|it| count(&it.name).unwrap_or(0.0) as u64)
+        .collect()
+}
+
+struct Trial<'a> {
+    host: Host,
+    seed: Option<u64>,
+    set: &'a [String],
+}
+
+impl Trial<'_> {
+    /// The incident with the first victims that it works with, or why it failed with the first.
+    fn fit(&self, incident: Loaded) -> Result<Source, String> {
+        let incident = Incident::new(incident)?;
+        let (mut tried, mut reason) = (Vec::new(), None);
+        for attempt in 0..TRIALS_MAX {
+            let draw = self.seed.unwrap_or(0).wrapping_mul(TRIALS_MAX);
+            let victims = incident.victims(&self.host, draw.wrapping_add(attempt))?;
+            if tried.contains(&victims) {
+                continue;
+            }
+            tried.push(victims.clone());
+            match self.verify(&incident, victims) {
+                Ok(source) => return Ok(source),
+                Err(why) => reason = reason.or(Some(why)),
+            }
+        }
+        Err(reason.unwrap_or_default())
+    }
+
+    fn verify(&self, incident: &Incident, mut victims: Victims) -> Result<Source, String> {
+        let idle = played(self.load(&incident.on(&self.host, &victims))?, &[])?;
+        if idle
+            .rehearsal()
+            .is_none_or(|it| it.pages().is_empty() && !it.plan().alerts.is_empty())
+        {
+            return Err("its fault fires no alert there".to_owned());
+        }
+        if is_won(&idle) {
+            return Err("service recovers from its fault without any action".to_owned());
+        }
+        let mut partitions = idle.insight().partitions().iter();
+        let partition =
+            partitions.find(|it| (it.topic, it.number) == (victims.topic, victims.partition));
+        victims.stable_offset = partition.map_or(0, |it| it.last_stable_offset);
+        let source = incident.on(&self.host, &victims);
+        let loaded = self.load(&source)?;
+        let solution = loaded.plan.as_ref().map(|it| it.solution.clone());
+        let solution = solution.filter(|it| !it.is_empty());
+        let solution = solution.ok_or("it has no `solution` to show that it can be won there")?;
+        let solved = played(loaded, &solution)?;
+        if is_won(&solved) {
+            return Ok(source);
+        }
+        let unmet = unmet_goals(&solved);
+        let unmet: Vec<_> = unmet.iter().map(String::as_str).collect();
+        let unmet = listed(&unmet, "and");
+        Err(format!(
+            "its solution does not restore service there; not reached: {unmet}"
+        ))
+    }
+
+    fn load(&self, source: &Source) -> Result<Loaded, String> {
+        open_rehearsal_with(source, self.seed, self.set)
+            .map_err(|problems| format!("the combined scenario is invalid\n\n{problems}"))
+    }
+}
+
+fn played(scenario: Loaded, lines: &[ScriptLine]) -> Result<Session, String> {
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    play(&mut session, lines).map_err(|it| format!("its solution fails there in {it}"))?;
+    Ok(session)
+}
+
+fn is_won(session: &Session) -> bool {
+    matches!(session.verdict(), Verdict::Won { .. })
+}
+
+fn unmet_goals(session: &Session) -> Vec<String> {
+    let Some(rehearsal) = session.rehearsal() else {
+        return Vec::new();
+    };
+    let goals = rehearsal.plan().victory.iter().enumerate();
+    let unmet = goals.filter(|(index, _)| !rehearsal.goal(*index).is_some_and(|it| it.is_reached));
+    unmet
+        .map(|(_, it)| format!("\"{}\"", escaped(&it.name)))
+        .collect()
+}

@@ -1,0 +1,81 @@
+//! The keys of `[portable]`, which `kdrill rehearse --on` reads.
+
+use super::scenario::TIMELINE;
+use super::{Kind, Merge, TableSpec, VICTORY, optional};
+use crate::scenario::transplant::NEED_NAMES;
+
+const NUMBER: Kind = Kind::Whole(0, i32::MAX as i128);
+const TEXTS: Kind = Kind::List(&Kind::Text);
+
+pub(crate) static PORTABLE: TableSpec = TableSpec {
+    name: "[portable]",
+    help: "How `kdrill rehearse --on` applies this incident to another scenario",
+    fields: &[
+        optional(
+            "needs",
+            Kind::List(&Kind::Word(NEED_NAMES)),
+            "what the victims in the other scenario must have",
+        ),
+        optional(
+            "producer",
+            Kind::Name,
+            "the producer that a victim replaces; by default the first that is not brought",
+        ),
+        optional(
+            "topic",
+            Kind::Name,
+            "the topic that a victim replaces; by default that of the producer's first load",
+        ),
+        optional("partition", NUMBER, "the partition that a victim replaces"),
+        optional(
+            "group",
+            Kind::Name,
+            "the consumer group that a victim replaces; by default the first, if `needs` asks for \
+             one or `[[victory]]` names it",
+        ),
+        optional(
+            "brokers",
+            Kind::List(&NUMBER),
+            "the brokers that become the partition's leader, its followers, then other brokers; \
+             by default those that the timeline names",
+        ),
+        optional(
+            "rack",
+            Kind::Name,
+            "the rack that becomes the rack of the partition's leader",
+        ),
+        optional(
+            "brings",
+            Kind::List(&Kind::Name),
+            "producers that are part of the fault, and are added to the other scenario",
+        ),
+        optional(
+            "replace",
+            Kind::List(&TEXTS),
+            "pairs of text and replacement, which can use measured values such as `{rate*0.5}`",
+        ),
+        optional(
+            "without",
+            TEXTS,
+            "omit the list entries that contain one of these texts",
+        ),
+        optional(
+            "briefing",
+            Kind::Text,
+            "follows a generated description of the other scenario",
+        ),
+        optional("cause", Kind::Text, "replaces `[rehearsal] cause`"),
+        optional("solution", TEXTS, "replaces `[rehearsal] solution`"),
+        optional("trap", TEXTS, "replaces `[rehearsal] trap`"),
+        optional(
+            "timeline",
+            Kind::Tables(&TIMELINE, Merge::Replace),
+            "additional faults",
+        ),
+        optional(
+            "victory",
+            Kind::Tables(&VICTORY, Merge::Replace),
+            "additional recovery conditions",
+        ),
+    ],
+};

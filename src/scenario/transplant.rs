@@ -1,0 +1,267 @@
+//! Applies an incident to another scenario, the host.
+//!
+//! The result is the text of an ordinary scenario that extends the host. It takes the incident's
+//! faults, alerts, playbook and victory conditions, in which the victims' names replace those of
+//! the incident. Whether it can be won is not known here: the caller plays it.
+
+mod needs;
+mod phrases;
+mod roles;
+mod victims;
+
+use toml::{Table, Value};
+
+use crate::command::units::show_duration;
+use crate::insight::metrics::registry::Scope;
+use crate::kafka::metric_name::MetricUnit;
+use crate::sim::time::SimTime;
+use crate::text::strings::{escaped, listed};
+
+use super::fields::ROOT;
+use super::problem::Findings;
+use super::sources::Sources;
+use super::{Loaded, Source, extend, tree};
+use phrases::Rewriter;
+use roles::Roles;
+
+pub(super) use needs::NEED_NAMES;
+pub(crate) use victims::{Host, PartitionLoad, Victims};
+
+/// The lists that the incident's replace.
+const LISTS: [&str; 5] = ["timeline", "alert", "step", "victory", "escalation"];
+/// The host's lists that describe its own timeline.
+const CLEARED: [&str; 2] = ["expect", "narration"];
+/// Names of one kind in a briefing at most.
+const LISTED_MAX: usize = 6;
+
+/// Whether a value of `--set` changes the host, rather than the incident.
+pub(crate) fn changes_host(set: &str) -> bool {
+    let key = set.split(['.', '=']).next().unwrap_or(set).trim();
+    !LISTS.contains(&key) && key != "rehearsal" && !set.starts_with("scenario.duration")
+}
+
+/// An incident with its roles.
+pub(crate) struct Incident {
+    loaded: Loaded,
+    document: Table,
+    roles: Roles,
+}
+
+impl Incident {
+    /// Fails if `[portable]` names something that the incident does not have.
+    pub(crate) fn new(loaded: Loaded) -> Result<Self, String> {
+        let document = document(&loaded.origin.source);
+        let roles = Roles::of(&loaded, &document)?;
+        Ok(Self {
+            loaded,
+            document,
+            roles,
+        })
+    }
+
+    /// Suitable victims for a seed, or what the host lacks.
+    pub(crate) fn victims(&self, host: &Host, seed: u64) -> Result<Victims, String> {
+        victims::choose(&self.roles, host, seed)
+    }
+
+    /// The scenario in which the incident happens to these victims.
+    pub(crate) fn on(&self, host: &Host, victims: &Victims) -> Source {
+        let rewriter = Rewriter::new(&self.roles, host, victims);
+        let mut root = Value::Table(self.portable_part());
+        rewriter.rewrite(&mut root);
+        let mut root = root.as_table().cloned().unwrap_or_default();
+        for goal in tables_mut(&mut root, "victory") {
+            scale(goal, &self.roles, host, victims);
+        }
+        if let Some(principal) = host.principal(victims.producer) {
+            for producer in tables_mut(&mut root, "producer") {
+                producer.insert("principal".to_owned(), principal.as_str().into());
+            }
+        }
+        self.merge_alerts(&mut root, host);
+        if let Some(Value::Table(rehearsal)) = root.get_mut("rehearsal") {
+            let own = rehearsal.get("briefing").and_then(Value::as_str);
+            let briefing = format!("{} {}", description(host), own.unwrap_or(""));
+            rehearsal.insert("briefing".to_owned(), briefing.into());
+        }
+        root.insert("extends".to_owned(), host.reference.clone().into());
+        Source::Text {
+            name: format!("{}-on-{}", self.loaded.name, host.loaded.name),
+            text: format!("# {}\n\n{root}", escaped(self.loaded.asks())),
+        }
+    }
+
+    /// What the incident takes along, still in its own names.
+    fn portable_part(&self) -> Table {
+        let portable = table(&self.document, "portable");
+        let mut root = Table::new();
+        for key in LISTS.into_iter().filter(|key| ROOT.field(key).is_some()) {
+            let items = [items(&self.document, key), items(&portable, key)].concat();
+            root.insert(key.to_owned(), items.into());
+        }
+        for key in CLEARED {
+            root.insert(key.to_owned(), Value::Array(Vec::new()));
+        }
+        let is_brought = |it: &&Value| {
+            let name = it.get("name").and_then(Value::as_str);
+            self.roles.brings.iter().any(|it| Some(it.as_str()) == name)
+        };
+        let brought = items(&self.document, "producer").iter().filter(is_brought);
+        root.insert(
+            "producer".to_owned(),
+            Value::Array(brought.cloned().collect()),
+        );
+        let mut scenario = table(&self.document, "scenario");
+        scenario.retain(|key, _| ["title", "duration", "level", "blind"].contains(&key));
+        scenario.insert("description".to_owned(), "".into());
+        root.insert("scenario".to_owned(), scenario.into());
+        root.insert("rehearsal".to_owned(), self.rehearsal(&portable).into());
+        root
+    }
+
+    /// Sets every key that could otherwise be inherited from a host that is a rehearsal itself.
+    fn rehearsal(&self, portable: &Table) -> Table {
+        let mut rehearsal = table(&self.document, "rehearsal");
+        rehearsal.insert("briefing".to_owned(), "".into());
+        rehearsal.insert("vary".to_owned(), Value::Array(Vec::new()));
+        for key in ["solution", "trap"] {
+            rehearsal.entry(key).or_insert(Value::Array(Vec::new()));
+        }
+        for key in ["briefing", "cause", "solution", "trap"] {
+            rehearsal.extend(portable.get(key).map(|it| (key.to_owned(), it.clone())));
+        }
+        if let Some(plan) = &self.loaded.plan {
+            let end = SimTime::ZERO + self.loaded.config.duration;
+            for (key, at) in [
+                ("begins", plan.begins),
+                ("deadline", plan.deadline.unwrap_or(end)),
+            ] {
+                rehearsal.insert(
+                    key.to_owned(),
+                    show_duration(at.since(SimTime::ZERO)).into(),
+                );
+            }
+        }
+        rehearsal
+    }
+
+    /// Translates the incident's alerts to the host's naming profile, and adds the host's own,
+    /// which win if a name is the same.
+    fn merge_alerts(&self, root: &mut Table, host: &Host) {
+        let [from, to] = [&self.loaded, &host.loaded].map(|it| it.monitor.naming.profile);
+        let names = from.renamed_in(to);
+        for alert in tables_mut(root, "alert") {
+            if let Some(Value::String(expr)) = alert.get_mut("expr") {
+                *expr = phrases::replaced(expr, &names);
+            }
+        }
+        let own = document(&host.loaded.origin.source);
+        let own = items(&own, "alert");
+        if let Some(Value::Array(alerts)) = root.get_mut("alert") {
+            alerts.retain(|alert| own.iter().all(|it| it.get("name") != alert.get("name")));
+            alerts.extend_from_slice(own);
+        }
+    }
+}
+
+/// Scales a bound in records or records/s by the ratio of the victim's load to the incident's.
+fn scale(goal: &mut Table, roles: &Roles, host: &Host, victims: &Victims) {
+    let path = goal.get("metric").and_then(Value::as_str).unwrap_or("");
+    let name = path.rsplit('.').next().unwrap_or(path);
+    let scopes = <Scope as strum::VariantArray>::VARIANTS.iter();
+    let counts_records = scopes.flat_map(|it| it.definitions()).any(|it| {
+        it.name == name && matches!(it.unit, MetricUnit::Records | MetricUnit::RecordsPerSecond)
+    });
+    let ratio = if path.starts_with("producer.") {
+        host.producer_rate(victims.producer) / roles.producer_rate
+    } else {
+        host.topic_rate(victims.topic) / roles.topic_rate
+    };
+    if !counts_records || !ratio.is_finite() {
+        return;
+    }
+    for key in ["below", "above"] {
+        if let Some(bound) = goal.get_mut(key)
+            && let Some(value) = bound.as_float().or(bound.as_integer().map(|it| it as f64))
+        {
+            // A count must be able to get below its bound.
+            let round = if key == "below" {
+                f64::ceil
+            } else {
+                f64::floor
+            };
+            *bound = Value::Integer(round(value * ratio) as i64);
+        }
+    }
+}
+
+/// Describes the whole host, so that the briefing does not point at the victims.
+fn description(host: &Host) -> String {
+    let config = &host.loaded.config;
+    let producers = config.producers.iter().map(|it| it.name.as_str());
+    let topics = config.topics.iter().map(|it| it.name.as_str());
+    let groups = config.groups.iter().map(|it| it.name.as_str());
+    let kinds: [(&str, Vec<&str>); 3] = [
+        ("Producers", producers.collect()),
+        ("Topics", topics.collect()),
+        ("Consumer groups", groups.collect()),
+    ];
+    let mut sentences = vec![format!(
+        "You are on call for {}, a {}-broker cluster.",
+        host.loaded.name,
+        config.brokers.len()
+    )];
+    for (kind, mut names) in kinds.into_iter().filter(|it| !it.1.is_empty()) {
+        let more = format!("{} more", names.len().saturating_sub(LISTED_MAX));
+        if names.len() > LISTED_MAX {
+            names.truncate(LISTED_MAX);
+            names.push(&more);
+        }
+        sentences.push(format!("{kind}: {}.", listed(&names, "and")));
+    }
+    sentences.join(" ")
+}
+
+/// A scenario that has loaded before, merged with those that it extends.
+fn document(source: &Source) -> Table {
+    let mut sources = Sources::default();
+    let main = sources.open(source.clone()).ok();
+    let whole = main.map(|main| extend::read(&mut sources, main, &mut Findings::default()));
+    whole.map(|it| plain_table(&it.table)).unwrap_or_default()
+}
+
+fn plain_table(table: &tree::Table) -> Table {
+    let entries = table.entries.iter();
+    let entries = entries.map(|it| (it.key.clone(), plain(&it.node.value)));
+    entries.collect()
+}
+
+fn plain(value: &tree::Value) -> Value {
+    match value {
+        tree::Value::Text(text) | tree::Value::Datetime(text) => text.as_str().into(),
+        tree::Value::Integer(it) => {
+            Value::Integer(it.and_then(|it| it.try_into().ok()).unwrap_or(i64::MAX))
+        }
+        tree::Value::Float(text) => Value::Float(text.parse().unwrap_or(f64::NAN)),
+        tree::Value::Boolean(flag) => Value::Boolean(*flag),
+        tree::Value::Array(items) => {
+            Value::Array(items.iter().map(|it| plain(&it.value)).collect())
+        }
+        tree::Value::Table(table) => Value::Table(plain_table(table)),
+    }
+}
+
+fn table(parent: &Table, key: &str) -> Table {
+    let table = parent.get(key).and_then(Value::as_table);
+    table.cloned().unwrap_or_default()
+}
+
+fn items<'a>(parent: &'a Table, key: &str) -> &'a [Value] {
+    let items = parent.get(key).and_then(Value::as_array);
+    items.map_or(&[], Vec::as_slice)
+}
+
+fn tables_mut<'a>(parent: &'a mut Table, key: &str) -> impl Iterator<Item = &'a mut Table> {
+    let items = parent.get_mut(key).and_then(Value::as_array_mut);
+    items.into_iter().flatten().filter_map(Value::as_table_mut)
+}
