@@ -12,7 +12,7 @@ use crate::rehearsal::plan::Predicates;
 use crate::sim::extension::Setup;
 
 use super::view::View;
-use super::{Note, Scenario, open};
+use super::{Note, Scenario, Source, open};
 
 /// Marks a [`Scenario`] that lacks part of its file.
 const INCOMPLETE: &str = "this scenario uses keys that `scenario::load` cannot return; \
@@ -73,6 +73,34 @@ impl Loaded {
         scenario
     }
 
+    /// A library rehearsal that came through the released API, with the conditions that `Scenario`
+    /// cannot hold. Without them it would never page.
+    fn of_library(scenario: &Arc<Scenario>) -> Option<Self> {
+        let origin = &scenario.origin;
+        if !matches!(origin.source, Source::Embedded(_))
+            || scenario.plan.is_none()
+            || scenario.notes.iter().all(|note| note.text != INCOMPLETE)
+        {
+            return None;
+        }
+        let mut whole = open(origin.source.clone(), &origin.overrides).ok()?;
+        // The caller may have changed the scenario after loading it.
+        if whole.config != scenario.config {
+            whole.setup = Arc::clone(&scenario.config).into();
+        }
+        if whole.expectations != scenario.expectations {
+            whole.specs = Spec::all(&scenario.expectations);
+        }
+        let conditions = |it: &Scenario| {
+            let plan = it.plan.as_ref();
+            plan.map(|it| (it.alerts.clone(), it.steps.clone(), it.victory.clone()))
+        };
+        (conditions(&whole) == conditions(scenario)).then(|| Self {
+            scenario: Arc::clone(scenario),
+            ..whole
+        })
+    }
+
     /// Undoes [`Loaded::into_scenario`] for a value that came through a released callback.
     pub(crate) fn restore(scenario: Scenario) -> Self {
         // A pipe cannot be read twice.
@@ -95,6 +123,9 @@ impl Loaded {
 
 impl From<Arc<Scenario>> for Loaded {
     fn from(scenario: Arc<Scenario>) -> Self {
+        if let Some(whole) = Self::of_library(&scenario) {
+            return whole;
+        }
         Self {
             setup: Arc::clone(&scenario.config).into(),
             specs: Spec::all(&scenario.expectations),

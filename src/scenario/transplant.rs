@@ -78,7 +78,18 @@ impl Incident {
                 producer.insert("principal".to_owned(), principal.as_str().into());
             }
         }
-        self.merge_alerts(&mut root, host);
+        let own = document(&host.loaded.origin.source);
+        let mut assumed = table(&table(&self.document, "portable"), "cluster");
+        let cluster = table(&own, "cluster");
+        assumed.retain(|key, _| !cluster.contains_key(key));
+        root.insert("cluster".to_owned(), assumed.into());
+        self.adapt_alerts(&mut root, host, victims);
+        // The host's own alerts stay, and win if a name is the same.
+        if let Some(Value::Array(alerts)) = root.get_mut("alert") {
+            let own = items(&own, "alert");
+            alerts.retain(|alert| own.iter().all(|it| it.get("name") != alert.get("name")));
+            alerts.extend_from_slice(own);
+        }
         if let Some(Value::Table(rehearsal)) = root.get_mut("rehearsal") {
             let own = rehearsal.get("briefing").and_then(Value::as_str);
             let briefing = format!("{} {}", description(host), own.unwrap_or(""));
@@ -145,23 +156,43 @@ impl Incident {
         rehearsal
     }
 
-    /// Translates the incident's alerts to the host's naming profile, and adds the host's own,
-    /// which win if a name is the same.
-    fn merge_alerts(&self, root: &mut Table, host: &Host) {
+    /// Translates the incident's alerts to the host's naming profile and client library.
+    fn adapt_alerts(&self, root: &mut Table, host: &Host, victims: &Victims) {
         let [from, to] = [&self.loaded, &host.loaded].map(|it| it.monitor.naming.profile);
         let names = from.renamed_in(to);
+        let mut watches_java = false;
         for alert in tables_mut(root, "alert") {
             if let Some(Value::String(expr)) = alert.get_mut("expr") {
+                watches_java |= expr.contains("kafka_producer_");
                 *expr = phrases::replaced(expr, &names);
             }
         }
-        let own = document(&host.loaded.origin.source);
-        let own = items(&own, "alert");
-        if let Some(Value::Array(alerts)) = root.get_mut("alert") {
-            alerts.retain(|alert| own.iter().all(|it| it.get("name") != alert.get("name")));
-            alerts.extend_from_slice(own);
+        let producer = &host.loaded.config.producers[victims.producer.index()];
+        if let Some(Value::Array(alerts)) = root.get_mut("alert")
+            && watches_java
+            && producer.client.java().is_none()
+        {
+            alerts.push(backlog_alert(&producer.name).into());
         }
     }
+}
+
+/// librdkafka has no statistic for failed records, so this stands in for the Java client's alerts:
+/// the queue holds more than 5 s of traffic, or nothing is sent.
+fn backlog_alert(producer: &str) -> Table {
+    let sent = format!("rate(librdkafka_txmsgs{{producer=\"{producer}\"}}[30s])");
+    let expr = format!("librdkafka_msg_cnt > 5 * {sent} + 10 or {sent} == 0");
+    let entries = [
+        ("name", "ProducerBacklog"),
+        ("expr", expr.as_str()),
+        ("for", "20s"),
+        (
+            "say",
+            "{{ $labels.producer }} is not delivering its records",
+        ),
+    ];
+    let entries = entries.map(|(key, value)| (key.to_owned(), value.into()));
+    entries.into_iter().collect()
 }
 
 /// Scales a bound in records or records/s by the ratio of the victim's load to the incident's.

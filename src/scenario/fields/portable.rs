@@ -1,7 +1,7 @@
 //! The keys of `[portable]`, which `kdrill rehearse --on` reads.
 
 use super::scenario::TIMELINE;
-use super::{Kind, Merge, TableSpec, VICTORY, optional};
+use super::{CLUSTER, Kind, Merge, TableSpec, VICTORY, optional};
 use crate::scenario::transplant::NEED_NAMES;
 
 const NUMBER: Kind = Kind::Whole(0, i32::MAX as i128);
@@ -15,6 +15,11 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
             "needs",
             Kind::List(&Kind::Word(NEED_NAMES)),
             "what the victims in the other scenario must have",
+        ),
+        optional(
+            "never",
+            Kind::Text,
+            "why the incident applies to no other scenario",
         ),
         optional(
             "producer",
@@ -67,6 +72,11 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
         optional("cause", Kind::Text, "replaces `[rehearsal] cause`"),
         optional("solution", TEXTS, "replaces `[rehearsal] solution`"),
         optional("trap", TEXTS, "replaces `[rehearsal] trap`"),
+        optional(
+            "cluster",
+            Kind::Table(&CLUSTER),
+            "values that are assumed if the other scenario's `[cluster]` does not set them",
+        ),
         optional(
             "timeline",
             Kind::Tables(&TIMELINE, Merge::Replace),

@@ -99,6 +99,8 @@ impl<'a> Rewriter<'a> {
             let pair = |it: &&str| (format!("{it}{from}"), format!("{it}{to}"));
             names.extend(prefixes.iter().map(pair));
         };
+        // The host's other producers may be idle.
+        add(&["producer."], "*", &new.name);
         add(BEFORE_TOPIC, &roles.topic, topic);
         add(
             BEFORE_CLIENT_ID,

@@ -34,6 +34,9 @@ impl Roles {
     pub(super) fn of(incident: &Loaded, document: &Table) -> Result<Self, String> {
         let (config, portable) = (&incident.config, table(document, "portable"));
         let text = |key| portable.get(key).and_then(Value::as_str);
+        if let Some(reason) = text("never") {
+            return Err(escaped(reason));
+        }
         let brings = texts(&portable, "brings");
         let index = config
             .producers
