@@ -48,6 +48,7 @@ pub mod rehearsal;
 pub mod report;
 pub mod scenario;
 pub mod session;
+mod shell;
 pub mod sim;
 mod text;
 pub mod tui;

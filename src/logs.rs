@@ -6,6 +6,7 @@
 
 pub(crate) mod export;
 mod fold;
+pub(crate) mod processes;
 mod render;
 mod templates;
 
@@ -42,6 +43,7 @@ struct Tail {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Logs {
     fold: Fold,
+    pub(crate) processes: processes::Processes,
     /// By kind of process, then by its index.
     tails: [Vec<Option<Arc<Tail>>>; 4],
 }
@@ -49,6 +51,7 @@ pub(crate) struct Logs {
 impl Logs {
     /// Takes what belongs to the engine's last drain.
     pub(crate) fn observe(&mut self, facts: &[Stamped], simulation: &Simulation) {
+        self.processes.observe(facts, simulation);
         let config = simulation.config();
         for entry in self.fold.entries(facts, simulation) {
             let sharing = match entry.process {

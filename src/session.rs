@@ -19,6 +19,7 @@ mod query;
 mod rehearse;
 mod rewind;
 mod save;
+mod shell;
 mod snapshot;
 
 use std::sync::Arc;
@@ -90,6 +91,7 @@ pub struct Session {
     simulation: Simulation,
     insight: Insight,
     logs: Logs,
+    shell: crate::shell::State,
     /// Where the scenario is one.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
@@ -142,6 +144,7 @@ impl Session {
             narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
             logs: Logs::default(),
+            shell: crate::shell::State::new(&scenario.shell, scenario.path.as_deref()),
             rehearsal,
             deeds: Vec::new(),
             typed: Vec::new(),
@@ -316,7 +319,7 @@ impl Session {
     // === The outside acts ===
 
     /// Gives a command now; what it does, in a sentence.
-    pub fn command(&mut self, line: &str) -> Result<String, CommandProblem> {
+    pub(crate) fn execute(&mut self, line: &str) -> Result<String, CommandProblem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
         if let Some(output) = self.query(line).or_else(|| self.logs_command(line)) {

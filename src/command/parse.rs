@@ -28,6 +28,8 @@ use crate::text::strings::{listed, nearest};
 
 /// The longest line that is read, in bytes.
 const LINE_BYTES_MAX: usize = 4096;
+/// The same for a line that holds the text of a file.
+const INLINED_BYTES_MAX: usize = 1 << 20;
 
 /// Building the grammar costs far more than parsing a line with it.
 static GRAMMAR: LazyLock<clap::Command> = LazyLock::new(Line::command);
@@ -72,8 +74,14 @@ pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandPro
 }
 
 fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
-    if line.len() > LINE_BYTES_MAX {
-        let message = format!("command is too long (limit: {LINE_BYTES_MAX} bytes)");
+    let has_file = line.contains("-json-file") || line.contains(" --stdin ");
+    let limit = if has_file {
+        INLINED_BYTES_MAX
+    } else {
+        LINE_BYTES_MAX
+    };
+    if line.len() > limit {
+        let message = format!("command is too long (limit: {limit} bytes)");
         return Err(CommandProblem::new(message, 0..0));
     }
     let words =

@@ -42,15 +42,61 @@ pub(crate) fn spans(line: &str) -> Vec<Range<usize>> {
 fn starts_secret(before: &str, separator: char, after: &str) -> bool {
     let before = match separator {
         '=' | ':' => before.trim_end_matches([' ', '"', '\'']),
+        ' ' if before.ends_with("sshpass -p") => return true,
+        ' ' if before.ends_with(" -u") || before.ends_with(" --user") => {
+            return after.split(' ').next().is_some_and(|it| it.contains(':'));
+        }
         ' ' if !after.starts_with(['=', '-']) => before,
         _ => return false,
     };
     let key = &before[before.trim_end_matches(is_key_char).len()..];
     if separator == '=' && !key.starts_with("--") {
         let value = after.split([' ', ',']).next().unwrap_or_default();
+        if !key.trim_start_matches('.').contains('.') && is_shell_text(before) {
+            return is_secret_name(key) || value.contains('@') && value.contains(':');
+        }
         return is_secret(key) || shown(key, value) != value;
     }
     (key.contains('.') || key.starts_with("--")) && suggests_secret(key)
+}
+
+/// Whether the name of a variable or key suggests a credential.
+pub(crate) fn is_secret_name(name: &str) -> bool {
+    const WORDS: [&str; 7] = [
+        "pass",
+        "pw",
+        "pwd",
+        "pin",
+        "auth",
+        "apikey",
+        "authorization",
+    ];
+    const KEYS: [&str; 5] = ["api", "access", "private", "ssl", "tls"];
+    let lower = name.to_ascii_lowercase();
+    let parts: Vec<_> = lower.split(['_', '-', '.']).collect();
+    suggests_secret(name)
+        || parts.last().is_some_and(|it| WORDS.contains(it))
+        || matches!(parts[..], [.., kind, "key"] if KEYS.contains(&kind))
+}
+
+/// Whether an `=` after this text belongs to the shell or a filter, and not to a Kafka setting.
+fn is_shell_text(before: &str) -> bool {
+    const SHELL: &str = "[ [[ alias awk do docker echo env export grep if jq kubectl local printf \
+                         query sed ssh sudo then while | && ;";
+    const SETTINGS: [&str; 6] = ["config", "propert", "-props", "producer", "deploy", "-X"];
+    let line = before.rsplit('\n').next().unwrap_or_default();
+    for (index, word) in line.split_whitespace().rev().take(200).enumerate() {
+        if SHELL.split_whitespace().any(|it| it == word) || word.ends_with(';') {
+            return true;
+        }
+        if index > 0 && SETTINGS.iter().any(|it| word.contains(it)) {
+            return false;
+        }
+    }
+    // A line that starts with an assignment.
+    let first = line.split('=').next().unwrap_or_default().trim_start();
+    let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    first.chars().all(is_name)
 }
 
 fn next_quote(open: Option<char>, c: char) -> Option<char> {

@@ -46,7 +46,26 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "Print or follow the log of a broker, the controller or a client",
     ),
     ("help [WORD…]", "List or search keys and commands"),
-    ("COMMAND | grep [-i] [-v] TEXT", "Filter a command's output"),
+    (
+        "COMMAND | FILTER",
+        "Shell filters: grep, awk, sed, jq, sort, uniq, wc, head, tail, cut, tr, column, tee, xargs",
+    ),
+    (
+        "export NAME=VALUE",
+        "Shell variables; also aliases, loops, redirection and here-documents",
+    ),
+    (
+        "watch [-n SECONDS] COMMAND",
+        "Repeat a shell command as simulated time passes",
+    ),
+    (
+        "ssh HOST [COMMAND]",
+        "Choose the shell's host, for systemctl, journalctl, log files, df, du and iostat",
+    ),
+    (
+        "kubectl|docker COMMAND",
+        "List, restart, read the logs of, or open a shell in brokers and clients",
+    ),
 ];
 
 /// The words that commands of the screen begin with.

@@ -10,7 +10,7 @@ pub(super) mod query;
 
 pub(super) mod configs;
 pub(super) mod consumer_groups;
-pub(super) mod dump_log;
+pub(crate) mod dump_log;
 pub(super) mod features;
 pub(super) mod get_offsets;
 pub(super) mod leader_election;

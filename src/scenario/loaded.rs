@@ -30,6 +30,7 @@ pub struct Loaded {
     /// Completes `scenario.plan`.
     pub(crate) predicates: Predicates,
     pub(crate) view: View,
+    pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Arc<[Caption]>,
     pub(crate) monitor: Arc<monitor::Setup>,
     /// How metrics are named for Prometheus.
@@ -111,6 +112,7 @@ impl Loaded {
             // The callback may have changed the scenario after loading it.
             Some(Ok(loaded)) if loaded.config == scenario.config => Self {
                 view: loaded.view,
+                shell: loaded.shell,
                 narration: loaded.narration,
                 monitor: loaded.monitor,
                 naming: loaded.naming,
@@ -131,6 +133,7 @@ impl From<Arc<Scenario>> for Loaded {
             specs: Spec::all(&scenario.expectations),
             predicates: Predicates::default(),
             view: View::default(),
+            shell: crate::shell::Profile::default(),
             narration: Arc::default(),
             monitor: Arc::default(),
             naming: Naming::default(),

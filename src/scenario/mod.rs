@@ -193,6 +193,7 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
         specs: lowered.expectations.into(),
         predicates: lowered.predicates,
         view: lowered.view,
+        shell: lowered.shell,
         narration: lowered.narration.into(),
         monitor: lowered.monitor,
         naming: lowered.naming,

@@ -71,6 +71,7 @@ fn replacement(path: &str, value: &str) -> Option<String> {
         Some((_, key)) => shown(key, value).to_owned(),
         None if !path.split('.').all(is_field) => shown(misplaced_key(path), value).to_owned(),
         None if field == "set" && value.contains('=') => redact_override(value),
+        None if matches!(field, "variables" | "aliases") => redact::masked(value),
         None if COMMAND_FIELDS.contains(&field) && !is_call => redact::masked(value),
         None => return None,
     };

@@ -126,6 +126,9 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     view.views = views;
     view.sheet_left_max = overlay.as_ref().map_or(0, Overlay::left_max);
     model.layer_extent = overlay.map_or_else(Extent::default, |overlay| overlay.extent());
+    if model.view().is_watching {
+        model.sheet_scroll = model.sheet_scroll.min(model.layer_extent.scroll_max());
+    }
     if let Some((extent, listing, rows)) = focused {
         model.extents[model.focus.index()] = extent;
         model.listing = listing;

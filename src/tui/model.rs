@@ -270,6 +270,7 @@ impl Model {
         self.sheet_scroll = 0;
         self.view_mut().sheet_left = 0;
         self.view_mut().sheet_title = None;
+        self.view_mut().is_watching = false;
         self.layer = Layer::Sheet(sheet);
     }
 

@@ -5,6 +5,7 @@
 
 mod changes;
 
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
@@ -16,7 +17,7 @@ use tokio::time::Instant;
 use crate::session::Session;
 use crate::sim::time::SimSpan;
 use crate::tui::input::FRAME;
-use crate::tui::model::{Layer, Notice, Origin, Rehearsing};
+use crate::tui::model::{Layer, Notice, Origin, Rehearsing, Sheet};
 use crate::tui::msg::{Effect, Msg, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::pane::Pane;
@@ -52,6 +53,8 @@ pub fn tell(
         options,
         out,
         changes: Changes::default(),
+        unfinished: String::new(),
+        watched: None,
     };
     teller.begin(keyboard.is_some())?;
     // Where nobody types, time is waited for on a channel that stays silent.
@@ -65,7 +68,7 @@ pub fn tell(
         {
             Ok(line) if matches!(line.trim(), "quit" | "q" | ":quit" | ":q") => break,
             Err(RecvTimeoutError::Disconnected) => break,
-            Ok(line) => teller.obey(line.trim())?,
+            Ok(line) => teller.take(&line)?,
             Err(RecvTimeoutError::Timeout) => teller.pass(began.elapsed())?,
         }
         if keyboard.is_none() {
@@ -86,6 +89,10 @@ struct Teller<'a> {
     options: &'a Options,
     out: &'a mut dyn Write,
     changes: Changes,
+    /// The lines of an input that is still incomplete.
+    unfinished: String,
+    /// The last output of the command that is being repeated.
+    watched: Option<String>,
 }
 
 impl Teller<'_> {
@@ -145,11 +152,69 @@ impl Teller<'_> {
                     writeln!(self.out, "{line}")?;
                 }
                 self.answer()?;
+                self.renew_watch()?;
             }
             if self.run.session.is_over() {
                 self.status()?;
             }
         }
+        Ok(())
+    }
+
+    /// Collects typed lines until they are a complete input.
+    fn take(&mut self, line: &str) -> io::Result<()> {
+        let is_first = self.unfinished.is_empty();
+        self.unfinished += if is_first {
+            line.trim().trim_start_matches(':')
+        } else {
+            line
+        };
+        if Session::is_incomplete(&self.unfinished) {
+            self.unfinished.push('\n');
+            if is_first {
+                writeln!(self.out, "> (the command continues)")?;
+            }
+            return Ok(());
+        }
+        let text = std::mem::take(&mut self.unfinished);
+        self.obey(text.trim())
+    }
+
+    /// Prints a watched command again, or the new lines of a followed log.
+    fn renew_watch(&mut self) -> io::Result<()> {
+        let session = &mut self.run.session;
+        let Some((shown, text)) = self
+            .watched
+            .as_mut()
+            .and_then(|it| Some((it, session.renew_watch()?)))
+        else {
+            return Ok(());
+        };
+        let mut lines: Vec<_> = text.lines().collect();
+        match session.watch() {
+            Some(watch) if watch.follows_from.is_none() => {
+                writeln!(self.out, "{} every {}:", session.now(), watch.every)?;
+            }
+            _ => {
+                let old: BTreeSet<_> = shown.lines().collect();
+                let is_grown = text.starts_with(shown.as_str());
+                let known = lines
+                    .iter()
+                    .rposition(|it| old.contains(it))
+                    .map_or(0, |it| it + 1);
+                lines.drain(
+                    ..if is_grown {
+                        shown.lines().count()
+                    } else {
+                        known
+                    },
+                );
+            }
+        }
+        for line in lines {
+            writeln!(self.out, "{}", text::visible(&line.replace('\t', "  ")))?;
+        }
+        *shown = text;
         Ok(())
     }
 
@@ -189,6 +254,12 @@ impl Teller<'_> {
                 for msg in [Msg::OpenPrompt, Msg::Paste(line.to_owned()), Msg::Accept] {
                     self.apply(msg);
                 }
+                self.watched = match &self.run.model.layer {
+                    Layer::Sheet(Sheet::Output(text)) if self.run.model.view().is_watching => {
+                        Some(text.clone())
+                    }
+                    _ => None,
+                };
                 // Of what was skipped, only the current caption is printed.
                 if self.run.session.now() != before {
                     self.changes.take(&self.run.scene());

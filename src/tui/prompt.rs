@@ -1,6 +1,7 @@
 //! The command prompt: a line, what was typed before, and what its last word could become.
 
 use crate::os::home::HISTORY_LINES_MAX;
+use crate::shell::input;
 use crate::tui::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
 use crate::tui::msg::{Completion, Trouble};
 
@@ -13,6 +14,8 @@ pub struct Prompt {
     pub trouble: Option<Trouble>,
     /// What the word before the cursor could become, while that is on offer.
     pub offer: Option<Offer>,
+    /// The finished lines of an input that has several.
+    earlier: Vec<String>,
     history: Vec<String>,
     /// How far back in the history the line is, 0 for a new line.
     back: usize,
@@ -47,36 +50,69 @@ impl Prompt {
         self.trouble = None;
     }
 
-    /// Inserts the first command of `text`, joining continued lines, and reports what is left out.
+    /// Inserts `text`, joining continued lines. Nothing runs until it is accepted.
     pub fn paste(&mut self, text: &str) {
-        let text = text
-            .replace("\r\n", "\n")
-            .replace('\r', "\n")
-            .replace("\\\n", "")
-            .replace('\t', " ");
-        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-        let first = lines.next().unwrap_or("");
-        let problem = if self.line.text().chars().count() + first.chars().count() > LINE_CHARS_MAX {
-            Some(format!(
-                "nothing was pasted: a command has at most {LINE_CHARS_MAX} characters"
-            ))
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        let lines = text.trim_matches('\n').split('\n');
+        let lines = lines.map(|it| {
+            if it.trim_end().ends_with('\\') {
+                it.trim_end()
+            } else {
+                it
+            }
+        });
+        let text = lines.collect::<Vec<_>>().join("\n").replace("\\\n", "");
+        let (before, after) = (self.line.before_cursor(), self.line.after_cursor());
+        let mut lines = self.earlier.clone();
+        lines.extend(format!("{before}{text}").split('\n').map(str::to_owned));
+        let is_long = |it: &String| it.chars().count() + after.chars().count() > LINE_CHARS_MAX;
+        let bytes: usize = lines.iter().map(String::len).sum();
+        let problem = if lines.iter().any(is_long) {
+            Some(format!("a line has at most {LINE_CHARS_MAX} characters"))
+        } else if lines.len() > input::LINES_MAX || bytes > input::BYTES_MAX {
+            Some("the text is too long".to_owned())
         } else {
-            self.line.paste(first);
-            let more = lines.count();
-            (more > 0).then(|| {
-                format!(
-                    "only the first of {} commands was pasted; paste one at a time",
-                    more + 1
-                )
-            })
+            let last = lines.pop().unwrap_or_default();
+            let last = last.trim_start_matches('\t').replace('\t', " ");
+            self.line.set_before_cursor(&last);
+            self.earlier = lines;
+            None
         };
         self.offer = None;
-        self.trouble = problem.map(|text| Trouble { text, hint: None });
+        self.trouble = problem.map(|why| Trouble {
+            text: format!("nothing was pasted: {why}"),
+            hint: None,
+        });
     }
 
-    /// Takes the line for execution and remembers it; `None` when it says nothing.
+    /// The lines of this input before the one that is being typed.
+    pub(crate) fn earlier(&self) -> &[String] {
+        &self.earlier
+    }
+
+    fn whole(&self) -> String {
+        [&self.earlier[..], &[self.line.text()]].concat().join("\n")
+    }
+
+    /// Starts another line if the input is incomplete, and returns whether it did.
+    pub(crate) fn open_line(&mut self) -> bool {
+        let is_open = input::is_incomplete(&self.whole());
+        if is_open {
+            self.earlier.push(self.line.take());
+            (self.offer, self.trouble) = (None, None);
+        }
+        is_open
+    }
+
+    /// Goes back to the line before, and returns whether there is one.
+    pub(crate) fn reopen_line(&mut self) -> bool {
+        self.trouble = None;
+        self.earlier.pop().map(|it| self.line.set(&it)).is_some()
+    }
+
+    /// Takes the input for execution and remembers it; `None` when it says nothing.
     pub fn accept(&mut self) -> Option<String> {
-        let text = self.line.text().trim().to_owned();
+        let text = self.whole().trim().to_owned();
         self.offer = None;
         self.back = 0;
         if text.is_empty() {
@@ -94,6 +130,7 @@ impl Prompt {
     /// Empties the line for the next time.
     pub fn clear(&mut self) {
         self.line.take();
+        self.earlier.clear();
         self.trouble = None;
         self.offer = None;
         self.back = 0;
@@ -103,7 +140,7 @@ impl Prompt {
     pub fn older(&mut self) {
         if self.back < self.history.len() {
             if self.back == 0 {
-                self.draft = self.line.text();
+                self.draft = self.whole();
             }
             self.back += 1;
             self.show_history();
@@ -123,7 +160,8 @@ impl Prompt {
             0 => self.draft.clone(),
             back => self.history[self.history.len() - back].clone(),
         };
-        self.line.set(&text);
+        self.earlier = text.split('\n').map(str::to_owned).collect();
+        self.reopen_line();
         self.offer = None;
         self.trouble = None;
     }

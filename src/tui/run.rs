@@ -4,6 +4,7 @@
 mod logs;
 mod navigate;
 mod view_command;
+mod watch;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
@@ -15,11 +16,12 @@ use ratatui::layout::{Position, Rect};
 use tokio::time::Instant;
 
 use crate::command::screen::{self, Branch, ScreenCommand};
-use crate::command::{self, CommandProblem, pipe};
+use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
 use crate::os::progress::ProgressLine;
 use crate::scenario::{Loaded, Scenario};
 use crate::session::{Memory, Session};
+use crate::shell;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue;
@@ -222,6 +224,9 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
     };
     // What comes back asks for nothing more.
     let _none = update(&mut run.model, outcome);
+    if left.is_some() {
+        run.begin_watch();
+    }
     if let Some(decided) = rehearsing::decided(run) {
         run.model.debrief = rehearsing::debrief(&run.session);
         let _none = update(&mut run.model, decided);
@@ -246,13 +251,17 @@ fn command(run: &mut Run, line: &str) -> Msg {
         text: problem.message,
         hint: problem.hint,
     };
-    if let Some(answer) = view_command::run(run, line) {
+    let is_single = !line.contains('\n');
+    if is_single && let Some(answer) = view_command::run(run, line) {
         return Msg::Answered(answer);
     }
-    if let Some(parsed) = command::logs::parse(line, run.session.names()) {
-        return Msg::Answered(parsed.map(|it| run.logs_command(it)).map_err(trouble));
+    if shell::input::is_plain_logs(line, run.session.names())
+        && let Some(Ok(logs)) = command::logs::parse(line, run.session.names())
+        && logs.follows
+    {
+        return Msg::Answered(Ok(run.logs_command(logs)));
     }
-    match screen::parse(line) {
+    match screen::parse(line).filter(|_| is_single) {
         Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
         Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
         Some(Ok(ScreenCommand::Fork)) => fork::split(run),
@@ -271,15 +280,26 @@ fn command(run: &mut Run, line: &str) -> Msg {
     }
 }
 
-/// Hands a line to the session; what that says, through the line's `| grep`.
-fn give(run: &mut Run, line: &str) -> Result<String, CommandProblem> {
-    let (line, greps) = pipe::split(line)?;
-    let said = run.session.command(line)?;
+/// Hands an input to the session, and returns what to show.
+fn give(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
+    let result = run.session.command(text);
     // What it does at once is seen at once, in a paused run too.
     moved(run, |session| {
         let _reached = session.advance_to(session.now(), u64::MAX);
     });
-    Ok(greps.iter().fold(said, |said, grep| grep.filter(&said)))
+    let is_watched = run.session.watch().is_some();
+    match (result, run.session.partial_output()) {
+        // Left at the prompt, the input would invite repeating the commands that did run.
+        (Err(_), Some(output)) => Ok(output.to_owned()),
+        (Err(problem), None) if is_watched => Ok(format!("error: {problem}\n")),
+        (Ok(output), _) if output.is_empty() && is_watched => Ok(watch::NO_OUTPUT.to_owned()),
+        (Ok(output), _) if is_watched => Ok(format!("{}\n", output.trim_end())),
+        (Ok(output), _) if output.is_empty() && run.session.exit_status() != 0 => Ok(format!(
+            "no output; exit status {}",
+            run.session.exit_status()
+        )),
+        (result, _) => result,
+    }
 }
 
 /// Writes the run as a scenario.
@@ -383,6 +403,7 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     }
     run.model.producers = run.session.simulation().config().producers.len();
     run.follow();
+    run.renew_watch();
     let life = if run.session.is_over() {
         Life::Over
     } else {
@@ -415,6 +436,7 @@ fn complete(session: &Session, line: &str) -> Completion {
         start: start.unwrap_or(begun),
         words: words
             .chain(of_screen)
+            .chain(shell::complete(line))
             .chain(rehearsing::complete(session, line))
             .collect(),
     }
@@ -428,6 +450,7 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
                 &mut run.session,
                 Session::open(Loaded::restore(scenario), Memory::Snapshots),
             );
+            run.session.allow_folders_of(&before);
             run.other = None;
             ask_for_series(&mut run.session);
             let same = before.scenario().text == run.session.scenario().text;

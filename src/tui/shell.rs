@@ -118,7 +118,8 @@ impl Options {
 
     /// A line was typed at the prompt.
     pub(super) fn remember(&self, run: &Run, line: &str) {
-        if !redact::spans(line).is_empty() {
+        // The history file has one command per line.
+        if line.contains('\n') || !redact::spans(line).is_empty() {
             return;
         }
         self.state.remember(line);

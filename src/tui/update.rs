@@ -119,8 +119,10 @@ fn close(model: &mut Model) -> Vec<Effect> {
         }
         Layer::Search(sheet) => {
             let title = model.view_mut().sheet_title.take();
+            let is_watching = model.view().is_watching;
             model.open(sheet);
             model.view_mut().sheet_title = title;
+            model.view_mut().is_watching = is_watching;
         }
         Layer::None if model.tour.is_some() => tour::end(model),
         Layer::None if model.can_go_up() => model.go_up(),

@@ -56,6 +56,8 @@ pub(crate) struct ViewState {
     /// Cells by which the open sheet is scrolled sideways, and can be at most.
     pub(crate) sheet_left: u16,
     pub(crate) sheet_left_max: u16,
+    /// Whether the open sheet shows a command that is repeated.
+    pub(crate) is_watching: bool,
     pub(crate) hides_captions: bool,
     /// The number of fired captions when a caption's focus was last applied.
     pub(crate) captions_seen: usize,

@@ -151,7 +151,7 @@ victory = [{ name = "<i>", metric = "ledger.records-failed", equals = 1 }]"#);
 }
 
 #[test]
-fn a_paste_joins_continued_lines_and_reports_the_rest() {
+fn a_paste_joins_continued_lines_and_keeps_the_others() {
     for end in ["\n", "\r", "\r\n"] {
         let mut prompt = Prompt::default();
         prompt.paste(&["broker \\", "kill 1", ""].join(end));
@@ -160,7 +160,7 @@ fn a_paste_joins_continued_lines_and_reports_the_rest() {
             ("broker kill 1".to_owned(), &None)
         );
         prompt.paste(&["a", "b"].join(end));
-        assert!(prompt.trouble.unwrap().text.contains("first of 2"));
+        assert_eq!(prompt.accept().as_deref(), Some("a\nb"));
     }
     Stage::new("full-buffer", MEDIUM)
         .type_in(":kafka-topics.sh \\")

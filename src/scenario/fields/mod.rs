@@ -14,6 +14,7 @@ mod producer;
 mod prometheus;
 mod rehearsal;
 mod scenario;
+mod shell;
 mod source;
 
 pub(crate) use consumer::CONSUMER;

@@ -6,6 +6,7 @@ use super::host::{
 use super::narration::{NARRATION, VIEW};
 use super::portable::PORTABLE;
 use super::prometheus::PROMETHEUS;
+use super::shell::SHELL;
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
     Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default, optional,
@@ -109,6 +110,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "prometheus",
             Kind::Table(&PROMETHEUS),
             "Prometheus rule files and metric naming",
+        ),
+        optional(
+            "shell",
+            Kind::Table(&SHELL),
+            "host names, variables and aliases",
         ),
         optional("view", Kind::Table(&VIEW), "how the dashboard opens"),
         optional(

@@ -22,6 +22,7 @@ mod rehearsal;
 mod replicas;
 mod script;
 mod settings;
+mod shell;
 mod source;
 mod timeline;
 mod topic;
@@ -68,6 +69,7 @@ pub(crate) struct Lowered {
     pub(crate) plan: Option<Arc<Plan>>,
     pub(crate) predicates: Predicates,
     pub(crate) view: View,
+    pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Vec<Caption>,
     pub(crate) monitor: Arc<monitor::Setup>,
     pub(crate) naming: Naming,
@@ -164,6 +166,7 @@ pub(crate) fn lower(
     let plan = rehearsal::plan(&mut world, root, &config);
     let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());
     Some(Lowered {
+        shell: shell::lower(&mut world, root, &config),
         setup: Setup {
             config: Arc::new(config),
             timeline,

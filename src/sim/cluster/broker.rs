@@ -208,6 +208,10 @@ impl Broker {
             || self.heap.size.is_some()
     }
 
+    pub(crate) fn disk_rate(&self) -> Option<u64> {
+        self.disk.rate
+    }
+
     pub(crate) fn disk_size(&self) -> Option<u64> {
         self.disk.capacity.size
     }

@@ -124,6 +124,27 @@ impl Simulation {
         self.cluster.disk_used(broker)
     }
 
+    /// Bytes that a broker has written in this run.
+    pub(crate) fn disk_written(&self, broker: BrokerIndex) -> u64 {
+        self.cluster.broker(broker).bytes_appended()
+    }
+
+    /// The most bytes per second that a broker's disk writes, if there is a limit.
+    pub(crate) fn disk_rate(&self, broker: BrokerIndex) -> Option<u64> {
+        self.cluster.broker(broker).disk_rate()
+    }
+
+    /// The bytes of each replica on a broker's disk, whether or not the broker runs.
+    pub(crate) fn replica_sizes(
+        &self,
+        broker: BrokerIndex,
+    ) -> impl Iterator<Item = (crate::sim::ids::PartitionIndex, u64)> {
+        let replicas = self.cluster.replicas_of(broker).iter();
+        replicas
+            .filter(|it| self.find_partition(it.name()).is_some())
+            .map(move |&it| (it, self.cluster.partition(it).replica_bytes(broker)))
+    }
+
     pub(crate) fn disk_size(&self, broker: BrokerIndex) -> Option<u64> {
         self.cluster.broker(broker).disk_size()
     }

@@ -39,6 +39,9 @@ impl Footer<'_> {
 
     fn typed(&self) -> Option<(&'static str, &LineEdit)> {
         match self.model.layer {
+            Layer::Prompt if !self.model.prompt.earlier().is_empty() => {
+                Some((" >", &self.model.prompt.line))
+            }
             Layer::Prompt => Some((" :", &self.model.prompt.line)),
             Layer::Filter => Some((" /", &self.model.filter)),
             Layer::Search(_) => Some((" /", &self.model.search)),
@@ -80,6 +83,29 @@ impl Footer<'_> {
         keys_line(&self.model.theme, context, Some(self.model), width)
     }
 
+    /// The last finished lines of an input that has several.
+    fn earlier_lines(&self) -> Vec<Line<'static>> {
+        let (earlier, styles) = (self.model.prompt.earlier(), self.model.theme.styles);
+        let hidden = match earlier.len().saturating_sub(ABOVE_MAX.into()) {
+            0 => 0,
+            over => over + 1,
+        };
+        let more = format!(" :({hidden} earlier lines)");
+        let more = (hidden > 0).then(|| Line::styled(more, styles.text.dim));
+        let lines = earlier
+            .iter()
+            .enumerate()
+            .skip(hidden)
+            .map(|(index, line)| {
+                let line = redact::starred(&line.replace('\t', " "));
+                Line::from(vec![
+                    Span::styled(if index == 0 { " :" } else { " >" }, styles.text.accent),
+                    Span::styled(text::visible(&line).into_owned(), styles.text.plain),
+                ])
+            });
+        more.into_iter().chain(lines).collect()
+    }
+
     /// What stands above the prompt: what is wrong with the line, or what it could become.
     fn above(&self, width: u16) -> Vec<Line<'static>> {
         let styles = self.model.theme.styles;
@@ -90,7 +116,7 @@ impl Footer<'_> {
             return trouble_lines(&self.model.theme, trouble, width);
         }
         let Some(offer) = &self.model.prompt.offer else {
-            return Vec::new();
+            return self.earlier_lines();
         };
         let mut lines = Vec::new();
         let mut line = Line::from(" ");

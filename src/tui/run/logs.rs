@@ -11,12 +11,13 @@ use crate::tui::settings::round;
 use crate::tui::view::View;
 
 impl Run {
-    /// Prints the log, or opens the pane to follow it.
+    /// Opens the pane to follow a log.
     pub(super) fn logs_command(&mut self, command: LogsCommand) -> String {
-        if !command.follows {
-            return self.session.read_logs(&command);
-        }
-        self.session.viewed("logs");
+        // Following a log counts as reading it.
+        let config = self.session.simulation().config();
+        let name = logs::source_name(config, command.source.unwrap_or(Peer::Any));
+        let line = format!("logs {} --tail 1", shell_words::quote(&name));
+        let _shown_in_the_pane = self.session.execute(&line);
         self.open_logs();
         self.model.view_mut().logs = LogsView {
             source: command.source,

@@ -32,6 +32,7 @@ pub(super) fn type_in(model: &mut Model, msg: Msg) -> Vec<Effect> {
 fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
     let prompt = &mut model.prompt;
     match msg {
+        Msg::Edit(Edit::Backspace) if prompt.line.is_empty() && prompt.reopen_line() => {}
         // Backspace on an empty line leaves the prompt, as in editors.
         Msg::Edit(Edit::Backspace) if prompt.line.is_empty() => model.layer = Layer::None,
         Msg::Edit(edit) => prompt.edit(edit),
@@ -46,6 +47,7 @@ fn type_command(model: &mut Model, msg: Msg) -> Vec<Effect> {
             prompt.edit(Edit::End);
             prompt.edit(Edit::Backspace);
         }
+        Msg::Accept if prompt.open_line() => {}
         Msg::Accept => match prompt.accept() {
             Some(line) => return vec![Effect::Command(line)],
             None => model.layer = Layer::None,

@@ -1,0 +1,176 @@
+//! What a host knows about its processes: when they started and ended, and what its disk wrote.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::sim::Simulation;
+use crate::sim::command::{Command, ConsumerFault, ProducerFault};
+use crate::sim::extension::Occurrence;
+use crate::sim::fact::{BrokerState, Fact, Stamped};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::{BrokerEvent, LogEvent, Process};
+use crate::sim::symptom::SymptomKind;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Disk counters are read at most this often, and so many readings are kept.
+const READING_INTERVAL: SimSpan = SimSpan::from_seconds(1);
+const READINGS_MAX: usize = 6;
+
+/// How a process ended. A later variant takes precedence at the same moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Exit {
+    Killed,
+    Stopped,
+    Failed,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Life {
+    pub(crate) started: SimTime,
+    pub(crate) restarts: u32,
+    /// When the process before this one started.
+    pub(crate) previous_start: SimTime,
+    /// The last time that a process ended, and how.
+    pub(crate) last_exit: Option<(SimTime, Exit)>,
+    pub(crate) is_down: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Processes {
+    /// Only those that have ended at least once.
+    lives: Arc<BTreeMap<Process, Life>>,
+    /// The bytes that each broker had written, oldest first.
+    readings: VecDeque<(SimTime, Arc<[u64]>)>,
+}
+
+impl Processes {
+    pub(crate) fn life(&self, process: Process) -> Life {
+        self.lives.get(&process).copied().unwrap_or_default()
+    }
+
+    /// Bytes per second that a broker has written in the last few seconds.
+    pub(crate) fn write_rate(&self, broker: BrokerIndex, simulation: &Simulation) -> f64 {
+        let now = simulation.now();
+        let Some((at, bytes)) = self.readings.front().filter(|it| it.0 < now) else {
+            return 0.0;
+        };
+        let written = simulation.disk_written(broker);
+        written.saturating_sub(bytes[broker.index()]) as f64 / now.since(*at).as_seconds()
+    }
+
+    /// Takes what belongs to the engine's last drain.
+    pub(super) fn observe(&mut self, facts: &[Stamped], simulation: &Simulation) {
+        let mut changes: Vec<_> = facts
+            .iter()
+            .filter_map(|it| Some((it.at, of_client(it, facts)?)))
+            .chain(of_brokers(facts, simulation))
+            .collect();
+        // At one moment, a process ends before its successor starts.
+        changes.sort_by_key(|(at, (_, exit))| (*at, exit.is_none()));
+        for (at, (process, exit)) in changes {
+            self.change(process, at, exit);
+        }
+        self.read_disks(simulation);
+    }
+
+    fn change(&mut self, process: Process, at: SimTime, exit: Option<Exit>) {
+        let mut life = self.life(process);
+        match (exit, life.is_down) {
+            (None, false) => return,
+            (None, true) => {
+                (life.previous_start, life.started) = (life.started, at);
+                life.restarts += 1;
+            }
+            (Some(exit), _) => life.last_exit = life.last_exit.max(Some((at, exit))),
+        }
+        life.is_down = exit.is_some();
+        Arc::make_mut(&mut self.lives).insert(process, life);
+    }
+
+    /// Only at samples, so that slicing time differently changes nothing.
+    fn read_disks(&mut self, simulation: &Simulation) {
+        let (now, config) = (simulation.now(), simulation.config());
+        let last = self.readings.back();
+        if last.is_none_or(|it| it.0 + READING_INTERVAL <= now)
+            && now.as_nanos().is_multiple_of(config.sample.as_nanos())
+        {
+            let brokers = (0..config.brokers.len() as u16).map(BrokerIndex);
+            let bytes = brokers.map(|it| simulation.disk_written(it)).collect();
+            if self.readings.len() == READINGS_MAX {
+                self.readings.pop_front();
+            }
+            self.readings.push_back((now, bytes));
+        }
+    }
+}
+
+/// A process, and how it ended; `None` if it started.
+type Change = (Process, Option<Exit>);
+
+fn of_client(stamped: &Stamped, facts: &[Stamped]) -> Option<Change> {
+    let was_killed = || {
+        let first = facts.partition_point(|it| it.at < stamped.at);
+        let mut together = facts[first..].iter().take_while(|it| it.at == stamped.at);
+        together.any(|it| matches!(&it.fact, Fact::CommandApplied(command) if kills(command)))
+    };
+    let exit = |otherwise| {
+        Some(if was_killed() {
+            Exit::Killed
+        } else {
+            otherwise
+        })
+    };
+    Some(match stamped.fact {
+        Fact::ClientStarted { producer, .. } => (Process::Producer(producer), None),
+        Fact::ApplicationExited { producer, .. } => {
+            (Process::Producer(producer), exit(Exit::Failed))
+        }
+        Fact::ConsumerStarted { consumer } => (Process::Consumer(consumer), None),
+        Fact::ConsumerExited { consumer } => (Process::Consumer(consumer), exit(Exit::Stopped)),
+        Fact::ConsumerFailed { consumer, .. } => (Process::Consumer(consumer), Some(Exit::Failed)),
+        _ => return None,
+    })
+}
+
+const fn kills(command: &Command) -> bool {
+    use ConsumerFault::{Crash, Restart};
+    matches!(
+        command,
+        Command::Producer(_, ProducerFault::Crash | ProducerFault::Restart)
+            | Command::Consumer(_, Crash | Restart)
+            | Command::Group(_, Crash | Restart)
+    )
+}
+
+fn of_brokers<'a>(
+    facts: &'a [Stamped],
+    simulation: &'a Simulation,
+) -> impl Iterator<Item = (SimTime, Change)> + 'a {
+    simulation.log_entries().iter().filter_map(move |entry| {
+        let (Process::Broker(index), LogEvent::Broker(event)) = (entry.process, &entry.event)
+        else {
+            return None;
+        };
+        let is_pause = |it: &Stamped| {
+            let paused = BrokerState::Paused;
+            matches!(it.fact, Fact::BrokerChanged { broker, state }
+                if (it.at, broker, state) == (entry.at, index, paused))
+        };
+        let is_fatal = |(at, it): &(SimTime, Occurrence)| {
+            use SymptomKind::{LogDirectoryFailed, OutOfMemory};
+            matches!(it, Occurrence::Symptom(it) if (*at, it.broker) == (entry.at, index)
+                && matches!(it.kind, LogDirectoryFailed | OutOfMemory))
+        };
+        let exit = match event {
+            BrokerEvent::Starting { .. } => None,
+            BrokerEvent::Stopped => Some(Exit::Stopped),
+            BrokerEvent::Silenced if facts.iter().any(is_pause) => return None,
+            BrokerEvent::Silenced if simulation.occurrences().iter().any(is_fatal) => {
+                Some(Exit::Failed)
+            }
+            BrokerEvent::Silenced => Some(Exit::Killed),
+            _ => return None,
+        };
+        Some((entry.at, (entry.process, exit)))
+    })
+}

@@ -1,0 +1,113 @@
+//! The entry for typed commands: the shell adapter in front of the command grammar.
+
+use std::mem;
+use std::path::Path;
+
+use super::Session;
+use crate::command::{CommandProblem, Names};
+use crate::logs::processes::Processes;
+use crate::shell::{self, Backend, Watch};
+use crate::sim::Simulation;
+
+impl Session {
+    /// Runs a command now, and returns its output or what it does in a sentence.
+    ///
+    /// `text` may be written as in a runbook: with paths, variables, pipes, wrappers and several
+    /// lines. It never starts a process, opens a socket or writes a file. If any of its commands
+    /// fails, the first failure is returned; see [`Session::partial_output`].
+    pub fn command(&mut self, text: &str) -> Result<String, CommandProblem> {
+        let mut shell = mem::take(&mut self.shell);
+        let result = shell.run(self, text);
+        self.shell = shell;
+        result
+    }
+
+    /// Whether `text` needs more lines: a continuation, quote, pipe, here-document or loop is open.
+    pub fn is_incomplete(text: &str) -> bool {
+        shell::input::is_incomplete(text)
+    }
+
+    /// Lets commands read the files in this folder, in preference to those beside the scenario.
+    pub fn allow_folder(&mut self, folder: &Path) {
+        self.shell.folders.push(folder.to_owned());
+    }
+
+    /// Everything that the last [`Session::command`] printed, if it failed after other output.
+    pub fn partial_output(&self) -> Option<&str> {
+        self.shell.partial_output.as_deref()
+    }
+
+    /// The new output of the last command, if that was a `watch` or follows a log, and is due.
+    /// Any other command ends it, and so does rewinding.
+    pub fn renew_watch(&mut self) -> Option<String> {
+        let now = self.now();
+        self.shell.watch.take_if(|it| now < it.renewed);
+        self.watch().filter(|it| it.renewed + it.every <= now)?;
+        let (mut shell, deeds, changes) = (
+            mem::take(&mut self.shell),
+            self.deeds.clone(),
+            self.typed.len(),
+        );
+        let output = shell.renew(self);
+        self.shell = shell;
+        // The operator typed it only once.
+        if self.typed.len() == changes {
+            self.deeds = deeds;
+        }
+        output
+    }
+
+    pub(crate) const fn watch(&self) -> Option<&Watch> {
+        self.shell.watch.as_ref()
+    }
+
+    /// The exit status of the last command.
+    pub(crate) const fn exit_status(&self) -> u8 {
+        self.shell.status
+    }
+
+    /// Allows the folders that another run of the scenario allowed.
+    pub(crate) fn allow_folders_of(&mut self, other: &Self) {
+        self.shell.folders.clone_from(&other.shell.folders);
+    }
+
+    /// The operator has read something that has no line in the grammar: `df 2`, `iostat 2`,
+    /// `status NAME`, or `status` for all processes.
+    fn inspected(&mut self, canonical: &str) {
+        self.viewed(canonical);
+    }
+}
+
+impl Backend for Session {
+    fn execute(&mut self, line: &str) -> Result<String, CommandProblem> {
+        Self::execute(self, line)
+    }
+
+    fn inspected(&mut self, canonical: &str) {
+        Self::inspected(self, canonical);
+    }
+
+    fn settle(&mut self) {
+        let _reached = self.advance_to(self.now(), u64::MAX);
+    }
+
+    fn changes(&self) -> usize {
+        self.typed.len()
+    }
+
+    fn is_rehearsal(&self) -> bool {
+        self.rehearsal.is_some()
+    }
+
+    fn simulation(&self) -> &Simulation {
+        &self.simulation
+    }
+
+    fn names(&self) -> &Names {
+        &self.names
+    }
+
+    fn processes(&self) -> &Processes {
+        &self.logs.processes
+    }
+}

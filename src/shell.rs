@@ -1,0 +1,137 @@
+//! Accepts commands as runbooks write them, and reduces them to lines of the command grammar.
+//!
+//! This is an adapter, not a shell. It starts no process, opens no socket and writes no file.
+//! [`files`] is its only reader. Whatever it does not support is an error, never empty output.
+
+mod builtins;
+mod clock;
+mod condition;
+mod expand;
+mod files;
+mod filters;
+mod host;
+pub(crate) mod input;
+mod machine;
+mod options;
+mod secrets;
+mod tool;
+mod wrappers;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use brush_parser::ast::CompoundCommand;
+
+use crate::command::{CommandProblem, Names};
+use crate::logs::processes::Processes;
+use crate::sim::Simulation;
+use crate::sim::log_event::Process;
+use crate::sim::time::{SimSpan, SimTime};
+use machine::Machine;
+
+pub(crate) use builtins::complete;
+pub(crate) use expand::is_name;
+
+/// The most bytes in any output, pipe or variable, and in all written files together.
+const TEXT_BYTES_MAX: usize = 8 << 20;
+
+/// The run that commands act on.
+pub(crate) trait Backend {
+    /// Runs one line of the command grammar.
+    fn execute(&mut self, line: &str) -> Result<String, CommandProblem>;
+    /// Reports a read that has no grammar line, such as `df 2`.
+    fn inspected(&mut self, canonical: &str);
+    /// Applies the commands that were given at this moment.
+    fn settle(&mut self);
+    /// The number of commands that have changed the run.
+    fn changes(&self) -> usize;
+    fn is_rehearsal(&self) -> bool;
+    fn simulation(&self) -> &Simulation;
+    fn names(&self) -> &Names;
+    fn processes(&self) -> &Processes;
+}
+
+/// What a scenario declares in `[shell]`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Profile {
+    /// Each host name, with the broker id or client name that it stands for.
+    pub(crate) hosts: Vec<(String, String)>,
+    /// The current host at the start.
+    pub(crate) host: Option<String>,
+    pub(crate) variables: Vec<(String, String)>,
+    pub(crate) aliases: Vec<(String, String)>,
+}
+
+/// A command that is repeated as simulated time passes.
+#[derive(Clone, Debug)]
+pub(crate) struct Watch {
+    text: String,
+    host: Option<String>,
+    pub(crate) every: SimSpan,
+    pub(crate) renewed: SimTime,
+    /// Set for `tail -f` and the like: when following began.
+    pub(crate) follows_from: Option<SimTime>,
+}
+
+/// What lasts from one input to the next. It holds no secrets, and rewinding does not change it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct State {
+    hosts: Vec<(String, String)>,
+    host: Option<String>,
+    variables: BTreeMap<String, Arc<str>>,
+    aliases: BTreeMap<String, String>,
+    functions: BTreeMap<String, Arc<CompoundCommand>>,
+    /// Written by redirection.
+    files: BTreeMap<String, Arc<str>>,
+    /// Where real files may be read.
+    pub(crate) folders: Vec<PathBuf>,
+    /// When each process was last asked to start.
+    starts: BTreeMap<Process, SimTime>,
+    pub(crate) status: u8,
+    pub(crate) watch: Option<Watch>,
+    /// What the last input printed, if it failed after printing something.
+    pub(crate) partial_output: Option<String>,
+}
+
+impl State {
+    pub(crate) fn new(profile: &Profile, scenario_file: Option<&Path>) -> Self {
+        let variables = profile.variables.iter();
+        let aliases = profile.aliases.iter();
+        let folder = scenario_file
+            .filter(|it| !crate::os::input::is_inherited(it))
+            .and_then(Path::parent);
+        Self {
+            hosts: profile.hosts.clone(),
+            host: profile.host.clone(),
+            variables: variables
+                .map(|(name, value)| (name.clone(), secrets::variable(name, value).into()))
+                .collect(),
+            aliases: aliases
+                .map(|(name, value)| (name.clone(), secrets::scrub(value)))
+                .collect(),
+            folders: folder.map(Path::to_owned).into_iter().collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Runs one complete input. It ends the current watch.
+    pub(crate) fn run(
+        &mut self,
+        backend: &mut dyn Backend,
+        text: &str,
+    ) -> Result<String, CommandProblem> {
+        self.watch = None;
+        Machine::new(self, backend, text).run(None)
+    }
+
+    /// Runs the watched command again.
+    pub(crate) fn renew(&mut self, backend: &mut dyn Backend) -> Option<String> {
+        let watch = self.watch.take()?;
+        let result = Machine::new(self, backend, "").run(Some(watch));
+        Some(result.unwrap_or_else(|problem| {
+            let partial = self.partial_output.take();
+            partial.unwrap_or_else(|| format!("error: {problem}\n"))
+        }))
+    }
+}

@@ -1,0 +1,329 @@
+//! Finds the command for a name, and implements the shell's own commands.
+
+use std::mem;
+
+use super::files::{base_name, normalized};
+use super::filters::{self, printf};
+use super::input::is_in;
+use super::machine::{Machine, Status, Stop};
+use super::options::Options;
+use super::{clock, expand, secrets, tool};
+use crate::command::units;
+use crate::text::strings::{append, nearest};
+
+/// The commands that completion offers.
+const OFFERED: &str = "alias cat df docker du echo export iostat journalctl kubectl service sleep \
+    ssh sudo systemctl tail watch";
+/// Programs that runbooks use and kdrill does not simulate.
+const ABSENT: &str = "ansible apt aws az confluent curl dig dmesg free gcloud helm iptables \
+    jcmd jmap jstack jstat keytool lsof mkfs mount nano nc netstat nslookup openssl ping python \
+    python3 reboot rpk sar shutdown ss tc tcpdump telnet terraform top traceroute ulimit uptime vi \
+    vim vmstat wget yum zkCli.sh zookeeper-shell zookeeper-shell.sh";
+const NUMBERS_MAX: i64 = 10_000;
+
+/// The adapter's commands that start with `line`, if that is one word.
+pub(crate) fn complete(line: &str) -> impl Iterator<Item = String> {
+    let offered = OFFERED.split_whitespace();
+    offered
+        .filter(move |it| !line.is_empty() && it.starts_with(line))
+        .map(str::to_owned)
+}
+
+impl Machine<'_> {
+    /// Runs a command whose words are expanded.
+    pub(super) fn dispatch(&mut self, words: &[String]) -> Status {
+        let Some(first) = words.first() else {
+            return Err("a command is missing".into());
+        };
+        if let Some(status) = self.declared(words) {
+            return status;
+        }
+        let (name, arguments) = (base_name(first), &words[1..]);
+        if let Some(status) = self.wrapper(name, words) {
+            return status;
+        }
+        if let Some(status) = self.host_tool(name, words) {
+            return status;
+        }
+        match name {
+            "" => expand::check_set(words).map_or_else(|it| Err(it.into()), |()| self.grammar(words)),
+            "true" | ":" | "cd" | "pushd" | "popd" | "mkdir" | "chmod" | "clear" => Ok(0),
+            "false" => Ok(1),
+            "break" => Err(Stop::Break),
+            "continue" => Err(Stop::Continue),
+            "exit" | "logout" => self.exit(arguments),
+            "export" | "readonly" | "local" => self.export(arguments),
+            "unset" => {
+                self.state.variables.retain(|it, _| !arguments.contains(it));
+                Ok(0)
+            }
+            "set" if arguments.first().is_some_and(|it| it.starts_with(['-', '+'])) => {
+                for flags in arguments.iter().filter(|it| it.starts_with(['-', '+'])) {
+                    if flags.contains('e') {
+                        self.stops_at_failure = flags.starts_with('-');
+                    }
+                }
+                Ok(0)
+            }
+            "test" | "[" => self.test(words),
+            "kafka" if !arguments.is_empty() => {
+                let tool = [format!("kafka-{}", arguments[0])];
+                self.dispatch(&[&tool, &arguments[1..]].concat())
+            }
+            _ if filters::is_filter(name) => self.filter(name, words),
+            _ if is_in(name, ABSENT) => Err(format!(
+                "`{name}` is not simulated\nno line starts a real process; `help shell` lists what works"
+            )
+            .into()),
+            _ => self.builtin(name, words),
+        }
+    }
+
+    fn builtin(&mut self, name: &str, words: &[String]) -> Status {
+        let arguments = &words[1..];
+        if is_in(
+            name,
+            "echo printf sleep seq date read alias unalias rm cp mv touch source .",
+        ) {
+            expand::check_set(arguments)?;
+        }
+        match name {
+            "echo" => self.print(&secrets::scrub(&echo(arguments))),
+            "printf" => self.print(&secrets::scrub(&printf::command(arguments)?)),
+            "sleep" => {
+                let [time] = arguments else {
+                    return Err("usage: sleep SECONDS".into());
+                };
+                let span = clock::duration(time)?;
+                self.ask(&format!("wait {}", units::show_duration(span)))
+                    .and_then(|it| {
+                        if self.is_captured() {
+                            Ok(0)
+                        } else {
+                            self.reply(&it)
+                        }
+                    })
+            }
+            "seq" => self.print(&seq(arguments)?),
+            "date" => self.print(&clock::date(words, self.backend.simulation())?),
+            "read" => self.read(words),
+            "alias" => self.alias(arguments),
+            "unalias" => {
+                self.state.aliases.retain(|it, _| !arguments.contains(it));
+                Ok(0)
+            }
+            "source" | "." => {
+                let path = arguments.first().ok_or("`source` needs a file")?;
+                let text = self.read_file(path)?;
+                self.nested(|it| it.script(&text))
+            }
+            "ls" | "rm" | "cp" | "mv" | "touch" => self.manage_files(words),
+            _ if !tool::is_tool(name) && words[0].starts_with("./") => {
+                let text = self.read_file(&words[0])?;
+                self.with_arguments(arguments, |it| it.script(&text))
+            }
+            _ => self.grammar(words).map_err(|stop| suggest(stop, name)),
+        }
+    }
+
+    /// Runs an alias or a function, if the command is one.
+    fn declared(&mut self, words: &[String]) -> Option<Status> {
+        for count in (1..=words.len().min(3)).rev() {
+            let name = words[..count].join(" ");
+            let Some(value) = self.state.aliases.get(&name) else {
+                continue;
+            };
+            if !self.active_aliases.contains(&name) {
+                let text = format!("{value} {}", tool::join(&words[count..]));
+                self.active_aliases.push(name);
+                let status = self.nested(|it| it.script(&text));
+                self.active_aliases.pop();
+                return Some(status);
+            }
+        }
+        let body = self.state.functions.get(&words[0])?.clone();
+        Some(self.with_arguments(&words[1..], |it| it.compound(&body)))
+    }
+
+    pub(super) fn with_arguments(
+        &mut self,
+        arguments: &[String],
+        body: impl FnOnce(&mut Self) -> Status,
+    ) -> Status {
+        let outer = mem::replace(&mut self.arguments, arguments.to_vec());
+        let status = self.nested(body);
+        self.arguments = outer;
+        status
+    }
+
+    fn exit(&mut self, arguments: &[String]) -> Status {
+        if self.depth == 0
+            && arguments.is_empty()
+            && let Some(host) = self.state.host.take()
+        {
+            return self.reply(&format!("left {}", expand::shown(&host)));
+        }
+        let status = arguments.first().map_or(Ok(0), |it| it.parse());
+        Err(Stop::Exit(status.unwrap_or(1)))
+    }
+
+    fn export(&mut self, arguments: &[String]) -> Status {
+        if arguments.is_empty() {
+            return self.print_variables();
+        }
+        for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
+            self.assign(name, value)?;
+        }
+        Ok(0)
+    }
+
+    pub(super) fn print_variables(&mut self) -> Status {
+        let mut text = String::new();
+        for (name, value) in &self.state.variables {
+            append(&mut text, format_args!("{name}={}\n", expand::shown(value)));
+        }
+        self.print(&text)
+    }
+
+    fn alias(&mut self, arguments: &[String]) -> Status {
+        let mut text = String::new();
+        for (name, value) in &self.state.aliases {
+            if arguments.is_empty() || arguments.contains(name) {
+                append(
+                    &mut text,
+                    format_args!("alias {name}={}\n", tool::join(&[value])),
+                );
+            }
+        }
+        for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
+            let value = secrets::scrub(value);
+            self.state.aliases.insert(name.to_owned(), value);
+        }
+        self.print(&text)
+    }
+
+    fn read(&mut self, words: &[String]) -> Status {
+        let names = Options::parse(words, "r")?.operands;
+        let text = self.read_stdin("`read`")?;
+        self.spend(text.len() / 16)?;
+        let (mut line, rest) = text.split_once('\n').unwrap_or((&text, ""));
+        self.stdin = Some(rest.to_owned());
+        let separators = self.state.variables.get("IFS").cloned();
+        let separators = separators.unwrap_or_else(|| " \t".into());
+        let is_separator = |c: char| separators.contains(c);
+        let is_blank = |c: char| c.is_whitespace() && is_separator(c);
+        for (index, name) in names.iter().enumerate() {
+            line = line.trim_matches(is_blank);
+            let field = line.split_once(is_separator);
+            let (value, rest) = field
+                .filter(|_| index + 1 < names.len())
+                .unwrap_or((line, ""));
+            self.assign(name, value)?;
+            line = rest;
+        }
+        Ok(u8::from(text.is_empty()))
+    }
+
+    /// These see only the files that were written in this run.
+    fn manage_files(&mut self, words: &[String]) -> Status {
+        let options = Options::parse(words, "f r R l a h t 1")?;
+        match (options.command.as_str(), &options.operands[..]) {
+            ("ls", []) => {
+                self.note("note: these are the files that were written in this run");
+                let names = self
+                    .state
+                    .files
+                    .keys()
+                    .filter(|it| !it.starts_with("/dev/"));
+                self.print(&filters::unlines(names))
+            }
+            ("ls", _) => Err("listing a folder is not simulated\n\
+                              `du` and `kafka-log-dirs.sh` show what a broker stores"
+                .into()),
+            ("touch", paths) => {
+                for path in paths {
+                    self.write_file(path, "", true)?;
+                }
+                Ok(0)
+            }
+            ("cp", [from, to]) => self.copy(from, to),
+            ("mv", [from, to]) => {
+                let text = self.remove(from)?;
+                self.write_file(to, &text, false).map(|()| 0)
+            }
+            ("rm", paths) => paths.iter().try_fold(0, |_, it| self.remove(it).map(|_| 0)),
+            (command, _) => Err(format!("usage: {command} FROM TO").into()),
+        }
+    }
+
+    fn remove(&mut self, path: &str) -> Result<String, Stop> {
+        let text = self.state.files.remove(normalized(path));
+        let absent = || format!("{path}: only files written in this run can be moved or removed");
+        Ok(text.ok_or_else(absent)?.to_string())
+    }
+
+    /// All hosts share their files, so `HOST:` is ignored.
+    pub(super) fn copy(&mut self, from: &str, to: &str) -> Status {
+        let [from, to] = [from, to].map(|it| it.split_once(':').map_or(it, |(_, path)| path));
+        let text = self.read_file(from)?;
+        let to = match to {
+            "" | "." => base_name(from).to_owned(),
+            folder if folder.ends_with('/') || folder == "/tmp" => {
+                format!("{}/{}", folder.trim_end_matches('/'), base_name(from))
+            }
+            file => file.to_owned(),
+        };
+        self.write_file(&to, &text, false).map(|()| 0)
+    }
+}
+
+/// Adds the adapter's commands to the suggestions for an unknown one.
+fn suggest(stop: Stop, name: &str) -> Stop {
+    let known = OFFERED.split_whitespace().chain(["grep"]);
+    match (stop, nearest(name, known).filter(|it| it.len() > 3)) {
+        (Stop::Refused(problem), Some(near))
+            if problem
+                .hint
+                .as_ref()
+                .is_some_and(|it| it.starts_with("expected")) =>
+        {
+            Stop::Refused(problem.hint(format!("did you mean `{near}`?")))
+        }
+        (stop, _) => stop,
+    }
+}
+
+fn echo(arguments: &[String]) -> String {
+    let is_flag = |word: &&String| is_in(word, "-n -e -E -ne -en");
+    let flags: String = arguments
+        .iter()
+        .take_while(is_flag)
+        .map(String::as_str)
+        .collect();
+    let mut text = arguments[flags.matches('-').count()..].join(" ");
+    if flags.contains('e') {
+        text = printf::unescape(&text);
+    }
+    if !flags.contains('n') {
+        text.push('\n');
+    }
+    text
+}
+
+fn seq(arguments: &[String]) -> Result<String, String> {
+    let numbers: Result<Vec<i32>, _> = arguments.iter().map(|it| it.parse()).collect();
+    let [first, step, last] = match numbers.as_deref() {
+        Ok(&[last]) => [1, 1, last],
+        Ok(&[first, last]) => [first, 1, last],
+        Ok(&[first, step, last]) if step != 0 => [first, step, last],
+        _ => return Err("usage: seq [FIRST [STEP]] LAST".to_owned()),
+    }
+    .map(i64::from);
+    let count = (last - first + step) / step;
+    if count > NUMBERS_MAX {
+        return Err(format!("seq: too many numbers (limit: {NUMBERS_MAX})"));
+    }
+    Ok(filters::unlines(
+        (0..count).map(|it| (first + it * step).to_string()),
+    ))
+}

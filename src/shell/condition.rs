@@ -1,0 +1,71 @@
+//! `test`, `[ … ]` and `[[ … ]]`. An unset variable is empty here.
+
+use brush_parser::ast::ExtendedTestExpr;
+
+use super::expand;
+use super::machine::{Machine, Status, Stop};
+
+const UNSUPPORTED: &str =
+    "this test is not supported\nuse -z, -n, -f, -s, =, !=, -eq, -ne, -lt, -le, -gt or -ge";
+
+impl Machine<'_> {
+    pub(super) fn test(&mut self, words: &[String]) -> Status {
+        let words: Vec<_> = words.iter().map(|it| expand::emptied(it)).collect();
+        let words: Vec<_> = words.iter().map(String::as_str).collect();
+        let operands = match &words[..] {
+            ["[", inner @ .., "]"] => inner,
+            ["[", ..] => return Err("`[` needs a closing `]`".into()),
+            _ => &words[1..],
+        };
+        let holds = match operands {
+            ["!", rest @ ..] => !self.compare(rest)?,
+            _ => self.compare(operands)?,
+        };
+        Ok(u8::from(!holds))
+    }
+
+    pub(super) fn extended_test(&mut self, expr: &ExtendedTestExpr) -> Result<bool, Stop> {
+        match expr {
+            ExtendedTestExpr::And(a, b) => Ok(self.extended_test(a)? && self.extended_test(b)?),
+            ExtendedTestExpr::Or(a, b) => Ok(self.extended_test(a)? || self.extended_test(b)?),
+            ExtendedTestExpr::Not(inner) => Ok(!self.extended_test(inner)?),
+            ExtendedTestExpr::Parenthesized(inner) => self.extended_test(inner),
+            ExtendedTestExpr::UnaryTest(test, word) => {
+                let word = expand::emptied(&self.word(&word.value)?);
+                self.compare(&[&test.to_string(), &word])
+            }
+            // The right side would be a pattern.
+            ExtendedTestExpr::BinaryTest(_, _, right) if right.value.contains(['*', '?', '[']) => {
+                Err(UNSUPPORTED.into())
+            }
+            ExtendedTestExpr::BinaryTest(test, left, right) => {
+                let left = expand::emptied(&self.word(&left.value)?);
+                let right = expand::emptied(&self.word(&right.value)?);
+                self.compare(&[&left, &test.to_string(), &right])
+            }
+        }
+    }
+
+    fn compare(&self, operands: &[&str]) -> Result<bool, Stop> {
+        let number = |text: &str| {
+            let invalid = |_| format!("test: `{text}` is not an integer");
+            text.trim().parse::<i64>().map_err(invalid)
+        };
+        Ok(match *operands {
+            [] | ["-n"] => false,
+            ["-z", text] => text.is_empty(),
+            [text] | ["-n", text] => !text.is_empty(),
+            ["-f" | "-e" | "-r", path] => self.stored(path)?.is_some(),
+            ["-s", path] => self.stored(path)?.is_some_and(|it| !it.is_empty()),
+            [left, "=" | "==", right] => left == right,
+            [left, "!=", right] => left != right,
+            [left, "-eq", right] => number(left)? == number(right)?,
+            [left, "-ne", right] => number(left)? != number(right)?,
+            [left, "-lt", right] => number(left)? < number(right)?,
+            [left, "-le", right] => number(left)? <= number(right)?,
+            [left, "-gt", right] => number(left)? > number(right)?,
+            [left, "-ge", right] => number(left)? >= number(right)?,
+            _ => return Err(UNSUPPORTED.into()),
+        })
+    }
+}

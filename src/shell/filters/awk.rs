@@ -1,0 +1,690 @@
+//! awk without `getline`, `system`, redirection and functions of its own.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use awk_rs::ast::{self, AssignOp, BinaryOp, Expr, Program, Stmt, UnaryOp};
+use awk_rs::value::compare_values;
+use awk_rs::{Lexer, Parser, Token, TokenKind, Value};
+
+use super::pattern::{Dialect, Pattern, translate};
+use super::{check_size, printf};
+use crate::shell::input::is_in;
+use crate::shell::options::Options;
+
+const TOKENS_MAX: usize = 400;
+/// The parser recurses through a dozen functions for each level.
+const NESTING_MAX: usize = 12;
+/// Evaluated expressions in one run; 16 bytes of a string count as one more.
+const FUEL: usize = 10_000_000;
+const FIELDS_MAX: usize = 100_000;
+/// Variables whose meaning is not implemented.
+const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS PROCINFO OFMT";
+
+pub(super) fn parse(program: &str) -> Result<Program, String> {
+    let invalid = |error| format!("awk: {error}");
+    let (mut tokens, mut depth) = (Vec::<Token>::new(), 0_usize);
+    let read = Lexer::new(program).tokenize().map_err(invalid)?;
+    let mut prefixes = 0;
+    for (index, token) in read.iter().enumerate() {
+        let next = read.get(index + 1).map(|it| &it.kind);
+        let like = |kind| Token {
+            kind,
+            ..token.clone()
+        };
+        match &token.kind {
+            TokenKind::LeftBrace | TokenKind::LeftParen | TokenKind::LeftBracket => depth += 1,
+            TokenKind::RightBrace | TokenKind::RightParen | TokenKind::RightBracket => {
+                depth = depth.saturating_sub(1);
+            }
+            TokenKind::Getline | TokenKind::Function | TokenKind::Pipe | TokenKind::Append => {
+                return Err("awk: getline, functions and redirection are not supported".into());
+            }
+            TokenKind::Identifier(name) if is_in(name, REFUSED) => {
+                return Err(format!("awk: `{name}` is not supported"));
+            }
+            // The parser takes a rule's first regular expression as its whole pattern.
+            TokenKind::Regex(_) if matches!(next, Some(TokenKind::And | TokenKind::Or)) => {
+                if depth == 0 && tokens.last().is_none_or(|it| !is_match_operator(&it.kind)) {
+                    tokens.extend([
+                        like(TokenKind::LeftParen),
+                        token.clone(),
+                        like(TokenKind::RightParen),
+                    ]);
+                    continue;
+                }
+            }
+            // It also joins a pattern with the action of the next rule.
+            TokenKind::Semicolon | TokenKind::Newline if depth == 0 => {
+                let last = tokens.last().map(|it| &it.kind);
+                if last.is_some_and(|it| it.produces_value() || matches!(it, TokenKind::Regex(_))) {
+                    tokens.extend(
+                        [
+                            TokenKind::LeftBrace,
+                            TokenKind::Print,
+                            TokenKind::RightBrace,
+                        ]
+                        .map(like),
+                    );
+                }
+                continue;
+            }
+            TokenKind::Assign | TokenKind::Question | TokenKind::Caret | TokenKind::If => {
+                prefixes += 1
+            }
+            _ => {}
+        }
+        if depth > NESTING_MAX || read.len() > TOKENS_MAX || prefixes > 40 {
+            return Err("awk: the program is too long or nested too deeply".to_owned());
+        }
+        tokens.push(token.clone());
+    }
+    Parser::new(tokens).parse().map_err(invalid)
+}
+
+const fn is_match_operator(kind: &TokenKind) -> bool {
+    matches!(kind, TokenKind::Match | TokenKind::NotMatch)
+}
+
+/// Whether a program has more than `BEGIN` rules.
+pub(super) fn reads(program: &Program) -> bool {
+    let mut rules = program.rules.iter();
+    rules.any(|it| !matches!(it.pattern, Some(ast::Pattern::Begin)))
+}
+
+/// Why a statement did not end normally.
+enum Jump {
+    Break,
+    Continue,
+    Next,
+    Exit,
+    Error(String),
+}
+
+impl From<String> for Jump {
+    fn from(message: String) -> Self {
+        Self::Error(message)
+    }
+}
+
+fn unsupported<T>(what: &str) -> Result<T, Jump> {
+    Err(Jump::Error(format!("awk: {what} is not supported")))
+}
+
+fn number(value: usize) -> Value {
+    Value::Number(value as f64)
+}
+
+fn truth(holds: bool) -> Value {
+    number(holds.into())
+}
+
+#[derive(Default)]
+struct Awk {
+    /// The record, and then its fields.
+    fields: Vec<String>,
+    variables: BTreeMap<String, Value>,
+    arrays: BTreeMap<String, BTreeMap<String, Value>>,
+    patterns: BTreeMap<String, Rc<Pattern>>,
+    output: String,
+    status: u8,
+    lines: usize,
+    work: usize,
+}
+
+pub(super) fn run(
+    options: &Options,
+    program: &Program,
+    input: &str,
+) -> Result<(String, u8), String> {
+    let mut awk = Awk {
+        fields: vec![String::new()],
+        lines: input.lines().count(),
+        ..Awk::default()
+    };
+    let separator = ("FS", options.value("F").unwrap_or(" "));
+    let defaults = [
+        separator,
+        ("OFS", " "),
+        ("ORS", "\n"),
+        ("SUBSEP", "\x1c"),
+        ("NR", "0"),
+    ];
+    let given = options
+        .values("v")
+        .into_iter()
+        .filter_map(|it| it.split_once('='));
+    for (name, value) in defaults.into_iter().chain(given) {
+        awk.set(name, Value::from_string(printf::unescape(value)));
+    }
+    let main = awk
+        .special(program, true)
+        .and_then(|()| awk.records(program, input));
+    let end = match main {
+        Err(Jump::Error(_)) => main,
+        _ => awk.special(program, false),
+    };
+    match end {
+        Err(Jump::Error(message)) => Err(message),
+        _ => Ok((awk.output, awk.status)),
+    }
+}
+
+impl Awk {
+    /// Runs the `BEGIN` rules, or else the `END` rules.
+    fn special(&mut self, program: &Program, begins: bool) -> Result<(), Jump> {
+        for rule in &program.rules {
+            if let (Some(ast::Pattern::Begin), true) | (Some(ast::Pattern::End), false) =
+                (&rule.pattern, begins)
+            {
+                let mut statements = rule.action.iter().flat_map(|it| &it.statements);
+                statements.try_for_each(|it| self.statement(it))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn records(&mut self, program: &Program, input: &str) -> Result<(), Jump> {
+        let mut ranges = vec![false; program.rules.len()];
+        for (index, line) in input.lines().enumerate() {
+            self.set("NR", number(index + 1));
+            self.set_field(0, line.to_owned())?;
+            for (rule, is_in_range) in program.rules.iter().zip(&mut ranges) {
+                let applies = match &rule.pattern {
+                    Some(ast::Pattern::Range { start, end }) => {
+                        let applies = *is_in_range || self.selects(start)?;
+                        *is_in_range = applies && !self.selects(end)?;
+                        applies
+                    }
+                    Some(pattern) => self.selects(pattern)?,
+                    None => true,
+                };
+                let result = match &rule.action {
+                    _ if !applies => Ok(()),
+                    Some(block) => block
+                        .statements
+                        .iter()
+                        .try_for_each(|it| self.statement(it)),
+                    None => self.print(&[]),
+                };
+                match result {
+                    Err(Jump::Next) => break,
+                    other => other?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn selects(&mut self, pattern: &ast::Pattern) -> Result<bool, Jump> {
+        match pattern {
+            ast::Pattern::Begin | ast::Pattern::End => Ok(false),
+            ast::Pattern::Expr(expr) => self.holds(expr),
+            ast::Pattern::Regex(text) => Ok(self.pattern(text)?.is_match(&self.fields[0])?),
+            _ => unsupported("this pattern"),
+        }
+    }
+
+    fn spend(&mut self, bytes: usize) -> Result<(), String> {
+        self.work += 1 + bytes / 16;
+        if self.work > FUEL {
+            return Err("awk: the program needs too much time or memory".to_owned());
+        }
+        Ok(())
+    }
+
+    fn pattern(&mut self, text: &str) -> Result<Rc<Pattern>, String> {
+        self.spend(self.fields[0].len())?;
+        if !self.patterns.contains_key(text) {
+            self.spend(FUEL / 16)?;
+            let pattern = Pattern::new(&translate(text, Dialect::Extended)?, false, self.lines)?;
+            self.patterns.insert(text.to_owned(), Rc::new(pattern));
+        }
+        Ok(Rc::clone(&self.patterns[text]))
+    }
+
+    /// The source of an argument that is used as a regular expression.
+    fn source(&mut self, expr: &Expr) -> Result<String, Jump> {
+        match expr {
+            Expr::Regex(text, _) => Ok(text.clone()),
+            _ => self.text(expr),
+        }
+    }
+
+    fn split(&mut self, text: &str, separator: &str) -> Result<Vec<String>, String> {
+        let parts: Vec<_> = match separator {
+            " " => text.split_whitespace().map(str::to_owned).collect(),
+            _ if text.is_empty() => Vec::new(),
+            _ if separator.chars().count() == 1 => {
+                text.split(separator).map(str::to_owned).collect()
+            }
+            _ => {
+                let (pattern, mut parts, mut done) = (self.pattern(separator)?, Vec::new(), 0);
+                for found in pattern.matches(text) {
+                    if let Some(found) = Some(found?).filter(|it| !it.is_empty()) {
+                        parts.push(text[done..found.start].to_owned());
+                        done = found.end;
+                    }
+                }
+                parts.push(text[done..].to_owned());
+                parts
+            }
+        };
+        self.spend(parts.len() * 16)?;
+        Ok(parts)
+    }
+
+    fn get(&self, name: &str) -> Value {
+        match name {
+            "NF" => number(self.fields.len() - 1),
+            "FNR" => self.get("NR"),
+            _ => self
+                .variables
+                .get(name)
+                .cloned()
+                .unwrap_or(Value::Uninitialized),
+        }
+    }
+
+    fn set(&mut self, name: &str, value: Value) {
+        self.variables.insert(name.to_owned(), value);
+    }
+
+    fn set_field(&mut self, index: usize, text: String) -> Result<(), String> {
+        if index == 0 {
+            self.fields = self.split(&text, &self.get("FS").to_string_val())?;
+            self.fields.insert(0, text);
+            return Ok(());
+        }
+        self.fields
+            .resize(self.fields.len().max(index + 1), String::new());
+        self.fields[index] = text;
+        let separator = self.get("OFS").to_string_val();
+        self.spend(
+            self.fields
+                .iter()
+                .map(|it| it.len() + separator.len() + 1)
+                .sum(),
+        )?;
+        self.fields[0] = self.fields[1..].join(&separator);
+        Ok(())
+    }
+
+    fn print(&mut self, arguments: &[Expr]) -> Result<(), Jump> {
+        let texts = arguments.iter().map(|it| self.text(it));
+        let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
+        if texts.is_empty() {
+            texts.push(self.fields[0].clone());
+        }
+        for (index, text) in texts.iter().enumerate() {
+            let end = self.get(if index + 1 < texts.len() {
+                "OFS"
+            } else {
+                "ORS"
+            });
+            self.output.extend([text, &*end.as_str()]);
+            check_size(&self.output)?;
+        }
+        Ok(())
+    }
+
+    /// Runs the body of a loop once, and returns whether the loop goes on.
+    fn iterate(&mut self, body: &Stmt) -> Result<bool, Jump> {
+        match self.statement(body) {
+            Ok(()) | Err(Jump::Continue) => Ok(true),
+            Err(Jump::Break) => Ok(false),
+            Err(jump) => Err(jump),
+        }
+    }
+
+    fn statement(&mut self, statement: &Stmt) -> Result<(), Jump> {
+        self.spend(0)?;
+        match statement {
+            Stmt::Empty => {}
+            Stmt::Expr(expr) => drop(self.value(expr)?),
+            Stmt::Print {
+                args, output: None, ..
+            } => self.print(args)?,
+            Stmt::Printf {
+                format,
+                args,
+                output: None,
+                ..
+            } => {
+                let text = self.format(format, args)?;
+                self.output += &text;
+                check_size(&self.output)?;
+            }
+            Stmt::If {
+                condition,
+                then_branch,
+                else_branch,
+                ..
+            } => {
+                if self.holds(condition)? {
+                    self.statement(then_branch)?;
+                } else if let Some(other) = else_branch {
+                    self.statement(other)?;
+                }
+            }
+            Stmt::Block(block) => block
+                .statements
+                .iter()
+                .try_for_each(|it| self.statement(it))?,
+            Stmt::Break { .. } => return Err(Jump::Break),
+            Stmt::Continue { .. } => return Err(Jump::Continue),
+            Stmt::Next { .. } => return Err(Jump::Next),
+            Stmt::Exit { code, .. } => {
+                if let Some(code) = code {
+                    self.status = self.value(code)?.to_number() as u8;
+                }
+                return Err(Jump::Exit);
+            }
+            Stmt::Delete { array, index, .. } => {
+                let key = self.key(index)?;
+                let array = self.arrays.entry(array.clone()).or_default();
+                array.retain(|it, _| !index.is_empty() && *it != key);
+                let size = array.len();
+                self.spend(size * 16)?;
+            }
+            _ => self.repeat(statement)?,
+        }
+        Ok(())
+    }
+
+    fn repeat(&mut self, statement: &Stmt) -> Result<(), Jump> {
+        match statement {
+            Stmt::While {
+                condition, body, ..
+            } => while self.holds(condition)? && self.iterate(body)? {},
+            Stmt::For {
+                init,
+                condition,
+                update,
+                body,
+                ..
+            } => {
+                init.iter().try_for_each(|it| self.statement(it))?;
+                while condition.as_ref().map_or(Ok(true), |it| self.holds(it))?
+                    && self.iterate(body)?
+                {
+                    update.iter().try_for_each(|it| self.value(it).map(drop))?;
+                }
+            }
+            Stmt::ForIn {
+                var, array, body, ..
+            } => {
+                let keys = self.arrays.get(array).into_iter().flat_map(BTreeMap::keys);
+                let mut keys: Vec<_> = keys.cloned().collect();
+                self.spend(keys.iter().map(|it| it.len() + 16).sum())?;
+                keys.sort_by_key(|it| it.parse::<i64>().ok());
+                for key in keys {
+                    self.set(var, Value::from_string(key));
+                    if !self.iterate(body)? {
+                        break;
+                    }
+                }
+            }
+            _ => return unsupported("redirection, or this statement,"),
+        }
+        Ok(())
+    }
+
+    fn holds(&mut self, expr: &Expr) -> Result<bool, Jump> {
+        Ok(match self.value(expr)? {
+            Value::NumericString(_, number) => number != 0.0,
+            value => value.is_truthy(),
+        })
+    }
+
+    fn text(&mut self, expr: &Expr) -> Result<String, Jump> {
+        Ok(self.value(expr)?.to_string_val())
+    }
+
+    fn key(&mut self, indices: &[Expr]) -> Result<String, Jump> {
+        let parts = indices.iter().map(|it| self.text(it));
+        Ok(parts.collect::<Result<Vec<_>, _>>()?.join("\x1c"))
+    }
+
+    fn field_index(&mut self, expr: &Expr) -> Result<usize, Jump> {
+        match self.value(expr)?.to_number() {
+            index if (0.0..FIELDS_MAX as f64).contains(&index) => Ok(index as usize),
+            index => unsupported(&format!("the field ${index}")),
+        }
+    }
+
+    fn format(&mut self, template: &Expr, arguments: &[Expr]) -> Result<String, Jump> {
+        let values = arguments.iter().map(|it| self.value(it));
+        let mut values = values.collect::<Result<Vec<_>, _>>()?.into_iter();
+        Ok(printf::format(&self.text(template)?, &mut values)?)
+    }
+
+    /// Replaces the value of a variable, field or element. Returns the old and the new value.
+    fn update(
+        &mut self,
+        target: &Expr,
+        change: impl FnOnce(&Value) -> Result<Value, String>,
+    ) -> Result<(Value, Value), Jump> {
+        let old;
+        let new = match target {
+            Expr::Var(name, _) if name != "NF" => {
+                old = self.get(name);
+                let new = change(&old)?;
+                self.set(name, new.clone());
+                new
+            }
+            Expr::Field(index, _) => {
+                let index = self.field_index(index)?;
+                old = Value::from_string(self.fields.get(index).cloned().unwrap_or_default());
+                let new = change(&old)?;
+                if new.as_str() != old.as_str() || index > 0 {
+                    self.set_field(index, new.to_string_val())?;
+                }
+                new
+            }
+            Expr::ArrayAccess { array, indices, .. } => {
+                let key = self.key(indices)?;
+                let array = self.arrays.entry(array.clone()).or_default();
+                let slot = array.entry(key).or_insert(Value::Uninitialized);
+                old = slot.clone();
+                *slot = change(&old)?;
+                slot.clone()
+            }
+            _ => return unsupported("this assignment"),
+        };
+        Ok((old, new))
+    }
+
+    fn value(&mut self, expr: &Expr) -> Result<Value, Jump> {
+        let by = |step: f64| move |it: &Value| Ok(Value::Number(it.to_number() + step));
+        let value = match expr {
+            Expr::Number(value, _) => Value::Number(*value),
+            Expr::String(text, _) => Value::String(text.clone()),
+            Expr::Regex(text, _) => truth(self.pattern(text)?.is_match(&self.fields[0])?),
+            Expr::Var(name, _) if name == "length" => self.call(name, &[])?,
+            Expr::Var(name, _) => self.get(name),
+            Expr::Field(index, _) => {
+                let index = self.field_index(index)?;
+                Value::from_string(self.fields.get(index).cloned().unwrap_or_default())
+            }
+            Expr::ArrayAccess { .. } => self.update(expr, |it| Ok(it.clone()))?.1,
+            Expr::Group(inner, _) => self.value(inner)?,
+            Expr::Binary {
+                left, op, right, ..
+            } => self.binary(left, *op, right)?,
+            Expr::Unary { op, operand, .. } => match op {
+                UnaryOp::Not => truth(!self.holds(operand)?),
+                UnaryOp::Neg => Value::Number(0.0 - self.value(operand)?.to_number()),
+                UnaryOp::Pos => Value::Number(self.value(operand)?.to_number()),
+            },
+            Expr::Assign {
+                target, op, value, ..
+            } => {
+                let value = self.value(value)?;
+                self.update(target, |old| assigned(old, *op, value))?.1
+            }
+            Expr::PreIncrement(target, _) => self.update(target, by(1.0))?.1,
+            Expr::PreDecrement(target, _) => self.update(target, by(-1.0))?.1,
+            Expr::PostIncrement(it, _) => Value::Number(self.update(it, by(1.0))?.0.to_number()),
+            Expr::PostDecrement(it, _) => Value::Number(self.update(it, by(-1.0))?.0.to_number()),
+            Expr::Ternary {
+                condition,
+                then_expr,
+                else_expr,
+                ..
+            } => {
+                let chosen = if self.holds(condition)? {
+                    then_expr
+                } else {
+                    else_expr
+                };
+                self.value(chosen)?
+            }
+            Expr::Call { name, args, .. } => self.call(name, args)?,
+            Expr::InArray { key, array, .. } => {
+                let key = self.key(key)?;
+                truth(
+                    self.arrays
+                        .get(array)
+                        .is_some_and(|it| it.contains_key(&key)),
+                )
+            }
+            Expr::Match {
+                expr,
+                pattern,
+                negated,
+                ..
+            } => {
+                let (text, source) = (self.text(expr)?, self.source(pattern)?);
+                truth(self.pattern(&source)?.is_match(&text)? != *negated)
+            }
+            Expr::Getline { .. } => return unsupported("getline"),
+        };
+        self.spend(match &value {
+            Value::String(text) | Value::NumericString(text, _) => text.len(),
+            _ => 0,
+        })?;
+        Ok(value)
+    }
+
+    fn binary(&mut self, left: &Expr, op: BinaryOp, right: &Expr) -> Result<Value, Jump> {
+        let test: fn(Ordering) -> bool = match op {
+            BinaryOp::And => return Ok(truth(self.holds(left)? && self.holds(right)?)),
+            BinaryOp::Or => return Ok(truth(self.holds(left)? || self.holds(right)?)),
+            BinaryOp::Concat => return Ok(Value::String(self.text(left)? + &self.text(right)?)),
+            BinaryOp::Lt => Ordering::is_lt,
+            BinaryOp::Le => Ordering::is_le,
+            BinaryOp::Gt => Ordering::is_gt,
+            BinaryOp::Ge => Ordering::is_ge,
+            BinaryOp::Eq => Ordering::is_eq,
+            BinaryOp::Ne => Ordering::is_ne,
+            _ => return Ok(calculate(&self.value(left)?, op, &self.value(right)?)?),
+        };
+        Ok(truth(test(compare_values(
+            &self.value(left)?,
+            &self.value(right)?,
+        ))))
+    }
+
+    fn call(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
+        Ok(match (name, arguments) {
+            ("length", []) => number(self.fields[0].chars().count()),
+            ("length", [Expr::Var(it, _)]) if self.arrays.contains_key(it) => {
+                number(self.arrays[it].len())
+            }
+            ("length", [text]) => number(self.text(text)?.chars().count()),
+            ("int", [value]) => Value::Number(self.value(value)?.to_number().trunc()),
+            ("tolower", [text]) => Value::String(self.text(text)?.to_lowercase()),
+            ("toupper", [text]) => Value::String(self.text(text)?.to_uppercase()),
+            ("sprintf", [template, rest @ ..]) => Value::String(self.format(template, rest)?),
+            ("index", [text, part]) => {
+                let (text, part) = (self.text(text)?, self.text(part)?);
+                number(
+                    text.find(&part)
+                        .map_or(0, |it| text[..it].chars().count() + 1),
+                )
+            }
+            ("substr", [text, start, length @ ..]) => {
+                let (text, start) = (self.text(text)?, self.value(start)?.to_number());
+                let length = length.first().map(|it| self.value(it)).transpose()?;
+                let end = start + length.map_or(f64::MAX, |it| it.to_number());
+                let chars = text.chars().take((end - 1.0) as usize);
+                Value::String(chars.skip((start - 1.0) as usize).collect())
+            }
+            ("split", [text, Expr::Var(array, _), separator @ ..]) => {
+                let (text, default) = (self.text(text)?, self.get("FS").to_string_val());
+                let separator = separator
+                    .first()
+                    .map_or(Ok(default), |it| self.source(it))?;
+                let parts = self
+                    .split(&text, &separator)?
+                    .into_iter()
+                    .map(Value::from_string);
+                let keys = (1..=parts.len()).map(|it| it.to_string());
+                self.arrays.insert(array.clone(), keys.zip(parts).collect());
+                number(self.arrays[array].len())
+            }
+            _ => self.search(name, arguments)?,
+        })
+    }
+
+    /// The functions that take a regular expression.
+    fn search(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
+        match (name, arguments) {
+            ("match", [text, pattern]) => {
+                let (text, source) = (self.text(text)?, self.source(pattern)?);
+                let found = self.pattern(&source)?.matches(&text).next().transpose()?;
+                let count = |range: std::ops::Range<usize>| text[range].chars().count();
+                let start = found.as_ref().map_or(0, |it| count(0..it.start) + 1);
+                self.set("RSTART", number(start));
+                self.set(
+                    "RLENGTH",
+                    found.map_or(Value::Number(-1.0), |it| number(count(it))),
+                );
+                Ok(number(start))
+            }
+            ("sub" | "gsub", [pattern, replacement, target @ ..]) => {
+                let (source, replacement) = (self.source(pattern)?, self.text(replacement)?);
+                let at = awk_rs::SourceLocation::new(0, 0);
+                let record = Expr::Field(Box::new(Expr::Number(0.0, at)), at);
+                let target = target.first().unwrap_or(&record);
+                let which = 1..=if name == "sub" { 1 } else { usize::MAX };
+                let old = self.text(target)?;
+                let (new, count) = self.pattern(&source)?.replace(&old, &replacement, which)?;
+                self.spend(new.len())?;
+                if count > 0 {
+                    self.update(target, |_| Ok(Value::String(new)))?;
+                }
+                Ok(number(count))
+            }
+            _ => unsupported(&format!("`{name}` with {} arguments", arguments.len())),
+        }
+    }
+}
+
+fn assigned(old: &Value, op: AssignOp, value: Value) -> Result<Value, String> {
+    let op = match op {
+        AssignOp::Assign => return Ok(value),
+        AssignOp::AddAssign => BinaryOp::Add,
+        AssignOp::SubAssign => BinaryOp::Sub,
+        AssignOp::MulAssign => BinaryOp::Mul,
+        AssignOp::DivAssign => BinaryOp::Div,
+        AssignOp::ModAssign => BinaryOp::Mod,
+        AssignOp::PowAssign => BinaryOp::Pow,
+    };
+    calculate(old, op, &value)
+}
+
+fn calculate(left: &Value, op: BinaryOp, right: &Value) -> Result<Value, String> {
+    let (left, right) = (left.to_number(), right.to_number());
+    Ok(Value::Number(match op {
+        BinaryOp::Add => left + right,
+        BinaryOp::Sub => left - right,
+        BinaryOp::Mul => left * right,
+        BinaryOp::Pow => libm::pow(left, right),
+        _ if right == 0.0 => return Err("awk: division by zero".to_owned()),
+        BinaryOp::Div => left / right,
+        _ => left % right,
+    }))
+}

@@ -1,0 +1,93 @@
+//! Backslash escapes and `printf` formats, for the command and for awk.
+
+use std::sync::LazyLock;
+
+use awk_rs::Value;
+use awk_rs::value::format_number;
+use regex::Regex;
+
+use super::check_size;
+use crate::shell::input::pattern;
+
+pub(in crate::shell) fn unescape(text: &str) -> String {
+    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r#"\\([ntr\\"'])"#));
+    let plain = |found: &regex::Captures<'_>| match &found[1] {
+        "n" => "\n".to_owned(),
+        "t" => "\t".to_owned(),
+        "r" => "\r".to_owned(),
+        other => other.to_owned(),
+    };
+    ESCAPE.replace_all(text, plain).into_owned()
+}
+
+/// The `printf` command, which repeats its format until no argument is left.
+pub(in crate::shell) fn command(arguments: &[String]) -> Result<String, String> {
+    let arguments = arguments
+        .strip_prefix(&["--".to_owned()])
+        .unwrap_or(arguments);
+    let (template, values) = arguments.split_first().ok_or("printf needs a format")?;
+    let template = unescape(template);
+    let mut values = values.iter().cloned().map(Value::from_string);
+    let mut text = String::new();
+    loop {
+        let left = values.len();
+        text += &format(&template, &mut values)?;
+        check_size(&text)?;
+        if values.len() == 0 || values.len() == left {
+            return Ok(text);
+        }
+    }
+}
+
+pub(super) fn format(
+    template: &str,
+    values: &mut dyn Iterator<Item = Value>,
+) -> Result<String, String> {
+    static FIELD: LazyLock<Regex> =
+        LazyLock::new(|| pattern(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)"));
+    let (mut text, mut done) = (String::new(), 0);
+    for found in FIELD.captures_iter(template) {
+        let whole = found.get(0).map_or(0..0, |it| it.range());
+        text.push_str(&template[done..whole.start]);
+        done = whole.end;
+        if &found[4] == "%" {
+            text.push('%');
+            continue;
+        }
+        let (flags, width) = (&found[1], found[2].parse().unwrap_or(0_usize));
+        let precision = found
+            .get(3)
+            .and_then(|it| it.as_str().parse::<usize>().ok());
+        let value = values.next().unwrap_or(Value::Uninitialized);
+        let (number, digits) = (value.to_number(), precision.unwrap_or(6));
+        let body = match &found[4] {
+            "s" => value
+                .as_str()
+                .chars()
+                .take(precision.unwrap_or(usize::MAX))
+                .collect(),
+            "b" => unescape(&value.as_str()),
+            "d" | "i" | "u" => (number as i64).to_string(),
+            "x" => format!("{:x}", number as i64),
+            "f" => format!("{number:.digits$}"),
+            "g" => format_number(number, &format!("%.{digits}g")),
+            _ => return Err(format!("printf: `{}` is not supported", &found[0])),
+        };
+        let sign = if flags.contains('+') && number >= 0.0 {
+            "+"
+        } else {
+            ""
+        };
+        let body = format!("{sign}{body}");
+        text += &match body.strip_prefix('-') {
+            _ if flags.contains('-') => format!("{body:<width$}"),
+            Some(digits) if flags.contains('0') => {
+                format!("-{digits:0>0$}", width.saturating_sub(1))
+            }
+            None if flags.contains('0') => format!("{body:0>width$}"),
+            _ => format!("{body:>width$}"),
+        };
+        check_size(&text)?;
+    }
+    Ok(text + &template[done..])
+}

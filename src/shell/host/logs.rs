@@ -1,0 +1,265 @@
+//! `journalctl`, container logs and log files, all read through the `logs` command.
+
+use crate::shell::files::base_name;
+use crate::shell::input::is_in;
+use crate::shell::machine::{Machine, Status, Stop};
+use crate::shell::options::Options;
+use crate::shell::{clock, filters, tool};
+use crate::sim::log_event::Process;
+
+const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \
+    o,output= r,reverse no-pager x,catalog e,pager-end b,boot q,quiet l,full a,all utc no-hostname";
+const NO_LINES: &str = "-- no lines --";
+
+/// Which lines to show.
+#[derive(Default)]
+pub(super) struct Selection {
+    pub(super) tail: Option<usize>,
+    /// Milliseconds since 1970; both ends are included.
+    pub(super) since: Option<i64>,
+    pub(super) until: Option<i64>,
+    pub(super) follows: bool,
+    /// The least syslog severity, from 0 (emergency) to 7 (debug).
+    pub(super) priority: Option<usize>,
+    /// A text that every line contains.
+    pub(super) containing: &'static str,
+}
+
+/// Whether a path names a log that a process writes.
+pub(in crate::shell) fn is_log(path: &str) -> bool {
+    let name = base_name(path).trim_end_matches('*');
+    is_broker_log(name) || path.starts_with("/var/log/") || path.contains("/logs/")
+}
+
+fn is_broker_log(name: &str) -> bool {
+    let names = "server.log kafka.log kafkaServer.out controller.log state-change.log \
+                 kafka-authorizer.log";
+    is_in(name, names)
+}
+
+/// The time and severity of a line in the layout of Log4j or librdkafka.
+fn stamp(line: &str) -> Option<(i64, usize)> {
+    let labelled = line
+        .split_once(" | ")
+        .filter(|_| !line.starts_with(['[', '%']));
+    let line = labelled.map_or(line, |it| it.1);
+    if let Some(rest) = line.strip_prefix('%') {
+        let mut fields = rest.split('|');
+        let level = fields.next()?.parse().ok()?;
+        return Some((fields.next()?.replace('.', "").parse().ok()?, level));
+    }
+    let (time, rest) = line.strip_prefix('[')?.split_once("] ")?;
+    let level = match rest.split(' ').next()? {
+        "INFO" => 6,
+        "WARN" => 4,
+        _ => 3,
+    };
+    Some((clock::absolute(time)?, level))
+}
+
+impl Machine<'_> {
+    /// The selected lines of these processes, in time order.
+    fn read_logs(&mut self, processes: &[Process], selection: &Selection) -> Result<String, Stop> {
+        let sources = if processes.len() > 1 && processes == self.everything() {
+            vec!["all".to_owned()]
+        } else {
+            let names = self.grammar_names(processes).into_iter();
+            names.map(|it| it.1).collect()
+        };
+        self.read_sources(&sources, selection)
+    }
+
+    fn read_sources(&mut self, sources: &[String], selection: &Selection) -> Result<String, Stop> {
+        let mut lines = Vec::new();
+        for source in sources {
+            let text = self.ask(&tool::join(&["logs", source]))?;
+            self.spend(text.len())?;
+            let label = match self.backend.names().broker(source) {
+                _ if sources.len() == 1 => String::new(),
+                Some(broker) => self.host_name(Process::Broker(broker)) + " | ",
+                None => format!("{source} | "),
+            };
+            // An exception has the time and level of the line before it.
+            let mut last = (0, 6);
+            for line in text.lines().filter(|it| *it != NO_LINES) {
+                if line.starts_with("-- ") && line.ends_with(" --") {
+                    if selection.tail.is_none() {
+                        self.note(line);
+                    }
+                    continue;
+                }
+                last = stamp(line).unwrap_or(last);
+                let is_wanted = selection.since.is_none_or(|it| it <= last.0)
+                    && selection.until.is_none_or(|it| last.0 <= it)
+                    && selection.priority.is_none_or(|it| last.1 <= it);
+                if is_wanted && line.contains(selection.containing) {
+                    lines.push((last.0, format!("{label}{line}")));
+                }
+            }
+        }
+        lines.sort_by_key(|it| it.0);
+        // What was written since following began is never cut.
+        let began = self.watching.as_ref().and_then(|it| it.follows_from);
+        let began = began.map(|it| clock::epoch_ms(self.backend.simulation(), it));
+        let earlier = lines.partition_point(|it| began.is_none_or(|began| it.0 <= began));
+        let skipped = selection.tail.map_or(0, |it| earlier.saturating_sub(it));
+        if selection.follows {
+            self.follow();
+        }
+        Ok(filters::unlines(lines[skipped..].iter().map(|it| &it.1)))
+    }
+
+    pub(super) fn print_logs(&mut self, processes: &[Process], selection: &Selection) -> Status {
+        let text = self.read_logs(processes, selection)?;
+        self.print_lines(&text)
+    }
+
+    fn print_lines(&mut self, text: &str) -> Status {
+        if text.is_empty() && !self.is_captured() {
+            return self.print(&format!("{NO_LINES}\n"));
+        }
+        self.print(text)
+    }
+
+    /// The end of `systemctl status`.
+    pub(super) fn status_log(&mut self, process: Process, lines: usize) -> Status {
+        if lines == 0 {
+            return Ok(0);
+        }
+        let selection = Selection {
+            tail: Some(lines),
+            ..Selection::default()
+        };
+        match self.read_logs(&[process], &selection)? {
+            text if text.is_empty() => Ok(0),
+            text => self.print(&format!("\n{text}")),
+        }
+    }
+
+    /// `logs` before a pipe or with `--follow`.
+    pub(in crate::shell) fn piped_logs(&mut self, words: &[String]) -> Status {
+        crate::shell::expand::check_set(words)?;
+        let line = tool::join(words);
+        let command = match crate::command::logs::parse(&line, self.backend.names()) {
+            Some(Ok(command)) => command,
+            _ => return self.execute(&line),
+        };
+        let Some(source) = command.source else {
+            return self.execute(&line);
+        };
+        let selection = Selection {
+            tail: command.tail,
+            follows: command.follows,
+            ..Selection::default()
+        };
+        let name = crate::logs::source_name(self.backend.simulation().config(), source);
+        let text = self.read_sources(&[name], &selection)?;
+        self.print_lines(&text)
+    }
+
+    /// A log file of the current host. With `followed`, that many last lines and all later ones.
+    pub(in crate::shell) fn log_file(
+        &mut self,
+        path: &str,
+        followed: Option<usize>,
+    ) -> Result<String, Stop> {
+        self.backend.settle();
+        let name = base_name(path).trim_end_matches('*');
+        let mut parts = path.trim_end_matches(".log").rsplit('/');
+        let names = self.backend.names();
+        let client = parts.find(|it| names.producer(it).is_some() || names.group(it).is_some());
+        let here = self.current_host();
+        let is_client_host = matches!(
+            here.as_deref(),
+            Ok([Process::Producer(_) | Process::Consumer(_), ..])
+        );
+        let processes = match client {
+            _ if name == "controller.log" => vec![Process::Controller],
+            Some(client) => self.find(client)?,
+            None if is_broker_log(name) || name == "*.log" || is_client_host => here?,
+            None => {
+                return Err(format!(
+                    "{path} is not simulated\nbrokers write server.log, controller.log, \
+                     state-change.log and kafka-authorizer.log"
+                )
+                .into());
+            }
+        };
+        let selection = Selection {
+            tail: followed,
+            follows: followed.is_some(),
+            containing: match name {
+                "state-change.log" => "state.change.logger",
+                "kafka-authorizer.log" => "kafka.authorizer.logger",
+                _ => "",
+            },
+            ..Selection::default()
+        };
+        self.read_logs(&processes, &selection)
+    }
+
+    /// The selection of `--since`, `--until`, `--tail` and `--follow`.
+    pub(super) fn selection(&self, options: &Options) -> Result<Selection, String> {
+        let simulation = self.backend.simulation();
+        let time = |key| options.value(key).map(|it| clock::instant(it, simulation));
+        let tail = match options.value("n") {
+            Some("all" | "-1") => None,
+            _ => options.number("n")?.or(options.number("#")?),
+        };
+        Ok(Selection {
+            tail,
+            since: time("S").transpose()?,
+            until: time("U").transpose()?,
+            follows: options.has("f"),
+            ..Selection::default()
+        })
+    }
+
+    pub(super) fn journalctl(&mut self, words: &[String]) -> Status {
+        let options = Options::parse(words, JOURNALCTL)?;
+        if let Some(operand) = options.operands.first() {
+            return Err(format!("journalctl: `{operand}` is not supported").into());
+        }
+        if options
+            .value("o")
+            .is_some_and(|it| it != "cat" && !it.starts_with("short"))
+        {
+            return Err("journalctl: only `-o cat` and `-o short` are supported".into());
+        }
+        let mut processes = Vec::new();
+        for unit in options.values("u") {
+            processes.extend(self.unit(unit)?);
+        }
+        if processes.is_empty() {
+            processes = self.current_host()?;
+        }
+        let mut selection = self.selection(&options)?;
+        if selection.follows && selection.since.is_none() && !options.has("n") {
+            selection.tail = selection.tail.or(Some(10));
+        }
+        selection.priority = options.value("p").map(priority).transpose()?;
+        let tail = selection
+            .tail
+            .take_if(|_| options.has("g") && !selection.follows);
+        let text = self.read_logs(&processes, &selection)?;
+        let mut lines: Vec<_> = text.lines().collect();
+        if let Some(pattern) = options.value("g") {
+            lines = filters::matching(&lines, pattern)?;
+            lines.drain(..tail.map_or(0, |it| lines.len().saturating_sub(it)));
+        }
+        if options.has("r") {
+            lines.reverse();
+        }
+        self.print_lines(&filters::unlines(lines))
+    }
+}
+
+fn priority(text: &str) -> Result<usize, String> {
+    const NAMES: [&str; 8] = [
+        "emerg", "alert", "crit", "err", "warning", "notice", "info", "debug",
+    ];
+    let named = NAMES.iter().position(|it| *it == text);
+    named
+        .or_else(|| text.parse().ok())
+        .ok_or_else(|| format!("journalctl: the priority `{text}` is not supported"))
+}

@@ -1,0 +1,623 @@
+//! Evaluates lists, pipelines, loops and redirections.
+
+use std::mem;
+use std::ops::Range;
+use std::sync::Arc;
+
+use brush_parser::ast::{
+    self, AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,
+    IoFileRedirectKind as Kind, IoFileRedirectTarget as Target, IoRedirect,
+};
+
+use super::input::{self, Syntax};
+use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, secrets};
+use crate::command::{CommandProblem, words};
+use crate::sim::time::SimTime;
+use crate::text::strings::escaped;
+
+/// Commands and loop iterations in one input.
+const STEPS_MAX: usize = 2_000;
+/// Levels of aliases, functions, wrappers and substitutions.
+const DEPTH_MAX: usize = 16;
+/// Bytes that one input may print, pipe and expand in all.
+const WORK_BYTES_MAX: usize = 64 << 20;
+/// Stands for the whole input.
+const WHOLE: Range<usize> = 0..usize::MAX;
+
+/// Why a command did not return an exit status.
+pub(super) enum Stop {
+    /// A command of the grammar failed. The next command runs, as in a shell.
+    Failed(CommandProblem),
+    /// Something is invalid or not supported. Nothing more runs.
+    Refused(CommandProblem),
+    Break,
+    Continue,
+    Exit(u8),
+}
+
+pub(super) type Status = Result<u8, Stop>;
+
+impl From<String> for Stop {
+    fn from(message: String) -> Self {
+        Self::Refused(problem(&message))
+    }
+}
+
+impl From<&str> for Stop {
+    fn from(message: &str) -> Self {
+        Self::Refused(problem(message))
+    }
+}
+
+/// A message, with its hint after a line break.
+pub(super) fn problem(text: &str) -> CommandProblem {
+    let text = expand::shown(text);
+    match text.split_once('\n') {
+        Some((message, hint)) => CommandProblem::new(message, WHOLE).hint(hint),
+        None => CommandProblem::new(text, WHOLE),
+    }
+}
+
+/// What a command's standard output is redirected to.
+enum Sink {
+    File { path: String, appends: bool },
+    Terminal,
+}
+
+/// The evaluation of one input.
+pub(super) struct Machine<'a> {
+    pub(super) state: &'a mut State,
+    pub(super) backend: &'a mut dyn Backend,
+    pub(super) input: &'a str,
+    /// The complete command that is running, as written.
+    pub(super) source: String,
+    pub(super) stdin: Option<String>,
+    /// The arguments of the function or script that is running.
+    pub(super) arguments: Vec<String>,
+    pub(super) active_aliases: Vec<String>,
+    /// The watch that is running.
+    pub(super) watching: Option<Watch>,
+    /// The host on which the current pipeline has asked to follow a log.
+    pub(super) followed: Option<Watch>,
+    /// `set -e`.
+    pub(super) stops_at_failure: bool,
+    pub(super) depth: usize,
+    /// Everything that reaches the terminal.
+    transcript: String,
+    /// The open pipes, innermost last.
+    captures: Vec<String>,
+    /// The last reply that had no line break.
+    sentence: Option<String>,
+    /// Failures that nothing handled.
+    failures: Vec<CommandProblem>,
+    steps: usize,
+    work: usize,
+}
+
+impl<'a> Machine<'a> {
+    pub(super) fn new(state: &'a mut State, backend: &'a mut dyn Backend, input: &'a str) -> Self {
+        Self {
+            state,
+            backend,
+            input,
+            source: String::new(),
+            stdin: None,
+            arguments: Vec::new(),
+            active_aliases: Vec::new(),
+            watching: None,
+            followed: None,
+            stops_at_failure: false,
+            depth: 0,
+            transcript: String::new(),
+            captures: Vec::new(),
+            sentence: None,
+            failures: Vec::new(),
+            steps: 0,
+            work: 0,
+        }
+    }
+
+    /// Runs the input, or else the watch.
+    pub(super) fn run(mut self, watch: Option<Watch>) -> Result<String, CommandProblem> {
+        let result = match watch {
+            Some(watch) => self.repeat(watch),
+            None => self.script(self.input),
+        };
+        match result {
+            Err(Stop::Failed(problem) | Stop::Refused(problem)) => self.fail(problem),
+            Err(Stop::Exit(status @ 1..)) => self.fail(problem(&format!("exit status {status}"))),
+            _ => {}
+        }
+        let lines = self.transcript.split('\n');
+        let lines = lines.map(|it| it.split('\t').map(escaped).collect::<Vec<_>>().join("\t"));
+        let output = lines.collect::<Vec<_>>().join("\n");
+        self.state.partial_output = None;
+        let Some(mut failure) = self.failures.into_iter().next() else {
+            let sentence = self.sentence.filter(|it| format!("{it}\n") == output);
+            return Ok(sentence.unwrap_or(output));
+        };
+        if self.transcript != error_line(&failure) {
+            self.state.partial_output = Some(output);
+        }
+        if failure.range == WHOLE {
+            failure.range = 0..self.input.trim_end().len();
+        }
+        Err(failure)
+    }
+
+    pub(super) fn now(&self) -> SimTime {
+        self.backend.simulation().now()
+    }
+
+    /// Writes to standard output.
+    pub(super) fn print(&mut self, text: &str) -> Status {
+        self.spend(text.len())?;
+        let buffer = self.captures.last_mut().unwrap_or(&mut self.transcript);
+        if buffer.len() + text.len() > TEXT_BYTES_MAX {
+            return Err(super::filters::too_large().into());
+        }
+        buffer.push_str(text);
+        Ok(0)
+    }
+
+    /// Prints a reply, which may lack its line break.
+    pub(super) fn reply(&mut self, text: &str) -> Status {
+        if text.is_empty() || text.ends_with('\n') {
+            return self.print(text);
+        }
+        self.sentence = Some(text.to_owned());
+        self.print(&format!("{text}\n"))
+    }
+
+    /// Writes a line to the terminal, past any pipe or redirection.
+    pub(super) fn note(&mut self, text: &str) {
+        let line = format!("{}\n", expand::shown(text));
+        if !self.transcript.contains(&line) {
+            self.transcript.push_str(&line);
+        }
+    }
+
+    pub(super) const fn is_captured(&self) -> bool {
+        !self.captures.is_empty()
+    }
+
+    pub(super) fn spend(&mut self, bytes: usize) -> Result<(), Stop> {
+        self.work += bytes;
+        if self.work > WORK_BYTES_MAX {
+            return Err(super::filters::too_large().into());
+        }
+        Ok(())
+    }
+
+    pub(super) fn step(&mut self) -> Result<(), Stop> {
+        self.steps += 1;
+        if self.steps > STEPS_MAX {
+            return Err(format!("stopped after {STEPS_MAX} commands").into());
+        }
+        Ok(())
+    }
+
+    fn fail(&mut self, problem: CommandProblem) {
+        self.transcript += &error_line(&problem);
+        self.failures.push(problem);
+        self.state.status = 1;
+    }
+
+    /// Runs `body` and returns its standard output.
+    pub(super) fn capture(&mut self, body: impl FnOnce(&mut Self) -> Status) -> (Status, String) {
+        self.captures.push(String::new());
+        let status = body(self);
+        (status, self.captures.pop().unwrap_or_default())
+    }
+
+    /// The output of `$(…)`. Nothing runs on the output of a command that failed.
+    pub(super) fn substitute(
+        &mut self,
+        body: impl FnOnce(&mut Self) -> Status,
+    ) -> Result<String, Stop> {
+        let failures = self.failures.len();
+        let (status, text) = self.capture(|it| it.subshell(body));
+        self.state.status = status?;
+        if self.failures.len() > failures {
+            return Err(Stop::Exit(0));
+        }
+        Ok(text)
+    }
+
+    /// Runs `body` one level deeper.
+    pub(super) fn nested(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
+        if self.depth >= DEPTH_MAX {
+            return Err("aliases, functions or wrappers are nested too deeply".into());
+        }
+        self.depth += 1;
+        let status = body(self);
+        self.depth -= 1;
+        status
+    }
+
+    /// Runs `body`, and then restores the variables and the current host.
+    pub(super) fn subshell(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
+        let outer = (self.state.variables.clone(), self.state.host.clone());
+        let (stops, failures) = (self.stops_at_failure, self.failures.len());
+        let status = self.nested(body);
+        (self.state.variables, self.state.host) = outer;
+        self.stops_at_failure = stops;
+        match status {
+            Err(Stop::Exit(status)) if failures == self.failures.len() => Ok(status),
+            other => other,
+        }
+    }
+
+    /// Runs a text of any number of lines.
+    pub(super) fn script(&mut self, text: &str) -> Status {
+        if text.len() > input::BYTES_MAX || text.lines().count() > input::LINES_MAX {
+            let (lines, size) = (input::LINES_MAX, input::BYTES_MAX >> 10);
+            return Err(format!("command is too long (limit: {lines} lines, {size} KiB)").into());
+        }
+        self.spend(text.len() * text.lines().count().max(16))?;
+        let commands = input::split(text);
+        if let Some(open) = commands.open {
+            return Err(self.unfinished(&open));
+        }
+        if self.depth == 0 && text.trim().is_empty() {
+            return self.execute(text);
+        }
+        let mut status = 0;
+        for command in commands.complete {
+            let outer = mem::replace(&mut self.source, command.clone());
+            let result = self.complete_command(&command);
+            self.source = outer;
+            status = self.survive(result)?;
+        }
+        if commands.skipped > 0 {
+            self.note("note: lines without a prompt were skipped as sample output");
+        }
+        Ok(status)
+    }
+
+    fn unfinished(&self, command: &str) -> Stop {
+        match words::split(command) {
+            Err(open) if command == self.input && !command.contains("<<") => {
+                Stop::Refused(CommandProblem::new("unclosed quote", open.range))
+            }
+            _ => "the command is incomplete\n\
+                  a quote, pipe, continuation, here-document or loop is still open"
+                .into(),
+        }
+    }
+
+    fn complete_command(&mut self, command: &str) -> Status {
+        let is_set = |name: &str| self.state.variables.contains_key(name);
+        let is_own = |name| self.state.aliases.contains_key(name);
+        let is_alias = command.split_whitespace().next().is_some_and(is_own);
+        if !is_alias && input::is_plain(command, self.backend.names(), is_set) {
+            return self.execute(command);
+        }
+        let text = match input::query(command) {
+            Some((query, "")) => return self.execute(&query.replace("\\\n", "")),
+            Some((query, pipeline)) => {
+                let query = query.replace("\\\n", "");
+                let expr = query.trim().trim_start_matches("query").trim_start();
+                format!("query {} {pipeline}", shell_words::quote(expr))
+            }
+            None => input::replace_placeholders(command, expand::placeholder),
+        };
+        let program = match input::parse(&text) {
+            Ok(program) => program,
+            // The grammar may take it, as in `--topic (a|b)`, or else says what is wrong.
+            Err(_) if !input::has_operator(command) && self.is_grammar(command) => {
+                return self.execute(command);
+            }
+            Err(Syntax::Invalid(message)) => return Err(message.into()),
+            Err(Syntax::Incomplete) => return Err(self.unfinished(command)),
+        };
+        let mut status = 0;
+        for list in &program.complete_commands {
+            status = self.list(list)?;
+        }
+        Ok(status)
+    }
+
+    /// Records a failure, unless it ends the input.
+    pub(super) fn survive(&mut self, result: Status) -> Status {
+        match result {
+            Err(Stop::Failed(problem)) if !self.stops_at_failure => {
+                self.fail(problem);
+                Ok(1)
+            }
+            other => other,
+        }
+    }
+
+    /// Shows a failure that `||`, `!`, `if` or a loop condition expects.
+    fn tolerate(&mut self, result: Status) -> Status {
+        let Err(Stop::Failed(problem)) = result else {
+            return result;
+        };
+        self.note(error_line(&problem).trim_end());
+        self.state.status = 1;
+        Ok(1)
+    }
+
+    pub(super) fn list(&mut self, list: &CompoundList) -> Status {
+        let mut status = 0;
+        for item in &list.0 {
+            let result = self.and_or(&item.0);
+            status = self.survive(result)?;
+        }
+        Ok(status)
+    }
+
+    fn holds(&mut self, condition: &CompoundList) -> Result<bool, Stop> {
+        let mut status = 0;
+        for item in &condition.0 {
+            let result = self.and_or(&item.0);
+            status = self.tolerate(result)?;
+        }
+        Ok(status == 0)
+    }
+
+    fn and_or(&mut self, list: &ast::AndOrList) -> Status {
+        let mut result = self.pipeline(&list.first);
+        for next in &list.additional {
+            match next {
+                AndOr::And(pipeline) if matches!(result, Ok(0)) => result = self.pipeline(pipeline),
+                AndOr::Or(pipeline) if matches!(result, Ok(1..) | Err(Stop::Failed(_))) => {
+                    self.tolerate(result)?;
+                    result = self.pipeline(pipeline);
+                }
+                _ => {}
+            }
+        }
+        result
+    }
+
+    fn pipeline(&mut self, pipeline: &ast::Pipeline) -> Status {
+        let host = self.state.host.clone();
+        let mut result = self.stages(&pipeline.seq);
+        if pipeline.bang {
+            result = self.tolerate(result).map(|it| u8::from(it == 0));
+        }
+        self.state.status = *result.as_ref().unwrap_or(&1);
+        // The outermost pipeline is the last to set this.
+        if let Some(followed) = &mut self.followed {
+            let stages: Vec<_> = pipeline.seq.iter().map(ToString::to_string).collect();
+            (followed.text, followed.host) = (stages.join(" | "), host);
+            if self.depth == 0 {
+                self.state.watch = self.followed.take().filter(|_| result.is_ok());
+            }
+        }
+        result
+    }
+
+    fn stages(&mut self, stages: &[Command]) -> Status {
+        let Some((last, earlier)) = stages.split_last() else {
+            return Ok(0);
+        };
+        if earlier.is_empty() {
+            return self.command(last);
+        }
+        let mut outer = None;
+        for stage in earlier {
+            let (status, text) = self.capture(|it| it.nested(|it| it.command(stage)));
+            let rest = self.stdin.replace(text);
+            let rest = outer.get_or_insert(rest);
+            if status.is_err() {
+                self.stdin = rest.take();
+                return status;
+            }
+        }
+        let status = self.nested(|it| it.command(last));
+        self.stdin = outer.flatten();
+        status
+    }
+
+    fn command(&mut self, command: &Command) -> Status {
+        self.step()?;
+        match command {
+            Command::Simple(simple) => self.simple(simple),
+            Command::Compound(compound, redirects) => {
+                let redirects: Vec<_> = redirects.iter().flat_map(|it| &it.0).collect();
+                self.redirected(&redirects, |it| it.compound(compound))
+            }
+            Command::Function(function) => {
+                let body = Arc::new(function.body.0.clone());
+                let name = function.fname.value.clone();
+                self.state.functions.insert(name, body);
+                Ok(0)
+            }
+            Command::ExtendedTest(test) => Ok(u8::from(!self.extended_test(&test.expr)?)),
+        }
+    }
+
+    pub(super) fn compound(&mut self, compound: &CompoundCommand) -> Status {
+        match compound {
+            CompoundCommand::BraceGroup(group) => self.list(&group.list),
+            CompoundCommand::Subshell(group) => self.subshell(|it| it.list(&group.list)),
+            CompoundCommand::ForClause(clause) => {
+                let mut values = Vec::new();
+                for word in clause.values.iter().flatten() {
+                    values.extend(self.fields(&word.value)?);
+                }
+                expand::check_set(&values)?;
+                for value in values {
+                    self.assign(&clause.variable_name, &value)?;
+                    if !self.iterate(&clause.body.list)? {
+                        break;
+                    }
+                }
+                Ok(self.state.status)
+            }
+            CompoundCommand::IfClause(clause) => {
+                let others = clause.elses.iter().flatten();
+                let others = others.map(|it| (it.condition.as_ref(), &it.body));
+                for (condition, body) in
+                    std::iter::once((Some(&clause.condition), &clause.then)).chain(others)
+                {
+                    if condition.map_or(Ok(true), |it| self.holds(it))? {
+                        return self.list(body);
+                    }
+                }
+                Ok(0)
+            }
+            CompoundCommand::WhileClause(clause) | CompoundCommand::UntilClause(clause) => {
+                if let Some(status) = self.endless_loop(&clause.0, &clause.1.list) {
+                    return status;
+                }
+                let wanted = matches!(compound, CompoundCommand::WhileClause(_));
+                while self.holds(&clause.0)? == wanted && self.iterate(&clause.1.list)? {}
+                Ok(0)
+            }
+            CompoundCommand::CaseClause(_) => Err("`case` is not supported".into()),
+            CompoundCommand::Arithmetic(_) | CompoundCommand::ArithmeticForClause(_) => {
+                Err("`((…))` is not supported\nuse `for i in {1..3}` or `[ A -lt B ]`".into())
+            }
+        }
+    }
+
+    /// Runs the body of a loop once, and returns whether the loop goes on.
+    fn iterate(&mut self, body: &CompoundList) -> Result<bool, Stop> {
+        match self.list(body) {
+            Ok(_) | Err(Stop::Continue) => Ok(true),
+            Err(Stop::Break) => Ok(false),
+            Err(stop) => Err(stop),
+        }
+    }
+
+    fn simple(&mut self, command: &ast::SimpleCommand) -> Status {
+        let (mut words, mut assignments, mut redirects) = (Vec::new(), Vec::new(), Vec::new());
+        for item in command.prefix.iter().flat_map(|it| &it.0) {
+            match item {
+                Item::IoRedirect(redirect) => redirects.push(redirect),
+                Item::AssignmentWord(assignment, _) => assignments.push(assignment),
+                _ => return Err("syntax error".into()),
+            }
+        }
+        if let Some(word) = &command.word_or_name {
+            words = self.fields(&word.value)?;
+        }
+        for item in command.suffix.iter().flat_map(|it| &it.0) {
+            match item {
+                Item::IoRedirect(redirect) => redirects.push(redirect),
+                Item::Word(word) => words.extend(self.fields(&word.value)?),
+                Item::AssignmentWord(_, word) => words.push(self.word(&word.value)?),
+                Item::ProcessSubstitution(_, inner) => {
+                    let path = format!("/dev/fd/{}", words.len());
+                    let text = self.substitute(|it| it.list(&inner.list))?;
+                    self.write_file(&path, &text, false)?;
+                    words.push(path);
+                }
+            }
+        }
+        let outer =
+            (!words.is_empty() && !assignments.is_empty()).then(|| self.state.variables.clone());
+        if words.is_empty() {
+            self.state.status = 0;
+        }
+        for assignment in assignments {
+            self.assignment(assignment)?;
+        }
+        let status = self.redirected(&redirects, |it| match words[..] {
+            [] => Ok(it.state.status),
+            _ => it.dispatch(&words),
+        });
+        if let Some(outer) = outer {
+            self.state.variables = outer;
+        }
+        status
+    }
+
+    fn redirected(
+        &mut self,
+        redirects: &[&IoRedirect],
+        body: impl FnOnce(&mut Self) -> Status,
+    ) -> Status {
+        let (mut sink, mut stdin) = (None, None);
+        for redirect in redirects {
+            self.redirect(redirect, &mut sink, &mut stdin)?;
+        }
+        let outer = stdin.map(|text| self.stdin.replace(text));
+        let (status, text) = match sink {
+            Some(_) => self.capture(body),
+            None => (body(self), String::new()),
+        };
+        if let Some(outer) = outer {
+            self.stdin = outer;
+        }
+        match sink {
+            Some(Sink::File { path, appends }) if status.is_ok() => {
+                self.write_file(&path, &text, appends)?;
+            }
+            Some(Sink::Terminal) => self.note(text.trim_end()),
+            _ => {}
+        }
+        status
+    }
+
+    /// Errors and notes always reach the terminal, so redirections of standard error are ignored.
+    fn redirect(
+        &mut self,
+        redirect: &IoRedirect,
+        sink: &mut Option<Sink>,
+        stdin: &mut Option<String>,
+    ) -> Result<(), Stop> {
+        let (word, appends) = match redirect {
+            IoRedirect::File(Some(2), ..) => return Ok(()),
+            IoRedirect::File(None | Some(1), Kind::DuplicateOutput, target)
+                if target.to_string() == "2" =>
+            {
+                *sink = Some(Sink::Terminal);
+                return Ok(());
+            }
+            IoRedirect::File(
+                None | Some(1),
+                kind @ (Kind::Write | Kind::Clobber | Kind::Append),
+                Target::Filename(word),
+            ) => (word, matches!(kind, Kind::Append)),
+            IoRedirect::OutputAndError(word, appends) => (word, *appends),
+            _ => {
+                *stdin = Some(self.redirected_input(redirect)?);
+                return Ok(());
+            }
+        };
+        let path = self.word(&word.value)?;
+        expand::check_set(&[&path])?;
+        *sink = match path.as_str() {
+            "/dev/stdout" => None,
+            "/dev/stderr" | "/dev/tty" => Some(Sink::Terminal),
+            _ => {
+                super::files::check_writable(&path)?;
+                Some(Sink::File { path, appends })
+            }
+        };
+        Ok(())
+    }
+
+    fn redirected_input(&mut self, redirect: &IoRedirect) -> Result<String, Stop> {
+        match redirect {
+            IoRedirect::File(None | Some(0), Kind::Read, Target::Filename(word)) => {
+                let path = self.word(&word.value)?;
+                self.read_file(&path)
+            }
+            IoRedirect::File(None, Kind::Read, Target::ProcessSubstitution(_, inner)) => {
+                self.substitute(|it| it.list(&inner.list))
+            }
+            IoRedirect::HereDocument(None | Some(0), document) => {
+                let text = if document.requires_expansion {
+                    self.here_document(&document.doc.value)?
+                } else {
+                    document.doc.value.clone()
+                };
+                Ok(secrets::scrub(&text))
+            }
+            IoRedirect::HereString(None | Some(0), word) => {
+                Ok(secrets::scrub(&self.word(&word.value)?) + "\n")
+            }
+            _ => Err("this redirection is not supported".into()),
+        }
+    }
+}
+
+fn error_line(problem: &CommandProblem) -> String {
+    format!("error: {problem}\n")
+}

@@ -1,0 +1,223 @@
+//! Hands commands to the grammar, after inlining files and dropping client configuration.
+
+use super::files::base_name;
+use super::input::is_in;
+use super::machine::{Machine, Status, Stop, problem};
+use super::{expand, host};
+use crate::command::tools::dump_log::LOG_DIR;
+use crate::command::{self, CommandProblem, words};
+use crate::sim::log_event::Process;
+
+/// Flags that name a client's properties file.
+const CLIENT_FILES: &str = "--command-config --admin.config --consumer.config --producer.config \
+    --admin-config --consumer-config --producer-config";
+/// Flags whose value is ignored.
+const ADDRESSES: &str = "--bootstrap-server --bootstrap-controller --zookeeper -b";
+const JSON_FILES: &str = "--reassignment-json-file --topics-to-move-json-file --path-to-json-file \
+    --offset-json-file";
+const ANY_ADDRESS: &str = "localhost:9092";
+
+/// Whether `flag` is in the list, or is an abbreviation that no other flag of Kafka's tools shares.
+fn abbreviates(flag: &str, list: &str) -> bool {
+    const DISTINCT: [&str; 6] = [
+        "--boot",
+        "--command-c",
+        "--reassignment",
+        "--topics-to",
+        "--path",
+        "--offset-j",
+    ];
+    is_in(flag, list)
+        || DISTINCT.iter().any(|it| flag.starts_with(it))
+            && list.split_whitespace().any(|it| it.starts_with(flag))
+}
+
+pub(super) fn is_tool(name: &str) -> bool {
+    name.starts_with("kafka-") || is_in(name, "kcat kafkacat")
+}
+
+/// A line that splits into these words.
+pub(super) fn join(words: &[impl AsRef<str>]) -> String {
+    let is_safe = |c: char| c.is_alphanumeric() || "-_./:,=*@+%".contains(c);
+    let quoted = words.iter().map(|word| match word.as_ref() {
+        word if !word.is_empty() && word.chars().all(is_safe) => word.to_owned(),
+        word => format!("'{}'", word.replace('\'', r"'\''")),
+    });
+    quoted.collect::<Vec<_>>().join(" ")
+}
+
+impl Machine<'_> {
+    /// Runs a line of the grammar and returns its reply.
+    pub(super) fn ask(&mut self, line: &str) -> Result<String, Stop> {
+        self.step()?;
+        if self.watching.is_some() && line.starts_with("wait ") {
+            return Err("a watched command cannot wait".into());
+        }
+        let result = self.backend.execute(line);
+        result.map_err(|problem| {
+            let is_unknown = problem.message.starts_with("unknown command");
+            let problem = self.located(problem, line);
+            if is_unknown {
+                Stop::Refused(problem)
+            } else {
+                Stop::Failed(problem)
+            }
+        })
+    }
+
+    /// Runs a line of the grammar and prints its reply.
+    pub(super) fn execute(&mut self, line: &str) -> Status {
+        let reply = self.ask(line)?;
+        self.reply(&reply)
+    }
+
+    /// Moves the range of a problem from the line to the input.
+    fn located(&self, mut found: CommandProblem, line: &str) -> CommandProblem {
+        let part = line.get(found.range.clone()).filter(|it| !it.is_empty());
+        found.range = if let Some(at) = self.input.find(line) {
+            at + found.range.start..at + found.range.end
+        } else if let Some((at, part)) = part.and_then(|it| Some((self.input.rfind(it)?, it))) {
+            at..at + part.len()
+        } else {
+            problem("").range
+        };
+        found
+    }
+
+    /// Whether a command starts with a word of the grammar.
+    pub(super) fn is_grammar(&self, command: &str) -> bool {
+        let first = command.split_whitespace().next().unwrap_or_default();
+        let verbs = command::complete(first, first.len(), self.backend.names());
+        is_tool(first) || first == "logs" || verbs.iter().any(|it| it.text == first)
+    }
+
+    /// Runs any command that the adapter does not implement itself.
+    pub(super) fn grammar(&mut self, words: &[String]) -> Status {
+        let name = base_name(&words[0]);
+        let words = match name {
+            "query" => {
+                expand::check_set(words)?;
+                return self.execute(&words.join(" "));
+            }
+            "logs" if self.is_captured() || words.iter().any(|it| is_in(it, "-f --follow")) => {
+                return self.piped_logs(words);
+            }
+            _ if is_tool(name) => self.tool_words(name, &words[1..])?,
+            _ => words.to_vec(),
+        };
+        expand::check_set(&words)?;
+        let line = self.as_written(&words).unwrap_or_else(|| join(&words));
+        self.execute(&line)
+    }
+
+    /// The start of the current command, if it says exactly these words.
+    fn as_written(&self, expanded: &[String]) -> Option<String> {
+        let written = words::split(&self.source).ok()?;
+        let texts = written.get(..expanded.len())?.iter().map(|it| &it.text);
+        let end = match written.get(expanded.len()) {
+            Some(_) => written[expanded.len() - 1].range.end,
+            None => self.source.len(),
+        };
+        let line = &self.source[..end];
+        (texts.eq(expanded) && !line.contains('\n')).then(|| line.to_owned())
+    }
+
+    fn tool_words(&mut self, name: &str, arguments: &[String]) -> Result<Vec<String>, Stop> {
+        let is_kcat = !name.starts_with("kafka-");
+        let has_address_list = is_kcat || name.contains("console") || name.contains("run-class");
+        let mut words = vec![name.to_owned()];
+        let mut arguments = arguments.iter();
+        while let Some(word) = arguments.next() {
+            let (flag, attached) = match word.split_once('=') {
+                Some((flag, value)) if flag.starts_with("--") => (flag, Some(value)),
+                _ => (word.as_str(), None),
+            };
+            let is_client_file = abbreviates(flag, CLIENT_FILES) || is_kcat && flag == "-F";
+            let is_address =
+                abbreviates(flag, ADDRESSES) || has_address_list && flag == "--broker-list";
+            let is_file = abbreviates(flag, JSON_FILES)
+                || is_in(flag, "--files --add-config-file")
+                || is_kcat && flag == "-l";
+            if !is_client_file && !is_address && !is_file {
+                let is_unset = word.starts_with("bootstrap.servers=") && expand::is_unset(word);
+                let address = is_unset.then(|| format!("bootstrap.servers={ANY_ADDRESS}"));
+                words.push(address.unwrap_or_else(|| word.clone()));
+                continue;
+            }
+            let value = attached.or_else(|| arguments.next().map(String::as_str));
+            let (flag, value) = match value {
+                None if !is_client_file => {
+                    words.push(word.clone());
+                    continue;
+                }
+                None => return Err(format!("{flag} needs a value").into()),
+                Some(value) if is_client_file && value.starts_with("--") => {
+                    return Err(format!("{flag} needs a value").into());
+                }
+                Some(_) if is_client_file => continue,
+                Some(value) if is_address && expand::is_unset(value) => (flag, ANY_ADDRESS.into()),
+                Some(value) if is_address => (flag, value.to_owned()),
+                Some(value) if flag == "--files" => (flag, self.segments(value)),
+                Some(value) if flag == "-l" => ("--stdin", self.read_file(value)?),
+                Some(value) if flag == "--add-config-file" => {
+                    ("--add-config", settings(&self.read_file(value)?))
+                }
+                Some(value) => (flag, self.json(value)?),
+            };
+            match attached {
+                Some(_) => words.push(format!("{flag}={value}")),
+                None => words.extend([flag.to_owned(), value]),
+            }
+        }
+        let produces = name.starts_with("kafka-console-producer")
+            || is_kcat && !words.iter().any(|it| is_in(it, "-C -L -Q -G --stdin"));
+        if produces && self.stdin.is_some() {
+            words.extend(["--stdin".to_owned(), self.read_stdin(name)?]);
+        }
+        Ok(words)
+    }
+
+    /// Inline JSON, or the JSON in a file.
+    fn json(&mut self, value: &str) -> Result<String, Stop> {
+        if value.trim_start().starts_with(['{', '[']) {
+            return Ok(value.replace('\n', " "));
+        }
+        let json: serde_json::Value = serde_json::from_str(&self.read_file(value)?)
+            .map_err(|error| Stop::Failed(problem(&format!("{value} is not JSON: {error}"))))?;
+        Ok(json.to_string())
+    }
+
+    /// Moves the paths of log segments to the log directory of the current host.
+    fn segments(&self, paths: &str) -> String {
+        let broker = match self.current_host().as_deref() {
+            Ok(&[Process::Broker(it)]) => Some(host::broker_id(self.backend, it)),
+            _ => None,
+        };
+        let moved = paths.split(',').map(|path| {
+            let parts: Vec<_> = path.trim_end_matches('/').rsplit('/').collect();
+            let kept = if parts[0].contains('-') { 1 } else { 2 };
+            let mut end: Vec<_> = parts.iter().take(kept).copied().collect();
+            end.reverse();
+            match &broker {
+                Some(id) if !path.starts_with(LOG_DIR) => {
+                    format!("{LOG_DIR}{id}/{}", end.join("/"))
+                }
+                _ if expand::is_unset(path) => end.join("/"),
+                _ => path.to_owned(),
+            }
+        });
+        moved.collect::<Vec<_>>().join(",")
+    }
+}
+
+/// The lines of a properties file as the value of `--add-config`.
+fn settings(text: &str) -> String {
+    let lines = text.lines().map(str::trim);
+    let lines = lines.filter(|it| !it.is_empty() && !it.starts_with(['#', '!']));
+    let settings = lines.map(|line| match line.split_once('=') {
+        Some((key, value)) if value.contains(',') => format!("{}=[{}]", key.trim(), value.trim()),
+        Some((key, value)) => format!("{}={}", key.trim(), value.trim()),
+        None => line.to_owned(),
+    });
+    settings.collect::<Vec<_>>().join(",")
+}
