@@ -13,6 +13,7 @@ use crate::kafka::config::{java, rdkafka, shown};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::scenario::{Overrides, Paint, Source, open, secrets};
+use crate::session::{Memory, Session};
 use crate::tui::settings::{Settings, file};
 
 /// Scenario files, their diagnostics and `--set`.
@@ -90,6 +91,21 @@ pub fn commands(text: &str) {
         command::pipe::split(text),
         redact::masked(text),
     );
+}
+
+/// Inputs of the shell adapter, in a run that has just started.
+pub fn shell(text: &str) {
+    thread_local! {
+        static START: Session = {
+            let source = Source::Embedded("zombie".to_owned());
+            let scenario = open(source, &Overrides::default()).expect("in the library");
+            Session::open(scenario, Memory::ForwardsOnly)
+        };
+    }
+    let _is_open = Session::is_incomplete(text);
+    if let Err(problem) = START.with(Session::clone).command(text) {
+        assert!(text.get(problem.range).is_some());
+    }
 }
 
 /// Rehearsal scripts, key scripts and `config.toml`.

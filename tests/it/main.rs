@@ -50,6 +50,7 @@ mod seek;
 mod serve;
 mod session;
 mod settings;
+mod shell;
 mod skew;
 mod source;
 mod stage;

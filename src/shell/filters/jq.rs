@@ -137,7 +137,7 @@ fn guards() -> [native::Fun<Data>; 2] {
         )
     };
     [("_fits", weighed), ("_parsable", parsable)]
-        .map(|(name, run)| native::run((name, native::v(0), run)))
+        .map(|(name, run)| native::run::<Data>((name, native::v(0), run)))
 }
 
 fn binary<'a>(left: Term<&'a str>, op: BinaryOp<&'a str>, right: Term<&'a str>) -> Term<&'a str> {

@@ -1,0 +1,196 @@
+//! Service control, logs and disks through the tools of hosts, Kubernetes and Docker.
+
+use super::Shell;
+
+#[test]
+fn services_need_a_host() {
+    let mut shell = Shell::new();
+    shell
+        .fails("service kafka stop", "ssh kafka-1")
+        .fails("ssh kafka-9", "no host")
+        .shows("ssh kafka-2", "broker 2")
+        .shows(
+            "sudo systemctl status kafka --no-pager",
+            "active (running) since Thu 2026-01-01 00:00:00",
+        )
+        .shows("systemctl restart kafka", "2")
+        .pass(10)
+        .shows(
+            "systemctl status kafka.service",
+            "active (running) since Thu 2026-01-01 00:00:4",
+        )
+        .shows(
+            "journalctl -u kafka --since \"5 minutes ago\"",
+            "shutting down",
+        )
+        .shows("service kafka stop", "2")
+        .pass(5)
+        .prints("systemctl is-active kafka || echo $?", "inactive\n3\n")
+        .shows("exit", "left kafka-2")
+        .fails("iostat", "current host")
+        .shows(
+            "ssh kafka-3 systemctl status kafka",
+            "failed (Result: signal) since Thu 2026-01-01 00:00:15 UTC; 40s ago",
+        )
+        .shows(
+            "ssh kafka-3 bin/kafka-server-start.sh -daemon config/server.properties",
+            "3",
+        )
+        .pass(5)
+        .prints("ssh kafka-3 systemctl is-active kafka", "active\n")
+        .shows("ssh ash 'kill -9 $(pgrep -f kafka.Kafka)'", "4")
+        .prints("ssh ash systemctl is-active kafka", "failed\n");
+}
+
+#[test]
+fn a_deleted_pod_stops_in_order_and_starts_again() {
+    let row =
+        |pod: &str| format!("kubectl get pods -n travel | awk '/{pod}/ {{print $2, $3, $4}}'");
+    Shell::new()
+        .prints(&row("kafka-3"), "0/1 Error 0\n")
+        .prints(&row("audit-1"), "0/1 Completed 0\n")
+        .fails("kubectl logs kafka-2 --previous", "not found")
+        .prints(
+            "kubectl delete pod kafka-2 -n travel",
+            "pod \"kafka-2\" deleted\n",
+        )
+        .prints(&row("kafka-2"), "1/1 Terminating 0\n")
+        .pass(10)
+        .prints(&row("kafka-2"), "1/1 Running 1\n")
+        .shows("kubectl describe pod kafka-2", "143")
+        .shows("kubectl logs kafka-2 --previous", "shutting down")
+        .prints("kubectl logs pod/kafka-2 | grep -c 'shutting down'", "0\n")
+        .prints("kubectl get pods -l app=kafka -o name | wc -l", "4\n")
+        .fails("kubectl delete pod zookeeper-1", "no host")
+        .fails("kubectl get pvc", "not simulated");
+}
+
+#[test]
+fn containers_and_deployments_reduce_to_the_grammar() {
+    for (text, expected) in [
+        (
+            "docker compose stop seating",
+            &["consumer close seating"][..],
+        ),
+        (
+            "docker compose start audit seating",
+            &["consumer restart audit"],
+        ),
+        ("docker restart travel-desk-1", &["producer restart desk"]),
+        ("docker kill kafka-1", &["broker kill 1"]),
+        ("docker compose up -d kafka", &["broker start 3"]),
+        (
+            "kubectl scale deploy/desk --replicas=0",
+            &["producer crash desk"],
+        ),
+        (
+            "kubectl scale deployment audit --replicas 1",
+            &["consumer restart audit"],
+        ),
+        (
+            "kubectl rollout restart deployment/cashier",
+            &["producer restart cashier"],
+        ),
+        (
+            "kubectl delete pod desk-7d9f8-x2k4q",
+            &["producer restart desk"],
+        ),
+    ] {
+        let mut shell = Shell::new();
+        shell.ok(text);
+        assert_eq!(shell.journal(), expected, "{text}");
+    }
+    for text in ["docker compose restart", "kubectl delete pods --all"] {
+        let mut shell = Shell::new();
+        shell.ok(text);
+        let restarts = "kubectl get pods --no-headers | awk '$2 == \"1/1\" && $4 == 1' | wc -l";
+        shell.pass(20).prints(restarts, "8\n");
+    }
+    Shell::new()
+        .shows("docker ps -a", "Exited (137) 25s ago")
+        .prints(
+            "docker ps --format '{{.Names}}' | grep kafka",
+            "kafka-1\nkafka-2\n",
+        )
+        .shows(
+            "kubectl set env deployment/desk KAFKA_CLIENT_ID=till",
+            "env updated",
+        )
+        .pass(2)
+        .shows("broker kill 1", "1")
+        .pass(2)
+        .shows("docker logs desk", "clientId=till");
+}
+
+#[test]
+fn hidden_causes_do_not_show() {
+    let (mut healthy, mut faulty) = (Shell::new(), Shell::new());
+    faulty.ok("broker pause 1; link cut 2 *; producer pause desk; consumer pause seating");
+    for text in [
+        "kubectl get pods",
+        "kubectl describe pods",
+        "docker ps -a",
+        "ssh kafka-1 systemctl status kafka -n 0",
+        "ssh kafka-2 systemctl status kafka -n 0",
+    ] {
+        faulty.pass(5).prints(text, &healthy.pass(5).ok(text));
+    }
+    faulty.ok("ssh kafka-1 systemctl restart kafka");
+    assert!(
+        faulty
+            .journal()
+            .ends_with(&["broker kill 1", "broker start 1"])
+    );
+}
+
+#[test]
+fn logs_are_those_of_the_logs_command() {
+    let mut shell = Shell::new();
+    let (log, controller) = (shell.ok("logs 2"), shell.ok("logs controller"));
+    let last = shell.ok("logs 2 --tail 3");
+    shell
+        .prints("docker logs kafka-2", &log)
+        .prints("kubectl logs kafka-2 --tail=3", &last)
+        .prints("kubectl logs desk", &Shell::new().ok("logs desk"))
+        .shows(
+            "kubectl logs kafka-2 -n travel | grep -i \"error\\|exception\\|warn\" | tail -20",
+            "WARN",
+        )
+        .shows("ssh kafka-2", "broker 2")
+        .prints("journalctl -u kafka --since '5 minutes ago'", &log)
+        .prints(
+            "journalctl -u kafka --since '2026-01-01 00:00:39'",
+            "-- no lines --\n",
+        )
+        .prints("journalctl -u kafka -n 3", &last)
+        .prints("tail -3 $KAFKA_HOME/logs/server.log", &last)
+        .prints("cat /var/log/kafka/controller.log", &controller)
+        .fails("tail /var/log/syslog", "not simulated")
+        .prints("tail -f -n 3 /var/log/kafka/server.log", &last);
+    let mut twin = shell.clone();
+    twin.ok("broker start 3");
+    twin.prints("tail -f -n 3 /var/log/kafka/server.log", &last);
+    let followed = twin.pass(10).0.renew_watch().expect("it is due");
+    assert_eq!(followed, last + &twin.ok("logs 2")[log.len()..]);
+}
+
+#[test]
+fn df_and_iostat_show_the_disk() {
+    let mut shell = Shell::new();
+    let busy = "iostat -xz 1 3 | awk '/^sd/ {print ($4 < 1), ($4 == 100)}' | tail -1";
+    shell.ok("ssh kafka-2; disk resize 2 1GiB");
+    shell
+        .shows("df -h", "1.0G")
+        .shows("df -h", " 1% ")
+        .shows(busy, "1 0\n");
+    shell.shows(
+        "du -sh /var/lib/kafka/data/* | sort -rh",
+        "/var/lib/kafka/data/bookings-0",
+    );
+    shell.ok("disk slow 2 100B/s");
+    shell.pass(6).shows(busy, "0 1\n").ok("disk full 2");
+    shell
+        .pass(2)
+        .shows("df -h", "100%")
+        .shows("systemctl status kafka", "status=1/FAILURE");
+}
