@@ -489,10 +489,7 @@ impl Session {
         else {
             return false;
         };
-        let brings_more = entry
-            .action
-            .command()
-            .is_some_and(|it| self.simulation.config().lacks_place_for(it));
+        let brings_more = self.simulation.config().lacks_slot_for(&entry.action);
         self.simulation.schedule(entry.at, entry.action.clone());
         self.given += 1;
         if brings_more {

@@ -33,6 +33,7 @@ pub(crate) mod symptom;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod time;
+pub(crate) mod tool;
 pub mod trace;
 pub(crate) mod tracking;
 pub mod view;

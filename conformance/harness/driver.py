@@ -29,6 +29,8 @@ PROBES = [
     "dead_leader_live",
     "rdkafka_queue",
     "tools",
+    "client_tools",
+    "tool_flags",
     "partitions_added",
     "transactions",
     "failover",

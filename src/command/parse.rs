@@ -21,6 +21,7 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::CommandProblem;
 use super::reference::usage;
+use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
 use super::words::{self, Word};
 use super::{redact, setting};
@@ -86,6 +87,10 @@ fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
     }
     let words =
         words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
+    let words = match flags::prepare(words, &GRAMMAR)? {
+        Prepared::Words(words) => words,
+        Prepared::Help(help) => return Ok(help.into()),
+    };
     let place = Places {
         words: &words,
         end: line.trim_end().len(),

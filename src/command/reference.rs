@@ -41,14 +41,15 @@ pub(super) fn usage(path: &[String], definition: &clap::Command) -> String {
     parts.join(" ")
 }
 
-fn argument(arg: &Arg) -> String {
+pub(super) fn argument(arg: &Arg) -> String {
     let value = arg
         .get_value_names()
         .and_then(|names| names.first())
         .map_or_else(|| arg.get_id().to_string(), ToString::to_string);
-    let shown = match arg.get_long() {
-        Some(long) if !arg.get_action().takes_values() => format!("--{long}"),
-        Some(long) => format!("--{long} {value}"),
+    let long = arg.get_long().map(|it| format!("--{it}"));
+    let shown = match long.or_else(|| arg.get_short().map(|it| format!("-{it}"))) {
+        Some(flag) if !arg.get_action().takes_values() => flag,
+        Some(flag) => format!("{flag} {value}"),
         None => value,
     };
     if arg.is_required_set() {

@@ -4,9 +4,20 @@
 //! [`query::Query`]. A tool that changes state resolves to a new variant of [`Action`].
 
 mod acls;
+mod api_versions;
 pub(crate) mod common;
+mod console_consumer;
+mod console_producer;
+pub(super) mod flags;
+mod help;
+mod kcat;
+mod log_dirs;
+pub(crate) mod outdated;
 pub mod output;
+mod perf_test;
 pub(super) mod query;
+mod reader;
+mod writer;
 
 pub(super) mod configs;
 pub(super) mod consumer_groups;
@@ -65,23 +76,57 @@ pub(super) enum Tool {
     /// List, add or remove ACLs
     #[command(name = "kafka-acls.sh", alias = "kafka-acls")]
     Acls(Box<acls::KafkaAcls>),
+    /// Show the size of each replica on each broker
+    #[command(name = "kafka-log-dirs.sh", alias = "kafka-log-dirs")]
+    LogDirs(log_dirs::KafkaLogDirs),
+    /// List the live brokers with their API versions
+    #[command(
+        name = "kafka-broker-api-versions.sh",
+        alias = "kafka-broker-api-versions"
+    )]
+    BrokerApiVersions(api_versions::KafkaBrokerApiVersions),
+    /// Show the cluster id
+    #[command(name = "kafka-cluster.sh", alias = "kafka-cluster")]
+    Cluster(api_versions::KafkaCluster),
+    /// Print the records of a topic
+    #[command(name = "kafka-console-consumer.sh", alias = "kafka-console-consumer")]
+    ConsoleConsumer(Box<console_consumer::KafkaConsoleConsumer>),
+    /// Send each line of standard input as a record
+    #[command(name = "kafka-console-producer.sh", alias = "kafka-console-producer")]
+    ConsoleProducer(Box<console_producer::KafkaConsoleProducer>),
+    /// Send generated records, and show their rate and latency
+    #[command(
+        name = "kafka-producer-perf-test.sh",
+        alias = "kafka-producer-perf-test"
+    )]
+    ProducerPerfTest(perf_test::KafkaProducerPerfTest),
+    /// List metadata, consume, produce or query offsets with librdkafka
+    #[command(name = "kcat", alias = "kafkacat")]
+    Kcat(Box<kcat::Kcat>),
 }
 
 impl Tool {
     /// Validates the flags and resolves the names in them.
     pub(super) fn resolve(&self, resolver: &Resolver<'_>) -> Result<Parsed, CommandProblem> {
         Ok(match self {
-            Self::Topics(flags) => resolver.kafka_topics(flags)?.into(),
-            Self::LeaderElection(flags) => resolver.kafka_leader_election(flags)?.into(),
+            Self::Topics(flags) => resolver.kafka_topics(flags)?,
+            Self::LeaderElection(flags) => resolver.kafka_leader_election(flags)?,
             Self::ReassignPartitions(flags) => resolver.kafka_reassign_partitions(flags)?.into(),
-            Self::Configs(flags) => resolver.kafka_configs(flags)?.into(),
+            Self::Configs(flags) => resolver.kafka_configs(flags)?,
             Self::Transactions(flags) => resolver.kafka_transactions(flags)?.into(),
-            Self::ConsumerGroups(flags) => resolver.kafka_consumer_groups(flags)?.into(),
+            Self::ConsumerGroups(flags) => resolver.kafka_consumer_groups(flags)?,
             Self::GetOffsets(flags) => resolver.kafka_get_offsets(flags)?.into(),
             Self::DumpLog(flags) => resolver.kafka_dump_log(flags)?.into(),
             Self::MetadataQuorum(flags) => resolver.kafka_metadata_quorum(flags)?.into(),
             Self::Features(_) => features::Describe.into(),
             Self::Acls(flags) => resolver.kafka_acls(flags)?,
+            Self::LogDirs(flags) => resolver.kafka_log_dirs(flags)?.into(),
+            Self::BrokerApiVersions(_) => api_versions::ApiVersions.into(),
+            Self::Cluster(_) => api_versions::ClusterId.into(),
+            Self::ConsoleConsumer(flags) => resolver.kafka_console_consumer(flags)?.into(),
+            Self::ConsoleProducer(flags) => resolver.kafka_console_producer(flags)?,
+            Self::ProducerPerfTest(flags) => resolver.kafka_producer_perf_test(flags)?,
+            Self::Kcat(flags) => resolver.kcat(flags)?,
         })
     }
 }

@@ -5,6 +5,7 @@ use super::input::is_in;
 use super::machine::{Machine, Status, Stop, problem};
 use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
+use crate::command::tools::output::split_remarks;
 use crate::command::{self, CommandProblem, words};
 use crate::sim::log_event::Process;
 
@@ -68,7 +69,12 @@ impl Machine<'_> {
     /// Runs a line of the grammar and prints its reply.
     pub(super) fn execute(&mut self, line: &str) -> Status {
         let reply = self.ask(line)?;
-        self.reply(&reply)
+        if !self.is_captured() {
+            return self.reply(&reply);
+        }
+        let (output, remarks) = split_remarks(&reply);
+        remarks.lines().for_each(|it| self.note(it));
+        self.reply(output)
     }
 
     /// Moves the range of a problem from the line to the input.

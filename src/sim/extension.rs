@@ -15,6 +15,7 @@ use crate::sim::environment::Environment;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
 use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
+use crate::sim::tool::ToolProducer;
 
 pub use crate::sim::operation::Operation;
 pub use crate::sim::symptom::Symptom;
@@ -65,13 +66,28 @@ impl Action {
     /// The released commands that it applies at once.
     pub(crate) fn released_parts(&self) -> Vec<Command> {
         let part = |step: &Step| match *step {
-            Step::Command(ref command) => Some(command.clone()),
-            Step::Restart(broker) => Some(Command::Broker(broker, BrokerFault::Stop)),
-            _ => None,
+            Step::Command(ref command) => vec![command.clone()],
+            Step::ResetGroups(ref reset) => {
+                let groups = reset.groups.iter();
+                groups.filter_map(|&it| reset.command(it)).collect()
+            }
+            Step::Restart(broker) => vec![Command::Broker(broker, BrokerFault::Stop)],
+            _ => Vec::new(),
         };
         match self {
             Self::Command(command) => vec![command.clone()],
-            Self::Operation(operation) => operation.steps.iter().filter_map(part).collect(),
+            Self::Operation(operation) => operation.steps.iter().flat_map(part).collect(),
+        }
+    }
+
+    /// The producer that it starts, if it is a tool that produces.
+    pub(crate) fn tool_producer(&self) -> Option<&ToolProducer> {
+        let Self::Operation(operation) = self else {
+            return None;
+        };
+        match operation.steps.first()? {
+            Step::Produce(tool) => Some(tool),
+            _ => None,
         }
     }
 

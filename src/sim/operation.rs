@@ -2,12 +2,14 @@
 
 use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::api::Api;
+use crate::kafka::quota::QuotaEntity;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::Peer;
 use crate::sim::deploy::Deploy;
 use crate::sim::ids::BrokerIndex;
 
 use crate::sim::time::SimSpan;
+use crate::sim::tool::{GroupReset, ToolProducer};
 
 /// One command line, resolved to steps that are applied at the same instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +46,10 @@ pub(crate) enum Step {
     AddAcls(Vec<Acl>),
     RemoveAcls(AclFilter),
     Deploy(Deploy),
+    Produce(Box<ToolProducer>),
+    ResetGroups(GroupReset),
+    /// Sets a quota that is not simulated to the bits of an `f64`, or deletes it.
+    StoreQuota(QuotaEntity, &'static str, Option<u64>),
 }
 
 /// Holds the next matching request in the network.

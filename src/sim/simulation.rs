@@ -19,9 +19,11 @@ pub(crate) mod monitoring;
 mod operations;
 mod partition_views;
 mod prefetch;
+pub(crate) mod reading;
 mod replay;
 pub(crate) mod sample;
 pub(crate) mod source;
+pub(crate) mod tools;
 mod views;
 mod weight;
 
@@ -47,6 +49,7 @@ use crate::sim::runtime::network::Network;
 use crate::sim::runtime::output::{Outbox, Output};
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tool::StoredQuotas;
 use crate::sim::tracking::key_places::KeyPlaces;
 use crate::sim::tracking::read_order::ReadOrder;
 use crate::sim::tracking::records::RecordBook;
@@ -81,6 +84,7 @@ pub struct Simulation {
     pub(super) key_places: KeyPlaces,
     pub(super) read_order: ReadOrder,
     sources: source::Sources,
+    stored_quotas: StoredQuotas,
     /// By group.
     rosters: Arc<[group_views::Roster]>,
     pub(super) actions: Vec<Arc<Action>>,
@@ -171,6 +175,7 @@ impl Simulation {
             read_order: ReadOrder::new(&config, |topic| records.notes(topic)),
             records,
             sources: source::Sources::default(),
+            stored_quotas: StoredQuotas::new(),
             rosters: group_views::Roster::of_groups(&config).into(),
             actions: Vec::new(),
             barriers: VecDeque::new(),
@@ -239,6 +244,9 @@ impl Simulation {
         let at = at.max(self.now);
         if let Some(command) = action.command() {
             self.admit(command);
+        }
+        if let Some(tool) = action.tool_producer() {
+            self.admit_tool(tool);
         }
         self.push_action(at, action, Event::Command);
     }

@@ -13,6 +13,7 @@ pub use tally::{KeyTallies, KeyTally};
 use std::sync::Arc;
 
 use crate::sim::config::{Config, KeyConfig, LoadConfig, ValueConfig};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::rng::Stream;
 
 use tally::TallyId;
@@ -40,6 +41,24 @@ pub fn keys_of_loads(config: &Config) -> (Vec<Vec<LoadKeys>>, KeyTallies, KeyTab
     let keys = tables.of_producers(config).into_iter().zip(ids);
     let keys = keys.map(of_producer).collect();
     (keys, tallies, tables)
+}
+
+/// The keys of the loads of a producer that joins a running simulation.
+pub(super) fn keys_of_added(
+    config: &Config,
+    producer: ProducerIndex,
+    tallies: &mut KeyTallies,
+    tables: &mut KeyTables,
+) -> Vec<LoadKeys> {
+    let producer = &config.producers[producer.index()];
+    let keys = |load: &LoadConfig| {
+        let partitions = config.partitions_of(load.topic).max(1);
+        LoadKeys {
+            table: tables.table(load, KeyHash::of(&producer.client), partitions),
+            tally: tallies.find(load.topic, &load.keys),
+        }
+    };
+    producer.loads.iter().map(keys).collect()
 }
 
 /// All tables that were made so far. A topic that grows needs others: the first producer to learn

@@ -7,6 +7,7 @@
 
 mod acls_tool;
 mod addresses;
+mod client_tools;
 mod comparison;
 mod config_keys;
 mod connections;
@@ -62,9 +63,11 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 38] = [
+const COMPARED: [fn() -> Vec<Comparison>; 40] = [
     acls_tool::compare,
     addresses::compare,
+    client_tools::compare,
+    client_tools::compare_flags,
     config_keys::compare,
     connections::compare,
     dead_leader::compare,

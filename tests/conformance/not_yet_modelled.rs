@@ -15,6 +15,12 @@ pub const NOT_YET_MODELLED: &[&str] = &[
     // recorded cluster cannot come out. `tests/it/operator/inside.rs` compares all the rest.
     "tools/101-quorum-status",
     "tools/102-features",
+    // Kafka 4.3's tools, other than those built on argparse4j, refuse flag prefixes. kdrill accepts
+    // them, because runbooks use them.
+    "client-tools/31-topics-prefix",
+    // The confirmation of a quota for a user and a client id always names the user. Kafka's names
+    // the client after `--user` and `--client`.
+    "client-tools/37-quotas-both",
     // A client has one bootstrap address, which fails or works as a whole.
     "addresses/bootstrap-one-unresolved-*",
     // A client certificate can expire, but cannot be missing.

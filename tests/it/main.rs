@@ -5,6 +5,7 @@ mod alerts;
 mod cases;
 mod charts;
 mod cli;
+mod client_tools;
 mod compatibility;
 mod configs_tool;
 mod dashboard;

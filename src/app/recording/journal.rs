@@ -47,9 +47,9 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
     }
     // Clones and topics that are typed get their places then, as they did.
     config.forget_added();
-    let timeline = &original.config.timeline;
-    while let Some((_, command)) = timeline.iter().find(|(_, one)| config.lacks_place_for(one)) {
-        config.admit(command);
+    let timeline = &original.setup.timeline;
+    while let Some((_, action)) = timeline.iter().find(|(_, one)| config.lacks_slot_for(one)) {
+        config.admit_action(action);
     }
     saved.name.clone_from(&original.name);
     loaded.setup.config = Arc::clone(&saved.config);

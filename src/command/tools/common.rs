@@ -3,7 +3,9 @@
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
 use crate::kafka::config::shown;
-use crate::sim::ids::{TopicIndex, TopicPartition};
+use crate::sim::Simulation;
+use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
+use crate::sim::operation::Address;
 
 impl Resolver<'_> {
     /// Something is missing at the end of the line.
@@ -32,6 +34,19 @@ impl Resolver<'_> {
         })
     }
 
+    /// The existing topics whose whole name matches; a comma is an alternative, as in Kafka.
+    pub(crate) fn matching_topics(&self, pattern: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
+        let alternatives = pattern.replace(',', "|").replace(' ', "");
+        let regex = regex::Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
+            let message = format!("`{pattern}` is not a supported regular expression");
+            CommandProblem::new(message, self.place.of(pattern))
+        })?;
+        let topics = (0..).map(TopicIndex).zip(self.names.topics());
+        let matching =
+            topics.filter(|&(it, name)| self.names.partitions_of(it) > 0 && regex.is_match(name));
+        Ok(matching.map(|(it, _)| it).collect())
+    }
+
     /// Partitions of a topic by numbers between commas; all where there are none.
     pub(crate) fn numbers(
         &self,
@@ -56,6 +71,35 @@ impl Resolver<'_> {
         });
         partitions.collect()
     }
+}
+
+pub(crate) fn existing_topics(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
+    let topics = (0..simulation.config().topics.len() as u16).map(TopicIndex);
+    topics.filter(|&topic| simulation.partitions_of(topic) > 0)
+}
+
+/// The brokers in a metadata response.
+pub(super) fn listed_brokers(simulation: &Simulation) -> Vec<BrokerIndex> {
+    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    brokers.filter(|&it| simulation.is_listed(it)).collect()
+}
+
+/// The first broker that responds to a client tool at the bootstrap address.
+pub(super) fn bootstrap_broker(simulation: &Simulation) -> Option<BrokerIndex> {
+    let mut brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    brokers.find(|&it| simulation.responds_to_tools(it, Address::Bootstrap))
+}
+
+pub(super) fn broker_id(simulation: &Simulation, broker: BrokerIndex) -> u32 {
+    simulation.config().brokers[broker.index()].id
+}
+
+/// A broker's advertised address, as in the logs.
+pub(super) fn address(simulation: &Simulation, broker: BrokerIndex) -> String {
+    if simulation.advertises_wrong_address(broker) {
+        return "localhost:9092".to_owned();
+    }
+    format!("broker-{}:9092", broker_id(simulation, broker))
 }
 
 /// 128 bits in Kafka's form of a `Uuid`: base64 for addresses, without padding.

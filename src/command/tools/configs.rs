@@ -1,7 +1,9 @@
 //! `kafka-configs.sh`: flags, parser and rendering.
 
 pub(crate) mod brokers;
+mod listing;
 pub(crate) mod output;
+pub(crate) mod quotas;
 
 use crate::kafka::config::shown;
 use crate::kafka::config::topic;
@@ -12,7 +14,7 @@ use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::TopicIndex;
 
 use crate::command::names::Names;
-use crate::command::parse::Resolver;
+use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
 
 /// What `kafka-configs.sh` puts before the words of an exception (`ConfigCommand`).
@@ -22,12 +24,6 @@ pub(crate) const NOT_TOGETHER: &str =
     "Only 'users' and 'clients' entity types may be specified together";
 /// The quota that is simulated.
 const PRODUCER_BYTE_RATE: &str = "producer_byte_rate";
-/// Quotas that Kafka has, too.
-const OTHER_QUOTAS: [&str; 3] = [
-    "consumer_byte_rate",
-    "request_percentage",
-    "controller_mutation_rate",
-];
 const USAGE: &str = "usage: kafka-configs.sh --alter|--describe --entity-type \
                      topics|brokers|clients|users --entity-name NAME [--add-config K=V,…] \
                      [--delete-config K,…]";
@@ -54,6 +50,9 @@ pub(crate) struct KafkaConfigs {
     /// Show configurations
     #[arg(long)]
     describe: bool,
+    /// With `--describe` of topics or brokers: every key, with its effective value
+    #[arg(long)]
+    all: bool,
     /// `topics`, `brokers`, `clients` or `users`; the last two can be combined
     #[arg(long, value_name = "TYPE")]
     entity_type: Vec<String>,
@@ -93,26 +92,32 @@ pub(crate) struct KafkaConfigs {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_configs(&self, tool: &KafkaConfigs) -> Result<Command, CommandProblem> {
+    pub(crate) fn kafka_configs(&self, tool: &KafkaConfigs) -> Result<Parsed, CommandProblem> {
         if tool.alter == tool.describe {
             let message = "Command must include exactly one action: --describe, --alter".to_owned();
             return Err(self.misused(message));
         }
+        if tool.describe
+            && let Some(listing) = self.config_listing(tool)?
+        {
+            return Ok(listing.into());
+        }
         let has_type = tool.entity_type.iter().any(|kind| kind == "brokers");
         if has_type || tool.broker.is_some() || tool.broker_defaults {
-            return self.configs_of_brokers(tool);
+            return Ok(self.configs_of_brokers(tool)?.into());
         }
         let entity = self.entity(tool)?;
         if tool.describe {
             return Ok(Command::Inquire(match entity {
                 Entity::Topic(topic) => Inquiry::DescribeTopicConfigs(topic),
                 Entity::Quota(entity) => Inquiry::DescribeQuotas(entity),
-            }));
+            })
+            .into());
         }
         let changes = self.changes(tool)?;
         match entity {
-            Entity::Topic(topic) => self.topic_changes(topic, changes),
-            Entity::Quota(entity) => self.quota(entity, &changes),
+            Entity::Topic(topic) => Ok(self.topic_changes(topic, changes)?.into()),
+            Entity::Quota(entity) => self.quota(&entity, &changes),
         }
     }
 
@@ -245,47 +250,6 @@ impl Resolver<'_> {
                 })
             }
         }
-    }
-
-    fn quota(
-        &self,
-        entity: QuotaEntity,
-        changes: &[(String, Option<String>)],
-    ) -> Result<Command, CommandProblem> {
-        let refused = |text: String| {
-            let message = format!("{ERROR}InvalidRequestException: {text}");
-            CommandProblem::new(message, 0..self.place.end)
-        };
-        let mut producer_byte_rate = None;
-        for (key, value) in changes {
-            if OTHER_QUOTAS.contains(&key.as_str()) {
-                let message = format!("`{key}` is not supported in this version");
-                return Err(CommandProblem::new(message, 0..self.place.end));
-            }
-            if key != PRODUCER_BYTE_RATE {
-                return Err(refused(format!("Invalid configuration key {key}"))
-                    .hint("expected producer_byte_rate"));
-            }
-            let Some(value) = value else {
-                producer_byte_rate = None;
-                continue;
-            };
-            let Ok(rate) = value.parse::<f64>() else {
-                let message = format!("Cannot parse quota configuration value for {key}: {value}");
-                return Err(CommandProblem::new(message, 0..self.place.end));
-            };
-            if !rate.is_finite() || rate.fract() != 0.0 || rate >= 1e18 {
-                return Err(refused(format!("{key} must be a Long value")));
-            }
-            if rate <= 0.0 {
-                return Err(refused(format!("Quota {key} must be greater than 0")));
-            }
-            producer_byte_rate = Some(rate as u64);
-        }
-        Ok(Command::SetQuota {
-            entity,
-            producer_byte_rate,
-        })
     }
 }
 

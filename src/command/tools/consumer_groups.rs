@@ -1,6 +1,7 @@
 //! `kafka-consumer-groups.sh`: flags, parser and rendering (`ConsumerGroupCommand`).
 
 pub(super) mod output;
+pub(super) mod several;
 #[cfg(test)]
 mod tests;
 
@@ -8,14 +9,27 @@ use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
 };
 use crate::sim::ids::{GroupIndex, TopicIndex};
+use crate::sim::operation::Step;
+use crate::sim::tool::{GroupReset, ResetTarget};
 
+use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
-use crate::command::parse::Resolver;
+use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
 
 const USAGE: &str = "usage: kafka-consumer-groups.sh --list | --describe --group GROUP \
                      [--members [--verbose] | --state] | --reset-offsets --group GROUP \
                      --topic TOPIC --to-earliest --execute";
+
+const STATES: [&str; 7] = [
+    "Assigning",
+    "CompletingRebalance",
+    "Dead",
+    "Empty",
+    "PreparingRebalance",
+    "Reconciling",
+    "Stable",
+];
 
 /// Flags of `ConsumerGroupCommand`.
 #[derive(Debug, clap::Args)]
@@ -42,9 +56,9 @@ pub(crate) struct KafkaConsumerGroups {
     /// Delete an inactive group
     #[arg(long)]
     delete: bool,
-    /// Consumer group id
+    /// Consumer group id; repeatable
     #[arg(long, value_name = "GROUP")]
-    group: Option<String>,
+    group: Vec<String>,
     /// All consumer groups
     #[arg(long)]
     all_groups: bool,
@@ -63,9 +77,9 @@ pub(crate) struct KafkaConsumerGroups {
     /// With `--members`: show partition assignments
     #[arg(long)]
     verbose: bool,
-    /// With `--describe`: coordinator, assignor, state
-    #[arg(long)]
-    state: bool,
+    /// With `--describe`: coordinator, assignor, state. With `--list`: only these states
+    #[arg(long, value_name = "STATE,…", num_args = 0..=1, default_missing_value = "")]
+    state: Option<String>,
     /// With `--reset-offsets`: apply the new offsets
     #[arg(long)]
     execute: bool,
@@ -87,13 +101,22 @@ pub(crate) struct KafkaConsumerGroups {
     /// Reset to this offset
     #[arg(long, value_name = "OFFSET")]
     to_offset: Option<u64>,
+    /// Reset to the first record at or after this time
+    #[arg(long, value_name = "YYYY-MM-DDTHH:mm:SS.sss")]
+    to_datetime: Option<String>,
+    /// Reset to the first record of this last period, such as PT5M
+    #[arg(long, value_name = "PnDTnHnMnS")]
+    by_duration: Option<String>,
+    /// With `--reset-offsets`: print CSV
+    #[arg(long)]
+    export: bool,
 }
 
 impl Resolver<'_> {
     pub(crate) fn kafka_consumer_groups(
         &self,
         tool: &KafkaConsumerGroups,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Parsed, CommandProblem> {
         let actions = [
             tool.list,
             tool.describe,
@@ -107,61 +130,130 @@ impl Resolver<'_> {
             return Err(self.end(message, USAGE));
         }
         if tool.list {
-            return Ok(inquire(GroupsInquiry::List));
+            return self.list_groups(tool);
         }
         if tool.describe {
             return self.describe_groups(tool);
         }
-        let group = self.the_group(tool)?;
+        if tool.reset_offsets {
+            return self.reset_groups(tool);
+        }
+        let [group] = self.groups(tool)?[..] else {
+            return Err(self.end("deleting takes exactly one --group in this version", USAGE));
+        };
         if tool.delete {
-            return Ok(Command::DeleteGroup(group));
+            return Ok(Command::DeleteGroup(group).into());
         }
         let scope = self.scope(tool)?;
-        if tool.delete_offsets {
-            return Ok(Command::DeleteOffsets { group, scope });
+        Ok(Command::DeleteOffsets { group, scope }.into())
+    }
+
+    fn list_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+        let Some(states) = &tool.state else {
+            return Ok(inquire(GroupsInquiry::List));
+        };
+        let is_known = |state: &str| STATES.iter().any(|it| it.eq_ignore_ascii_case(state));
+        if !states.is_empty() && !states.split(',').all(is_known) {
+            let message = format!(
+                "Invalid state list '{states}'. Valid states are: {}",
+                STATES.join(", ")
+            );
+            return Err(CommandProblem::new(message, self.place.of(states)));
         }
-        let to = self.target(tool)?;
-        let reset = ResetOffsets { group, scope, to };
-        Ok(match (tool.execute, tool.dry_run) {
-            (true, false) => Command::ResetOffsets(reset),
-            (false, true) => inquire(GroupsInquiry::PlanReset(reset, DryRun::Asked)),
-            (false, false) => inquire(GroupsInquiry::PlanReset(reset, DryRun::Assumed)),
+        Ok(several::ListStates(states.clone()).into())
+    }
+
+    fn reset_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+        let reset = GroupReset {
+            groups: self.groups(tool)?,
+            is_all: tool.all_groups,
+            scope: self.scope(tool)?,
+            to: self.target(tool)?,
+        };
+        let dry_run = match (tool.execute, tool.dry_run) {
+            (true, false) => None,
+            (false, true) => Some(DryRun::Asked),
+            (false, false) => Some(DryRun::Assumed),
             (true, true) => {
                 let message = "Option [execute] can't be used with option [dry-run]";
                 return Err(self.end(message, USAGE));
             }
-        })
+        };
+        let exports = tool.export;
+        if let (&[group], ResetTarget::Position(to)) = (&reset.groups[..], reset.to)
+            && !reset.is_all
+            && !exports
+        {
+            let scope = reset.scope;
+            let reset = ResetOffsets { group, scope, to };
+            return Ok(match dry_run {
+                None => Command::ResetOffsets(reset).into(),
+                Some(dry_run) => inquire(GroupsInquiry::PlanReset(reset, dry_run)),
+            });
+        }
+        match dry_run {
+            None => self.operation(vec![Step::ResetGroups(reset)], PERMANENT),
+            Some(dry_run) => Ok(several::PlanReset {
+                reset,
+                dry_run,
+                exports,
+            }
+            .into()),
+        }
     }
 
-    fn describe_groups(&self, tool: &KafkaConsumerGroups) -> Result<Command, CommandProblem> {
-        let details = [tool.offsets, tool.members, tool.state];
+    fn describe_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+        if tool.state.as_ref().is_some_and(|it| !it.is_empty()) {
+            return Err(self.end("Option [describe] does not take a value for [state]", USAGE));
+        }
+        let details = [tool.offsets, tool.members, tool.state.is_some()];
         if details.iter().filter(|&&is_given| is_given).count() > 1 {
             let message = "Option [describe] takes at most one of these options: [members], \
                            [offsets], [state]";
             return Err(self.end(message, USAGE));
         }
-        let detail = match (tool.members, tool.verbose, tool.state) {
+        let detail = match (tool.members, tool.verbose, tool.state.is_some()) {
             (true, false, _) => GroupDetail::Members,
             (true, true, _) => GroupDetail::MembersVerbose,
             (_, _, true) => GroupDetail::State,
             _ => GroupDetail::Offsets,
         };
-        let group = if tool.all_groups {
-            None
-        } else {
-            Some(self.the_group(tool)?)
-        };
-        Ok(inquire(GroupsInquiry::Describe(group, detail)))
+        let groups = self.groups(tool)?;
+        Ok(match groups[..] {
+            _ if tool.all_groups => inquire(GroupsInquiry::Describe(None, detail)),
+            [group] => inquire(GroupsInquiry::Describe(Some(group), detail)),
+            _ => several::Describe(groups, detail).into(),
+        })
     }
 
-    fn the_group(&self, tool: &KafkaConsumerGroups) -> Result<GroupIndex, CommandProblem> {
-        let Some(name) = &tool.group else {
-            return Err(self.end("--group is missing", USAGE));
+    /// The selected groups, each once.
+    fn groups(&self, tool: &KafkaConsumerGroups) -> Result<Vec<GroupIndex>, CommandProblem> {
+        let count = self.names.groups().count() as u16;
+        match (tool.all_groups, tool.group.is_empty()) {
+            (true, false) if !tool.describe => {
+                return Err(self.end(
+                    "Option [group] can't be used with option [all-groups]",
+                    USAGE,
+                ));
+            }
+            (true, _) => return Ok((0..count).map(GroupIndex).collect()),
+            (false, true) => return Err(self.end("--group is missing", USAGE)),
+            (false, false) => {}
+        }
+        let group = |name: &String| {
+            self.names.group(name).ok_or_else(|| {
+                let known: Vec<String> = self.names.groups().map(str::to_owned).collect();
+                self.unknown("consumer group", name, &known)
+            })
         };
-        self.names.group(name).ok_or_else(|| {
-            let known: Vec<String> = self.names.groups().map(str::to_owned).collect();
-            self.unknown("consumer group", name, &known)
-        })
+        let mut groups = tool
+            .group
+            .iter()
+            .map(group)
+            .collect::<Result<Vec<_>, _>>()?;
+        groups.sort_unstable();
+        groups.dedup();
+        Ok(groups)
     }
 
     fn scope(&self, tool: &KafkaConsumerGroups) -> Result<GroupScope, CommandProblem> {
@@ -189,7 +281,7 @@ impl Resolver<'_> {
         Ok(GroupScope::Partitions(partitions))
     }
 
-    fn target(&self, tool: &KafkaConsumerGroups) -> Result<ResetTo, CommandProblem> {
+    fn target(&self, tool: &KafkaConsumerGroups) -> Result<ResetTarget, CommandProblem> {
         let given = [
             tool.to_earliest.then_some(ResetTo::Earliest),
             tool.to_latest.then_some(ResetTo::Latest),
@@ -197,18 +289,19 @@ impl Resolver<'_> {
             tool.shift_by.map(ResetTo::ShiftBy),
             tool.to_offset.map(ResetTo::Offset),
         ];
-        let mut given = given.into_iter().flatten();
+        let positions = given.into_iter().flatten().map(ResetTarget::Position);
+        let mut given = positions.chain(self.timed_targets(tool)?.into_iter().flatten());
         if let (Some(only), None) = (given.next(), given.next()) {
             return Ok(only);
         }
         let message = "--reset-offsets takes one of --to-earliest, --to-latest, --to-current, \
-                       --to-offset and --shift-by";
+                       --to-offset, --shift-by, --to-datetime and --by-duration";
         Err(self.end(message, USAGE))
     }
 }
 
-fn inquire(inquiry: GroupsInquiry) -> Command {
-    Command::Inquire(Inquiry::Groups(inquiry))
+fn inquire(inquiry: GroupsInquiry) -> Parsed {
+    Command::Inquire(Inquiry::Groups(inquiry)).into()
 }
 
 pub(crate) fn reset_line(reset: &ResetOffsets, names: &Names) -> String {
@@ -254,14 +347,18 @@ pub(crate) fn line(inquiry: &GroupsInquiry, names: &Names) -> String {
     format!("kafka-consumer-groups.sh{rest}")
 }
 
-fn reset_flags(reset: &ResetOffsets, names: &Names) -> String {
-    let to = match reset.to {
+fn target_flag(to: ResetTo) -> String {
+    match to {
         ResetTo::Earliest => "--to-earliest".to_owned(),
         ResetTo::Latest => "--to-latest".to_owned(),
         ResetTo::Current => "--to-current".to_owned(),
         ResetTo::ShiftBy(by) => format!("--shift-by {by}"),
         ResetTo::Offset(offset) => format!("--to-offset {offset}"),
-    };
+    }
+}
+
+fn reset_flags(reset: &ResetOffsets, names: &Names) -> String {
+    let to = target_flag(reset.to);
     let group = names.group_name(reset.group);
     let scope = scope_flags(&reset.scope, names);
     format!(" --reset-offsets --group {group}{scope} {to}")

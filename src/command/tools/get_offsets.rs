@@ -1,6 +1,6 @@
 //! `kafka-get-offsets.sh`: flags, parser, rendering and output (`GetOffsetShell`).
 //!
-//! Simplifications: topic names are no regular expressions; a record's timestamp is when its client
+//! Simplifications: a record's timestamp is when its client
 //! took it, in milliseconds since the run began, and is known only where a topic's records are
 //! remembered one by one; markers of transactions have none.
 
@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry, OffsetTime, OffsetsInquiry};
-use crate::sim::ids::{PartitionIndex, TopicPartition};
+use crate::sim::ids::{PartitionIndex, TopicIndex, TopicPartition};
 
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
@@ -27,7 +27,7 @@ pub(crate) struct KafkaGetOffsets {
     /// Accepted for compatibility; the address is ignored
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
-    /// Topic name
+    /// Topic name or regular expression
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
     /// Comma-separated partition numbers
@@ -64,19 +64,28 @@ impl Resolver<'_> {
                 return Err(self.end(message, USAGE));
             }
             (Some(name), None) => {
-                let topic = self.matched(name)?;
                 let numbers = tool.partitions.as_deref().unwrap_or("");
-                self.numbers(topic, numbers)?
+                let topics = self.matched(name)?.into_iter();
+                let each = topics.map(|topic| self.numbers(topic, numbers));
+                each.collect::<Result<Vec<_>, _>>()?.concat()
             }
             (None, Some(parts)) => self.ranges(parts)?,
+            (None, None) if tool.partitions.is_some() => {
+                return Err(self.end("--topic is missing", USAGE));
+            }
             (None, None) => Vec::new(),
         };
         let inquiry = OffsetsInquiry { partitions, time };
         Ok(Command::Inquire(Inquiry::Offsets(inquiry)))
     }
 
-    fn matched(&self, name: &str) -> Result<crate::sim::ids::TopicIndex, CommandProblem> {
-        self.some_topic(name).map_err(|unknown| {
+    fn matched(&self, name: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
+        let unknown = match self.some_topic(name) {
+            Ok(topic) => return Ok(vec![topic]),
+            Err(unknown) => unknown,
+        };
+        let matching = Some(self.matching_topics(name)?).filter(|it| !it.is_empty());
+        matching.ok_or_else(|| {
             let problem = CommandProblem::new(NO_MATCH, self.place.of(name));
             unknown.hint.into_iter().fold(problem, CommandProblem::hint)
         })
@@ -85,9 +94,12 @@ impl Resolver<'_> {
     /// `T:0-3,U:1,V`: the end of a range is not in it.
     fn ranges(&self, parts: &str) -> Result<Vec<TopicPartition>, CommandProblem> {
         let mut partitions = Vec::new();
+        let mut rules = Vec::new();
         for part in parts.split(',') {
             let (name, range) = part.split_once(':').unwrap_or((part, ""));
-            let topic = self.matched(name)?;
+            rules.extend(self.matched(name)?.into_iter().map(|it| (part, it, range)));
+        }
+        for (part, topic, range) in rules {
             let count = self.names.partitions_of(topic);
             let (from, to) = match range.split_once('-') {
                 None if range.is_empty() => (0, count),
@@ -186,7 +198,12 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
 fn timed(time: OffsetTime, partition: PartitionIndex, simulation: &Simulation) -> Option<u64> {
     let mut moments = simulation.record_moments(partition);
     let found = match time {
-        OffsetTime::At(millis) => moments.find(|(_, moment)| moment.as_millis() >= millis),
+        OffsetTime::At(millis) => {
+            // A time after the scenario's `start` is a Unix timestamp.
+            let start = simulation.config().start_epoch_ms.max(0) as u64;
+            let millis = millis.checked_sub(start).unwrap_or(millis);
+            moments.find(|(_, moment)| moment.as_millis() >= millis)
+        }
         _ => moments.max_by_key(|(offset, moment)| (moment.as_millis(), Reverse(*offset))),
     };
     found.map(|(offset, _)| offset)

@@ -9,15 +9,31 @@ use crate::sim::Simulation;
 use crate::sim::command::{Command, ElectionType};
 use crate::sim::config::Config;
 use crate::sim::ids::TopicPartition;
+use crate::sim::operation::Step;
 use crate::sim::view::ElectionOutcome;
 
+use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
-use crate::command::parse::Resolver;
+use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
 use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-leader-election.sh --election-type preferred|unclean \
                      (--topic TOPIC --partition N | --all-topic-partitions)";
+
+const ONE_SELECTION: &str = "One and only one of the following options is required: topic, \
+                             all-topic-partitions, path-to-json-file";
+
+#[derive(serde::Deserialize)]
+struct Listed {
+    partitions: Vec<ListedPartition>,
+}
+
+#[derive(serde::Deserialize)]
+struct ListedPartition {
+    topic: String,
+    partition: u32,
+}
 
 /// Flags of `LeaderElectionCommand`.
 #[derive(Debug, clap::Args)]
@@ -37,13 +53,16 @@ pub(crate) struct KafkaLeaderElection {
     /// All partitions of all topics
     #[arg(long)]
     all_topic_partitions: bool,
+    /// The partitions, as `{"partitions":[{"topic":"T","partition":0}]}`
+    #[arg(long, value_name = "JSON")]
+    path_to_json_file: Option<String>,
 }
 
 impl Resolver<'_> {
     pub(crate) fn kafka_leader_election(
         &self,
         tool: &KafkaLeaderElection,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Parsed, CommandProblem> {
         let election = match tool.election_type.as_deref() {
             None => return Err(self.end("--election-type is missing", USAGE)),
             Some(word) if word.eq_ignore_ascii_case("preferred") => ElectionType::Preferred,
@@ -55,23 +74,53 @@ impl Resolver<'_> {
                 return Err(CommandProblem::new(message, self.place.of(word)).hint(USAGE));
             }
         };
-        let partition = match (&tool.topic, tool.number, tool.all_topic_partitions) {
+        let given = (&tool.topic, tool.number, tool.all_topic_partitions);
+        let partition = match given {
+            (None, None, false) if tool.path_to_json_file.is_some() => {
+                return self.elect_listed(
+                    election,
+                    tool.path_to_json_file.as_deref().unwrap_or_default(),
+                );
+            }
+            _ if tool.path_to_json_file.is_some() => return Err(self.end(ONE_SELECTION, USAGE)),
             (None, None, true) => None,
             (Some(topic), Some(number), false) => {
                 Some(self.partition_to_elect(election, topic, number)?)
             }
             (Some(_), None, false) => return Err(self.end("--partition is missing", USAGE)),
             (None, Some(_), false) => return Err(self.end("--topic is missing", USAGE)),
-            _ => {
-                let message = "One and only one of the following options is required: topic, \
-                               all-topic-partitions, path-to-json-file";
-                return Err(self.end(message, USAGE));
-            }
+            _ => return Err(self.end(ONE_SELECTION, USAGE)),
         };
         Ok(Command::ElectLeaders {
             election,
             partition,
-        })
+        }
+        .into())
+    }
+
+    /// `--path-to-json-file`.
+    fn elect_listed(&self, election: ElectionType, json: &str) -> Result<Parsed, CommandProblem> {
+        let invalid = |why: &str| {
+            CommandProblem::new(format!("invalid election data: {why}"), self.place.of(json))
+                .hint(r#"expected {"partitions":[{"topic":"TOPIC","partition":0}]}"#)
+        };
+        let listed: Listed = serde_json::from_str(json).map_err(|it| invalid(&it.to_string()))?;
+        let mut steps = Vec::new();
+        for ListedPartition { topic, partition } in listed.partitions {
+            let partition = Some(self.partition_to_elect(election, &topic, partition)?);
+            let step = Step::Command(Command::ElectLeaders {
+                election,
+                partition,
+            });
+            if steps.contains(&step) {
+                return Err(invalid("a partition is listed twice"));
+            }
+            steps.push(step);
+        }
+        if steps.is_empty() {
+            return Err(invalid("no partition is listed"));
+        }
+        self.operation(steps, PERMANENT)
     }
 
     fn partition_to_elect(
@@ -118,7 +167,33 @@ pub(crate) fn outcome(
     (election, partition): (ElectionType, Option<TopicPartition>),
     simulation: &Simulation,
 ) -> Result<String, String> {
-    let planned = simulation.plan_election(election, partition);
+    report(
+        election,
+        &simulation.plan_election(election, partition),
+        simulation,
+    )
+}
+
+/// The same for the elections of `--path-to-json-file`.
+pub(super) fn outcome_of_steps(
+    election: ElectionType,
+    steps: &[Step],
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let planned = steps.iter().flat_map(|step| match *step {
+        Step::Command(Command::ElectLeaders { partition, .. }) => {
+            simulation.plan_election(election, partition)
+        }
+        _ => Vec::new(),
+    });
+    report(election, &planned.collect::<Vec<_>>(), simulation)
+}
+
+fn report(
+    election: ElectionType,
+    planned: &[(TopicPartition, ElectionOutcome)],
+    simulation: &Simulation,
+) -> Result<String, String> {
     let with = |wanted: ElectionOutcome| {
         let found = planned
             .iter()

@@ -6,11 +6,11 @@ use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Operation, Step};
 
-use super::configs::output as configs;
-use super::consumer_groups::output as groups;
+use super::configs::{output as configs, quotas};
+use super::consumer_groups::{output as groups, several};
 use super::reassign_partitions::{self, proposal};
 use super::topics::{create, output as topics};
-use super::{acls, get_offsets, leader_election, query, transactions};
+use super::{acls, console_consumer, get_offsets, leader_election, query, transactions, writer};
 
 pub use super::topics::output::refusal;
 
@@ -38,6 +38,19 @@ pub(super) fn operation_outcome(
             let why = simulation.deployed(deploy).err()?;
             return Some(Err(CommandProblem::new(why, 0..line.trim_end().len())));
         }
+        // A producer reports an unreachable cluster in its own way.
+        Step::Produce(tool) => {
+            return Some(
+                writer::output(operation, tool, simulation).map_err(|it| failure(&it, line)),
+            );
+        }
+        Step::ResetGroups(reset) => {
+            several::planned(reset, operation.line.contains(" --export"), simulation)
+        }
+        Step::StoreQuota(entity, ..) => Ok(quotas::altered(operation, entity, simulation)),
+        Step::Command(Command::ElectLeaders { election, .. }) => {
+            leader_election::outcome_of_steps(*election, &operation.steps, simulation)
+        }
         Step::AddAcls(added) => acls::added(added, simulation),
         Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| String::new()),
         Step::Credential(credential, _) => Err(simulation.check_credential(credential).err()?),
@@ -62,8 +75,31 @@ pub(crate) fn run(
     simulation: &Simulation,
 ) -> Result<String, CommandProblem> {
     check_reachable(line, simulation)
+        .or_else(|why| {
+            if query.is_admin_request() {
+                Err(why)
+            } else {
+                Ok(())
+            }
+        })
         .and_then(|()| query.output(simulation))
         .map_err(|text| failure(&text, line))
+}
+
+/// Splits a tool's output into standard output and the closing remarks on standard error.
+pub(crate) fn split_remarks(text: &str) -> (&str, &str) {
+    const STARTS: [&str; 3] = [
+        "# kdrill: ",
+        "% Reached end of topic ",
+        "Processed a total of ",
+    ];
+    let remarks = text.split_inclusive('\n').rev().take_while(|line| {
+        STARTS.iter().any(|start| line.starts_with(start))
+            || console_consumer::TIMED_OUT
+                .split_inclusive('\n')
+                .any(|it| it == *line)
+    });
+    text.split_at(text.len() - remarks.map(str::len).sum::<usize>())
 }
 
 fn failure(text: &str, line: &str) -> CommandProblem {
@@ -140,7 +176,7 @@ fn inquiry_result(inquiry: &Inquiry, simulation: &Simulation) -> Result<String, 
             Ok(topics::describe_topics(*topic, Some(*filter), simulation))
         }
         Inquiry::DescribeTopicConfigs(topic) => Ok(configs::describe_topic(*topic, simulation)),
-        Inquiry::DescribeQuotas(entity) => Ok(configs::describe_quotas(entity, simulation)),
+        Inquiry::DescribeQuotas(entity) => Ok(quotas::describe(|it| it == entity, simulation)),
         Inquiry::DescribeBrokerConfigs(brokers) => configs::describe_brokers(brokers, simulation),
         Inquiry::ListReassignments => Ok(reassign_partitions::list(simulation)),
         Inquiry::ProposeMoves { topics, brokers } => proposal::answer(topics, brokers, simulation),

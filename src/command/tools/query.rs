@@ -15,6 +15,11 @@ pub(crate) trait Query {
     /// The tool's output, or its error message.
     fn output(&self, simulation: &Simulation) -> Result<String, String>;
 
+    /// Whether it fails with the admin client's timeout when no broker responds.
+    fn is_admin_request(&self) -> bool {
+        true
+    }
+
     /// The equivalent in the public [`Command`] type. New tools have none.
     fn inspection(&self) -> Option<Inspection> {
         None

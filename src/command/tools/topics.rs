@@ -1,6 +1,7 @@
 //! `kafka-topics.sh`: flags, parser and rendering.
 
 pub(crate) mod create;
+mod matching;
 pub(super) mod output;
 
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
@@ -8,8 +9,10 @@ use crate::sim::command::{Command, Inquiry, TopicFilter};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use crate::command::names::Names;
-use crate::command::parse::Resolver;
+use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::command::tools::outdated;
+use matching::{Matching, Shown};
 
 pub(crate) const LIST_LINE: &str = "kafka-topics.sh --list";
 
@@ -56,7 +59,7 @@ pub(crate) struct KafkaTopics {
     /// Delete a topic with all its records
     #[arg(long)]
     delete: bool,
-    /// Topic name
+    /// Topic name; with `--list` and `--describe`, a regular expression
     #[arg(long, value_name = "TOPIC")]
     topic: Option<String>,
     /// Total number of partitions
@@ -80,7 +83,7 @@ pub(crate) struct KafkaTopics {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_topics(&self, tool: &KafkaTopics) -> Result<Command, CommandProblem> {
+    pub(crate) fn kafka_topics(&self, tool: &KafkaTopics) -> Result<Parsed, CommandProblem> {
         let actions = [
             tool.list,
             tool.describe,
@@ -93,6 +96,40 @@ impl Resolver<'_> {
                            --alter or --delete";
             return Err(self.at_end(message));
         }
+        if tool.alter && !tool.topic_setting.is_empty() {
+            let message = format!(
+                "{}kafka-topics.sh no longer alters configurations",
+                outdated::PREFIX
+            );
+            return Err(CommandProblem::new(message, self.place.of("--config"))
+                .hint("use kafka-configs.sh --alter --topic TOPIC --add-config KEY=VALUE"));
+        }
+        match self.matching(tool)? {
+            Some(matching) => Ok(matching.into()),
+            None => Ok(self.topics_command(tool)?.into()),
+        }
+    }
+
+    /// `None` unless `--topic` selects what is listed, or is a pattern that matches.
+    fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, CommandProblem> {
+        let Some(pattern) = tool.topic.clone() else {
+            return Ok(None);
+        };
+        let shown = match (tool.list, tool.describe) {
+            (true, _) => Shown::Names,
+            (_, true) if self.topic(&pattern).is_err() => Shown::Partitions(self.filter(tool)?),
+            _ => return Ok(None),
+        };
+        let topics = self.matching_topics(&pattern)?;
+        let may_be_empty = tool.list || tool.if_exists;
+        Ok((may_be_empty || !topics.is_empty()).then_some(Matching {
+            pattern,
+            topics,
+            shown,
+        }))
+    }
+
+    fn topics_command(&self, tool: &KafkaTopics) -> Result<Command, CommandProblem> {
         if tool.create || tool.delete {
             return self.create_or_delete(tool);
         }

@@ -48,7 +48,8 @@ impl Target {
         all.extend((0..controllers).map(|it| (Self::Controller(it), true)));
         for view in run.producers.iter().take(config.producers.len()) {
             let is_up = matches!(view.state, ProcessState::Running | ProcessState::Closed);
-            let has_started = view.state != ProcessState::NotStarted;
+            // Nothing scrapes a command-line tool.
+            let has_started = view.state != ProcessState::NotStarted && !config.is_tool(view.index);
             all.extend(has_started.then_some((Self::Producer(view.index), is_up)));
         }
         for view in run

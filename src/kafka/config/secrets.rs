@@ -41,6 +41,22 @@ const QUOTAS: &[&str] = &[
 /// The application's own settings in a `deploy`.
 const APPLICATION: &[&str] = &["callback-time", "members", "rate", "records-per-client"];
 
+/// The properties of the console producer's reader and the console consumer's formatter.
+const CONSOLE_PROPERTIES: &[&str] = &[
+    "parse.key",
+    "ignore.error",
+    "null.marker",
+    "key.separator",
+    "line.separator",
+    "null.literal",
+    "print.key",
+    "print.value",
+    "print.offset",
+    "print.partition",
+    "print.timestamp",
+    "print.headers",
+];
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Visibility {
     Hidden,
@@ -55,6 +71,7 @@ static KEYS: LazyLock<BTreeMap<&str, Visibility>> = LazyLock::new(|| {
     let mut keys: BTreeMap<_, _> = QUOTAS
         .iter()
         .chain(APPLICATION)
+        .chain(CONSOLE_PROPERTIES)
         .map(|name| (*name, Visibility::Checked))
         .collect();
     for (name, key) in [Producer, Consumer, Librdkafka, Topic, Broker]

@@ -44,7 +44,7 @@ pub(super) fn timeline(
         let parse = || {
             command::parse_action(line, names).or_else(|_| command::parse_action(line, &changed))
         };
-        let action = newcomer.map_or_else(parse, |it| Ok(it.into()));
+        let action = newcomer.map_or_else(parse, Ok);
         if let (Ok(action), Some(at)) = (&action, at) {
             changed.follow_action(action);
             changes.push((at, action.clone(), fields.place_of("do")));
@@ -108,35 +108,37 @@ fn check_deploys(
     }
 }
 
-/// Gives places to clones and new topics, in the order in which they are written; by line, the
+/// Gives places to added producers and topics, in the order in which they are written; by line, the
 /// command that makes one.
-fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Command>> {
+fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Action>> {
     let mut names = Names::of(config);
     let of_line = |fields: &Fields<'_>| {
-        let command = command::parse(fields.text("do")?, &names).ok()?;
-        matches!(
-            command,
-            Command::CloneProducer { .. } | Command::CreateTopic(_)
-        )
-        .then(|| {
-            config.admit(&command);
+        let action = command::parse_action(fields.text("do")?, &names).ok()?;
+        let adds = matches!(
+            action.command(),
+            Some(Command::CloneProducer { .. } | Command::CreateTopic(_))
+        );
+        (adds || action.tool_producer().is_some()).then(|| {
+            config.admit_action(&action);
             names = Names::of(config);
-            command
+            action
         })
     };
     root.tables("timeline").iter().map(of_line).collect()
 }
 
 /// The names with the topics that the timeline makes, or that brokers may make by themselves.
-fn made(config: &Config, newcomers: &[Option<Command>]) -> Names {
+fn made(config: &Config, newcomers: &[Option<Action>]) -> Names {
     let mut names = Names::of(config);
     let brokers = &config.brokers[0].settings;
     let all = (0..config.topics.len() as u16).map(|place| (TopicIndex(place), None));
     let asked_for = all.filter(|_| brokers.auto_create_topics);
-    let created = newcomers.iter().filter_map(|command| match command {
-        Some(Command::CreateTopic(new)) => Some((new.topic, new.layout.partitions())),
-        _ => None,
-    });
+    let created = newcomers
+        .iter()
+        .filter_map(|action| match action.as_ref()?.command() {
+            Some(Command::CreateTopic(new)) => Some((new.topic, new.layout.partitions())),
+            _ => None,
+        });
     for (topic, partitions) in asked_for.chain(created) {
         let partitions = partitions.unwrap_or(brokers.num_partitions);
         names.set_partitions(topic, partitions.max(names.partitions_of(topic)));

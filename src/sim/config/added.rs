@@ -6,12 +6,15 @@
 
 use super::{Config, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
+use crate::sim::extension::Action;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
+use crate::sim::tool::ToolProducer;
 
 /// How many of the last producers and topics of a [`Config`] are named by commands only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Added {
-    /// Clones.
+    /// Clones, and the producers of tools.
     pub producers: usize,
     /// Topics that no client uses.
     pub topics: usize,
@@ -61,16 +64,77 @@ impl Config {
         }
     }
 
+    /// [`Config::lacks_place_for`] for any action.
+    pub(crate) fn lacks_slot_for(&self, action: &Action) -> bool {
+        let tool = action.tool_producer();
+        tool.is_some_and(|it| it.index.index() == self.producers.len())
+            || action.command().is_some_and(|it| self.lacks_place_for(it))
+    }
+
+    /// [`Config::admit`] for any action.
+    pub(crate) fn admit_action(&mut self, action: &Action) {
+        if let Some(command) = action.command() {
+            self.admit(command);
+        } else if let Some(tool) = action.tool_producer() {
+            self.admit_tool(tool);
+        }
+    }
+
+    /// Reserves a tool's producer and its topic; `false` if they are reserved already.
+    pub(crate) fn admit_tool(&mut self, tool: &ToolProducer) -> bool {
+        if tool.index.index() != self.producers.len() {
+            return false;
+        }
+        let (topic, name) = tool.topic.clone();
+        if topic.index() == self.topics.len() {
+            let existing = None;
+            self.topics.push(TopicConfig { name, existing });
+            self.added.topics += 1;
+        }
+        self.producers.push(ProducerConfig {
+            name: self.unused_name(tool.name),
+            client: tool.client.clone(),
+            rack: None,
+            given: tool.given.clone(),
+            start: SimTime::NEVER,
+            monitor: None,
+            loads: tool.load.iter().cloned().collect(),
+            script: tool.script.clone(),
+            trace: Vec::new(),
+            curves: [].into(),
+        });
+        self.added.producers += 1;
+        true
+    }
+
+    /// Whether a tool started this producer. Every other added producer is named as a clone.
+    pub(crate) fn is_tool(&self, producer: ProducerIndex) -> bool {
+        let added = &self.producers[self.first_producers().len()..];
+        let at = producer.index().checked_sub(self.first_producers().len());
+        at.and_then(|at| added.get(at))
+            .is_some_and(|it| !it.name.contains("-clone"))
+    }
+
+    /// The producers that tools have started.
+    pub(crate) fn tool_producers(&self) -> impl Iterator<Item = ProducerIndex> {
+        let added = self.first_producers().len() as u16..self.producers.len() as u16;
+        added.map(ProducerIndex).filter(|&it| self.is_tool(it))
+    }
+
     /// The first of `trips-clone`, `trips-clone-2`, … that nobody is called.
     pub fn name_of_clone(&self, original: &str) -> String {
+        self.unused_name(&format!("{original}-clone"))
+    }
+
+    fn unused_name(&self, wanted: &str) -> String {
         let is_taken = |name: &str| {
             self.producers.iter().any(|producer| producer.name == name)
                 || self.groups.iter().any(|group| group.name == name)
         };
-        let (mut name, mut number) = (format!("{original}-clone"), 1);
+        let (mut name, mut number) = (wanted.to_owned(), 1);
         while is_taken(&name) {
             number += 1;
-            name = format!("{original}-clone-{number}");
+            name = format!("{wanted}-{number}");
         }
         name
     }

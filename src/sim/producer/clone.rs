@@ -25,6 +25,12 @@ impl Producer {
         self.settings.client_id()
     }
 
+    /// Starts the process of a tool.
+    pub(crate) fn start_now(&mut self, ctx: &mut Context<'_>) {
+        self.start_process(ctx);
+        self.schedule(ctx);
+    }
+
     /// Its process starts now, at the rate of the original.
     pub fn start_beside(&mut self, ctx: &mut Context<'_>, original: &Self) {
         self.start_process(ctx);

@@ -1,7 +1,7 @@
 //! Cluster metadata as the controller publishes it: versioned images, shared and never changed.
 
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 /// What one metadata version says.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,9 +69,10 @@ impl PartitionImage {
 }
 
 impl Image {
-    /// A topic.
+    /// A topic. One that a command named after this version has no partitions.
     pub fn topic(&self, index: TopicIndex) -> &TopicImage {
-        &self.topics[index.index()]
+        static UNKNOWN: LazyLock<TopicImage> = LazyLock::new(TopicImage::default);
+        self.topics.get(index.index()).unwrap_or_else(|| &UNKNOWN)
     }
 
     /// All partitions of a topic that this version knows, in order of their numbers.

@@ -12,6 +12,7 @@ use std::sync::Arc;
 pub use handshake::{Handshake, Progress};
 
 use crate::kafka::acl::{self, Authorizer};
+use crate::kafka::config::catalog::Component;
 use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{Config, Peer};
@@ -78,6 +79,17 @@ impl Access {
     /// A clone has the principal and credentials of its original.
     pub(crate) fn copy_identity(&mut self, original: ClientIndex, clone: ClientIndex) {
         self.clients.insert(clone, self.clients[&original].clone());
+    }
+
+    /// A tool connects without authentication delay, as a super user.
+    pub(crate) fn add_tool(&mut self, client: ClientIndex) {
+        let identity = Identity {
+            principal: acl::TOOL_PRINCIPAL.into(),
+            transport: ClientTransport::of(Component::Producer, &[]),
+            credentials: Validity::Valid,
+            certificate: Validity::Valid,
+        };
+        self.clients.insert(client, identity);
     }
 
     /// With its type: `User:app`.

@@ -17,13 +17,17 @@ impl Simulation {
         Arc::make_mut(&mut self.config).admit(command);
         self.cluster.make_room(&self.config);
         if let Command::CloneProducer { original, clone } = *command {
-            self.queue.add_rank();
-            self.outbox.add_rank();
-            self.records.add_producer();
-            self.network.add_clone(&self.config);
+            self.add_producer_slots();
             let twin = self.producers[original.index()].twin(&self.config, &self.network, clone);
             self.producers.push(twin);
         }
+    }
+
+    pub(super) fn add_producer_slots(&mut self) {
+        self.queue.add_rank();
+        self.outbox.add_rank();
+        self.records.add_producer();
+        self.network.add_clone(&self.config);
     }
 
     /// `producer clone`: one more process, as the original is configured by now.

@@ -5,7 +5,7 @@
 
 use crate::kafka::size::key_bytes;
 use crate::sim::config::Call;
-use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::log::compaction::Compaction;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
@@ -75,9 +75,17 @@ impl Simulation {
         place: u32,
     ) -> Option<StoredRecord<'_>> {
         let ordinal = batch.first_ordinal + u64::from(place);
-        let noted = self.records.find(batch.producer, index, ordinal)?;
+        self.noted_record(index, (batch.producer, ordinal))
+    }
+
+    pub(super) fn noted_record(
+        &self,
+        index: PartitionIndex,
+        (producer, ordinal): (ProducerIndex, u64),
+    ) -> Option<StoredRecord<'_>> {
+        let noted = self.records.find(producer, index, ordinal)?;
         let key = noted.key.map(|key| &**self.records.key(key));
-        let script = &self.config.producers[batch.producer.index()].script;
+        let script = &self.config.producers[producer.index()].script;
         let (payload, step) = match noted.value {
             NotedValue::Tombstone => (None, None),
             NotedValue::Payload(bytes) => (Some(bytes), None),

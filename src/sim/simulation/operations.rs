@@ -113,6 +113,11 @@ impl Simulation {
                 self.access.set_credential(credential, validity);
             }
             Step::Deploy(ref deploy) => self.deploy(at, deploy)?,
+            Step::Produce(ref tool) => self.start_tool(at, tool),
+            Step::ResetGroups(ref reset) => self.reset_groups(at, reset)?,
+            Step::StoreQuota(ref entity, key, bits) => {
+                self.store_quota((entity.clone(), key), bits);
+            }
             Step::AddAcls(ref acls) => self.authorizer_mut()?.acls.extend(acls.iter().cloned()),
             Step::RemoveAcls(ref filter) => self
                 .authorizer_mut()?

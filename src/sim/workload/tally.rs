@@ -47,7 +47,7 @@ impl KeyTallies {
         (tallies, ids)
     }
 
-    fn find(&mut self, topic: TopicIndex, keys: &Arc<KeyConfig>) -> TallyId {
+    pub(super) fn find(&mut self, topic: TopicIndex, keys: &Arc<KeyConfig>) -> TallyId {
         let ids = self.by_topic.entry(topic).or_default();
         let is_it = |id: &TallyId| Arc::ptr_eq(&self.all[*id as usize].keys, keys);
         ids.iter().copied().find(is_it).unwrap_or_else(|| {

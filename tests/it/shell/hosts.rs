@@ -58,8 +58,14 @@ fn a_deleted_pod_stops_in_order_and_starts_again() {
         .pass(10)
         .prints(&row("kafka-2"), "1/1 Running 1\n")
         .shows("kubectl describe pod kafka-2", "143")
-        .shows("kubectl logs kafka-2 --previous", "Beginning controlled shutdown")
-        .prints("kubectl logs pod/kafka-2 | grep -c 'controlled shutdown'", "0\n")
+        .shows(
+            "kubectl logs kafka-2 --previous",
+            "Beginning controlled shutdown",
+        )
+        .prints(
+            "kubectl logs pod/kafka-2 | grep -c 'controlled shutdown'",
+            "0\n",
+        )
         .prints("kubectl get pods -l app=kafka -o name | wc -l", "4\n")
         .fails("kubectl delete pod zookeeper-1", "no host")
         .fails("kubectl get pvc", "not simulated");

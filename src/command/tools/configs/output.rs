@@ -6,7 +6,7 @@
 use crate::kafka::config::DefaultValue;
 use crate::kafka::config::MASK;
 use crate::kafka::config::broker::{self, dynamic};
-use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
+use crate::kafka::quota::QuotaName;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
@@ -39,30 +39,6 @@ pub fn completed(command: &Command, config: &Config) -> Option<String> {
         _ => return None,
     };
     Some(format!("Completed updating {of}."))
-}
-
-/// `--describe` of users and clients: the quotas that this entity matches exactly.
-pub(crate) fn describe_quotas(entity: &QuotaEntity, simulation: &Simulation) -> String {
-    let quotas = simulation.quotas().iter();
-    let lines = quotas
-        .filter(|quota| quota.entity == *entity)
-        .map(|quota| format!("Quota configs for {} are {}\n", who(entity), limits(quota)));
-    lines.collect::<Vec<_>>().concat()
-}
-
-/// `producer_byte_rate=1048576.0`: the tool shows every limit as a double.
-fn limits(quota: &Quota) -> String {
-    format!("producer_byte_rate={:?}", quota.producer_byte_rate as f64)
-}
-
-fn who(entity: &QuotaEntity) -> String {
-    let part = |kind: &str, name: &QuotaName| match name {
-        QuotaName::Of(name) => format!("{kind} '{name}'"),
-        QuotaName::Default => format!("the default {kind}"),
-    };
-    let user = entity.user.iter().map(|name| part("user-principal", name));
-    let client = entity.client_id.iter().map(|name| part("client-id", name));
-    user.chain(client).collect::<Vec<_>>().join(", ")
 }
 
 /// `--alter` of a topic or of brokers: what is printed, or why it fails.
@@ -120,7 +96,7 @@ pub(crate) fn describe_brokers(
     Ok(text)
 }
 
-fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
+pub(super) fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
     let synonyms = synonyms.join(", ");
     append(
         text,
@@ -132,7 +108,7 @@ fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
 }
 
 /// Everything that gives a key of a broker a value; what counts comes first.
-fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> Vec<String> {
+pub(super) fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> Vec<String> {
     let config = simulation.config();
     let set = |level| {
         simulation

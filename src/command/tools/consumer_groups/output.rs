@@ -11,7 +11,7 @@ use crate::sim::view::{GroupMemberView, GroupState, GroupView};
 
 use crate::text::strings::append;
 
-const NO_ACTION: &str = "WARN: No action will be performed as the --execute option is missing. In \
+pub(super) const NO_ACTION: &str = "WARN: No action will be performed as the --execute option is missing. In \
                          version 5.0, this command will require either --dry-run or --execute to \
                          be specified. You should add the --dry-run option explicitly if you are \
                          scripting this command and want to keep the current default behavior \
@@ -84,21 +84,37 @@ pub(crate) fn planned(reset: &ResetOffsets, simulation: &Simulation) -> Result<S
     let planned = simulation
         .plan_reset(reset)
         .map_err(|why| format!("Error: {why}"))?;
-    let group = name(simulation, reset.group);
+    let rows = planned
+        .into_iter()
+        .map(|(partition, offset)| (reset.group, partition, offset));
+    Ok(reset_table(&rows.collect::<Vec<_>>(), simulation))
+}
+
+pub(super) fn reset_table(
+    rows: &[(GroupIndex, PartitionIndex, u64)],
+    simulation: &Simulation,
+) -> String {
+    let groups = rows
+        .iter()
+        .map(|it| name(simulation, it.0).len())
+        .fold(NAME_CELLS, usize::max);
+    let topics = rows
+        .iter()
+        .map(|it| topic(simulation, it.1).len())
+        .fold(NAME_CELLS, usize::max);
     let mut text = format!(
-        "\n{:<15} {:<15} {:<10} NEW-OFFSET",
-        "GROUP", "TOPIC", "PARTITION"
+        "\n{:groups$} {:topics$} PARTITION  NEW-OFFSET\n",
+        "GROUP", "TOPIC"
     );
-    for (partition, offset) in planned {
-        let topic = topic(simulation, partition);
+    for &(group, partition, offset) in rows {
+        let (group, topic) = (name(simulation, group), topic(simulation, partition));
         let number = partition.name().number;
         append(
             &mut text,
-            format_args!("\n{group:<15} {topic:<15} {number:<10} {offset}"),
+            format_args!("{group:groups$} {topic:topics$} {number:<10} {offset}\n"),
         );
     }
-    text.push('\n');
-    Ok(text)
+    text
 }
 
 pub(crate) fn deleted_offsets(

@@ -117,7 +117,7 @@ impl Resolver<'_> {
 }
 
 /// What is wrong with a topic's name.
-fn flaw(name: &str) -> Option<String> {
+pub(crate) fn flaw(name: &str) -> Option<String> {
     let is_legal = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '_' | '-');
     Some(match name {
         "" => "the empty string is not allowed".to_owned(),

@@ -1,18 +1,18 @@
 //! Output of `kafka-topics.sh --list` and `--describe`.
 //!
 //! Simplifications: topics are described in the order of the scenario, where the real tool walks a
-//! hash map; `TopicId` is made of the name and the seed; `Configs` shows what differs from the
-//! defaults, whoever set it.
+//! hash map; `TopicId` is made of the name and the seed; `Configs` has no hash order.
 
 use crate::command::problem::CommandProblem;
-use crate::command::tools::common::uuid;
+use crate::command::tools::common::{existing_topics, uuid};
+use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::kafka::settings::{CleanupPolicy, TopicSettings};
 use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
-use crate::text::strings::append;
+use crate::text::strings::{append, escaped};
 
 /// The tool refused what the `line` asks for.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
@@ -22,13 +22,8 @@ pub fn refusal(text: &str, line: &str) -> CommandProblem {
     )
 }
 
-fn existing(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
-    let topics = (0..simulation.config().topics.len() as u16).map(TopicIndex);
-    topics.filter(|&topic| simulation.partitions_of(topic) > 0)
-}
-
 pub(crate) fn list(simulation: &Simulation) -> String {
-    let mut names: Vec<&str> = existing(simulation)
+    let mut names: Vec<&str> = existing_topics(simulation)
         .map(|topic| name_of(simulation, topic))
         .collect();
     names.sort_unstable();
@@ -41,7 +36,7 @@ pub(crate) fn describe_topics(
     filter: Option<TopicFilter>,
     simulation: &Simulation,
 ) -> String {
-    existing(simulation)
+    existing_topics(simulation)
         .filter(|topic| only.is_none_or(|only| only == *topic))
         .map(|topic| match filter {
             Some(filter) => filtered(simulation, topic, filter),
@@ -98,7 +93,7 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
         ),
         views.len(),
         first.replicas.len(),
-        configs(settings),
+        configs(settings, simulation.topic_configs(topic)),
     );
     for view in &views {
         describe_partition(simulation, (name, view), &mut text);
@@ -145,8 +140,8 @@ fn describe_partition(
 }
 
 /// What differs from the defaults; `min.insync.replicas` always (it is set on every cluster with
-/// eligible leader replicas).
-fn configs(settings: &TopicSettings) -> String {
+/// eligible leader replicas); then the topic's other overrides.
+fn configs(settings: &TopicSettings, overrides: &Level) -> String {
     let defaults = TopicSettings::defaults();
     let policy = match settings.cleanup_policy {
         CleanupPolicy::Delete => "delete",
@@ -190,5 +185,10 @@ fn configs(settings: &TopicSettings) -> String {
         "min.insync.replicas={}",
         settings.min_insync_replicas
     ));
+    for (key, value) in overrides {
+        if !shown.iter().any(|it| it.starts_with(&format!("{key}="))) {
+            shown.push(format!("{key}={}", escaped(value)));
+        }
+    }
     shown.join(",")
 }

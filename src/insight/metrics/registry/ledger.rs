@@ -3,19 +3,29 @@
 use super::{Definition, MetricUnit, Scope};
 use crate::insight::ledger::{DuplicateCause, LedgerField};
 use crate::insight::metrics::subject::Subject;
+use crate::sim::ids::ProducerIndex;
 
 pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
     let define = |field: LedgerField| {
         let about = (field.name(), MetricUnit::Records, description(field));
         Definition::new(scope, about, move |run, subject| {
-            let account = if let Subject::ProducerLedger(producer) = subject {
+            let of = |producer: ProducerIndex| {
                 let sent = run.producers.get(producer.index())?.totals.records_sent;
-                run.ledger.account_of(producer, sent)
-            } else {
-                let sent = run.producers.iter().map(|it| it.totals.records_sent);
-                run.ledger.account(sent.sum())
+                Some(run.ledger.account_of(producer, sent).field(field))
             };
-            Some(account.field(field) as f64)
+            if let Subject::ProducerLedger(producer) = subject {
+                return Some(of(producer)? as f64);
+            }
+            let sent = run.producers.iter().map(|it| it.totals.records_sent);
+            let all = run.ledger.account(sent.sum()).field(field);
+            // An operator's test records are not the applications' data.
+            let tools: u64 = run
+                .simulation
+                .config()
+                .tool_producers()
+                .filter_map(of)
+                .sum();
+            Some(all.saturating_sub(tools) as f64)
         })
     };
     LedgerField::ALL.map(define).into()

@@ -419,6 +419,10 @@ impl Cluster {
     pub fn state_of(&self, broker: BrokerIndex) -> BrokerState {
         self.brokers[broker.index()].state(self.controller.fencing(broker))
     }
+
+    pub(crate) fn is_unfenced(&self, broker: BrokerIndex) -> bool {
+        self.controller.fencing(broker) == Fencing::Unfenced
+    }
 }
 
 impl Cluster {

@@ -123,11 +123,12 @@ impl Cluster {
         self.grow_with(ctx, topic, placed, &settings);
     }
 
-    /// A client asks for a topic: one that was deleted comes back with the brokers' defaults
-    /// (`auto.create.topics.enable`).
+    /// A client asks for a topic: one that was deleted, or that only a tool names, is created with
+    /// the brokers' defaults (`auto.create.topics.enable`).
     pub(crate) fn create_again(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
         let was_deleted = self.controller.image.topic(topic).deletions > 0;
-        if !was_deleted || !self.brokers[0].settings.auto_create_topics {
+        let is_added = topic.index() >= ctx.config.first_topics().len();
+        if !(was_deleted || is_added) || !self.brokers[0].settings.auto_create_topics {
             return;
         }
         let new = NewTopic {

@@ -434,6 +434,9 @@ impl Application {
                 self.threads[place].waiting = Waiting::Working;
                 return self.pace_on(ctx, place);
             }
+            if ctx.config.is_tool(self.me) {
+                self.wish = super::Wish::Exit;
+            }
             let thread = &mut self.threads[place];
             let is_open = self.loads[load].config.at_end == AtEnd::Flush;
             // What came back during a flush is sent again after it.

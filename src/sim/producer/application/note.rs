@@ -21,7 +21,9 @@ impl Application {
         place: usize,
         (record, taken): (&InHand, u32),
     ) {
-        if !ctx.records.notes(record.topic) {
+        // What an operator types into a producer is worth reading back on any topic.
+        let is_typed = || self.threads[place].load.is_none() && ctx.config.is_tool(self.me);
+        if !ctx.records.notes(record.topic) && !is_typed() {
             return;
         }
         if let Some((partition, ordinal)) = record.before {

@@ -1,0 +1,149 @@
+//! Client quotas in `kafka-configs.sh`. Only `producer_byte_rate` throttles; the others are stored.
+
+use std::collections::BTreeSet;
+
+use super::{ERROR, PRODUCER_BYTE_RATE, output::completed};
+use crate::command::faults::PERMANENT;
+use crate::command::parse::{Parsed, Resolver};
+use crate::command::problem::CommandProblem;
+use crate::kafka::quota::{QuotaEntity, QuotaName};
+use crate::sim::Simulation;
+use crate::sim::command::Command;
+use crate::sim::operation::{Operation, Step};
+use crate::text::strings::{append, escaped, listed};
+
+/// In the order in which the tool prints them.
+const KEYS: [&str; 4] = [
+    "consumer_byte_rate",
+    "request_percentage",
+    PRODUCER_BYTE_RATE,
+    "controller_mutation_rate",
+];
+
+impl Resolver<'_> {
+    pub(super) fn quota(
+        &self,
+        entity: &QuotaEntity,
+        changes: &[(String, Option<String>)],
+    ) -> Result<Parsed, CommandProblem> {
+        let (mut steps, mut simulated) = (Vec::new(), None);
+        for (key, value) in changes {
+            let Some(key) = KEYS.into_iter().find(|it| it == key) else {
+                let problem = self.invalid_quota(&format!("Invalid configuration key {key}"));
+                return Err(problem.hint(format!("expected {}", listed(&KEYS, "or"))));
+            };
+            let value = value
+                .as_ref()
+                .map(|it| self.quota_value(key, it))
+                .transpose()?;
+            if key == PRODUCER_BYTE_RATE {
+                simulated = Some(Step::Command(Command::SetQuota {
+                    entity: entity.clone(),
+                    producer_byte_rate: value.map(|it| it as u64),
+                }));
+            } else {
+                steps.push(Step::StoreQuota(
+                    entity.clone(),
+                    key,
+                    value.map(f64::to_bits),
+                ));
+            }
+        }
+        steps.extend(simulated);
+        self.operation(steps, PERMANENT)
+    }
+
+    fn quota_value(&self, key: &str, text: &str) -> Result<f64, CommandProblem> {
+        let is_long = key.ends_with("_byte_rate");
+        match text.parse::<f64>() {
+            Ok(it) if is_long && (!it.is_finite() || it.fract() != 0.0 || it >= 1e18) => {
+                Err(self.invalid_quota(&format!("{key} must be a Long value")))
+            }
+            Ok(it) if it <= 0.0 => {
+                Err(self.invalid_quota(&format!("Quota {key} must be greater than 0")))
+            }
+            Ok(it) if it.is_finite() => Ok(it),
+            _ => {
+                let message = format!("Cannot parse quota configuration value for {key}: {text}");
+                Err(CommandProblem::new(message, 0..self.place.end))
+            }
+        }
+    }
+
+    fn invalid_quota(&self, text: &str) -> CommandProblem {
+        let message = format!("{ERROR}InvalidRequestException: {text}");
+        CommandProblem::new(message, 0..self.place.end)
+    }
+}
+
+/// The output of an `--alter` that includes stored quotas.
+pub(crate) fn altered(
+    operation: &Operation,
+    entity: &QuotaEntity,
+    simulation: &Simulation,
+) -> String {
+    let command = Command::SetQuota {
+        entity: entity.clone(),
+        producer_byte_rate: None,
+    };
+    let mut text = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
+    for step in &operation.steps {
+        if let Step::StoreQuota(_, key, Some(_)) = step {
+            append(
+                &mut text,
+                format_args!("# kdrill: {key} is stored, but not simulated\n"),
+            );
+        }
+    }
+    text
+}
+
+/// A line for each selected entity that has quotas.
+pub(crate) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simulation) -> String {
+    let (simulated, stored) = (simulation.quotas(), simulation.stored_quotas());
+    let entities = simulated.iter().map(|it| &it.entity);
+    let entities: BTreeSet<_> = entities.chain(stored.keys().map(|it| &it.0)).collect();
+    let mut text = String::new();
+    for entity in entities.into_iter().filter(|it| selects(it)) {
+        let limits = KEYS.into_iter().filter_map(|key| {
+            let value = if key == PRODUCER_BYTE_RATE {
+                simulated
+                    .iter()
+                    .find(|it| it.entity == *entity)?
+                    .producer_byte_rate as f64
+            } else {
+                f64::from_bits(*stored.get(&(entity.clone(), key))?)
+            };
+            Some(format!("{key}={}", java_double(value)))
+        });
+        let (who, limits) = (who(entity), limits.collect::<Vec<_>>().join(", "));
+        append(
+            &mut text,
+            format_args!("Quota configs for {who} are {limits}\n"),
+        );
+    }
+    text
+}
+
+/// `Double.toString` of a positive number.
+fn java_double(value: f64) -> String {
+    if (1e-3..1e7).contains(&value) {
+        return format!("{value:?}");
+    }
+    let text = format!("{value:E}");
+    if text.contains('.') {
+        text
+    } else {
+        text.replace('E', ".0E")
+    }
+}
+
+fn who(entity: &QuotaEntity) -> String {
+    let part = |kind: &str, name: &QuotaName| match name {
+        QuotaName::Of(name) => format!("{kind} '{}'", escaped(name)),
+        QuotaName::Default => format!("the default {kind}"),
+    };
+    let user = entity.user.iter().map(|name| part("user-principal", name));
+    let client = entity.client_id.iter().map(|name| part("client-id", name));
+    user.chain(client).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,236 @@
+//! The invocations of `kafka-consumer-groups.sh` that a released `Command` cannot express: several
+//! groups, resets to a time, `--export` and `--list --state`.
+
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::output::{NO_ACTION, answer, reset_table};
+use super::{KafkaConsumerGroups, USAGE, line, scope_flags, target_flag};
+use crate::command::names::Names;
+use crate::command::parse::Resolver;
+use crate::command::problem::CommandProblem;
+use crate::command::tools::query::Query;
+use crate::sim::Simulation;
+use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
+use crate::sim::ids::GroupIndex;
+use crate::sim::simulation::tools::OffsetSource;
+use crate::sim::time::SimSpan;
+use crate::sim::tool::{GroupReset, ResetTarget};
+use crate::text::strings::append;
+
+/// A date and time, its fraction, and the sign, hours and minutes of its zone.
+static DATETIME: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^([0-9-]{10}T[0-9:]{8}(?:\.[0-9]{1,9})?)(?:Z|([+-])([0-9]{2}):?([0-9]{2})?)?$";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+/// `java.time.Duration`: days, hours, minutes and seconds.
+static DURATION: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"^P(?:([0-9]+)D)?(?:T(?:([0-9]+)H)?(?:([0-9]+)M)?(?:([0-9]+(?:\.[0-9]+)?)S)?)?$";
+    Regex::new(pattern).expect("the pattern is valid")
+});
+
+/// Milliseconds since the Unix epoch; UTC unless the text has a zone.
+fn epoch_ms(text: &str) -> Option<i64> {
+    let parts = DATETIME.captures(text)?;
+    let local = humantime::parse_rfc3339(&format!("{}Z", &parts[1])).ok()?;
+    let local = local
+        .duration_since(std::time::UNIX_EPOCH)
+        .ok()?
+        .as_millis() as i64;
+    let number = |at| {
+        parts
+            .get(at)
+            .and_then(|it| it.as_str().parse().ok())
+            .unwrap_or(0_i64)
+    };
+    let zone = (number(3) * 60 + number(4)) * 60_000;
+    let is_west = parts.get(2).is_some_and(|it| it.as_str() == "-");
+    Some(if is_west { local + zone } else { local - zone }.max(0))
+}
+
+fn datetime(epoch_ms: i64) -> String {
+    /// 9999-12-31, the last day that has a four-digit year.
+    const EPOCH_MS_MAX: i64 = 253_402_300_799_999;
+    let since = std::time::Duration::from_millis(epoch_ms.clamp(0, EPOCH_MS_MAX) as u64);
+    humantime::format_rfc3339_millis(std::time::UNIX_EPOCH + since).to_string()
+}
+
+fn duration(text: &str) -> Option<SimSpan> {
+    let upper = text.to_ascii_uppercase();
+    let parts = DURATION
+        .captures(&upper)
+        .filter(|_| !upper.ends_with(['P', 'T']))?;
+    let amounts = parts.iter().skip(1).zip([86_400.0, 3_600.0, 60.0, 1.0]);
+    let seconds = amounts.filter_map(|(it, unit)| Some(it?.as_str().parse::<f64>().ok()? * unit));
+    let millis = (seconds.sum::<f64>() * 1e3).round() as u64;
+    Some(SimSpan::from_nanos(millis.saturating_mul(1_000_000)))
+}
+
+impl Resolver<'_> {
+    /// The targets of `--to-datetime` and `--by-duration`.
+    pub(super) fn timed_targets(
+        &self,
+        tool: &KafkaConsumerGroups,
+    ) -> Result<[Option<ResetTarget>; 2], CommandProblem> {
+        let invalid = |text: &str, expected: &str| {
+            let message = format!("invalid value `{text}`: expected {expected}");
+            CommandProblem::new(message, self.place.of(text)).hint(USAGE)
+        };
+        let at = tool.to_datetime.as_deref().map(|text| {
+            let target = epoch_ms(text).map(ResetTarget::Datetime);
+            target.ok_or_else(|| invalid(text, "YYYY-MM-DDTHH:mm:SS.sss"))
+        });
+        let ago = tool.by_duration.as_deref().map(|text| {
+            let target = duration(text).map(ResetTarget::Ago);
+            target.ok_or_else(|| invalid(text, "PnDTnHnMnS, such as PT5M"))
+        });
+        Ok([at.transpose()?, ago.transpose()?])
+    }
+}
+
+/// `--reset-offsets` without `--execute`.
+pub(super) struct PlanReset {
+    pub(super) reset: GroupReset,
+    pub(super) dry_run: DryRun,
+    pub(super) exports: bool,
+}
+
+fn group_flags(groups: &[GroupIndex], names: &Names) -> String {
+    let flag = |&it: &GroupIndex| format!(" --group {}", names.group_name(it));
+    groups.iter().map(flag).collect::<Vec<_>>().concat()
+}
+
+impl Query for PlanReset {
+    fn line(&self, names: &Names) -> String {
+        let reset = &self.reset;
+        let groups = if reset.is_all {
+            " --all-groups".to_owned()
+        } else {
+            group_flags(&reset.groups, names)
+        };
+        let to = match reset.to {
+            ResetTarget::Position(to) => target_flag(to),
+            ResetTarget::Datetime(ms) => format!("--to-datetime {}", datetime(ms)),
+            ResetTarget::Ago(span) => format!("--by-duration PT{}S", span.as_seconds()),
+        };
+        let (scope, export) = (
+            scope_flags(&reset.scope, names),
+            if self.exports { " --export" } else { "" },
+        );
+        format!("kafka-consumer-groups.sh --reset-offsets{groups}{scope} {to} --dry-run{export}")
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let note = if self.dry_run == DryRun::Assumed {
+            NO_ACTION
+        } else {
+            ""
+        };
+        Ok(format!(
+            "{note}{}",
+            planned(&self.reset, self.exports, simulation)?
+        ))
+    }
+}
+
+/// The new offsets, and an error for each active group. Fails if every group is refused.
+pub(crate) fn planned(
+    reset: &GroupReset,
+    exports: bool,
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let (config, now) = (simulation.config(), simulation.now());
+    let (mut text, mut rows, mut errors) = (String::new(), Vec::new(), Vec::new());
+    let groups = simulation.groups_to_reset(reset);
+    for &group in &groups {
+        match simulation.plan_group_reset(reset, group, now) {
+            Ok(offsets) => rows.extend(offsets.into_iter().map(|it| (group, it))),
+            Err(why) => errors.push(format!("Error: {why}")),
+        }
+    }
+    if !errors.is_empty() && errors.len() == groups.len() {
+        return Err(errors.join(" "));
+    }
+    text.extend(errors.iter().map(|it| format!("\n{it}\n")));
+    for (group, row) in &rows {
+        let (name, offset) = (row.partition.name(), row.offset);
+        let (topic, number) = (&config.topics[name.topic.index()].name, name.number);
+        if exports {
+            let is_one = reset.groups.len() == 1 && !reset.is_all;
+            text.extend((!is_one).then(|| format!("{},", config.groups[group.index()].name)));
+            append(&mut text, format_args!("{topic},{number},{offset}\n"));
+        } else if row.source == OffsetSource::Latest {
+            let fallback = "Falling back to latest known offset.";
+            let line = format_args!(
+                "\nWarn: Partition {number} from topic {topic} is empty. {fallback}\n"
+            );
+            append(&mut text, line);
+        }
+    }
+    if !exports {
+        let cells = rows
+            .iter()
+            .map(|(group, it)| (*group, it.partition, it.offset));
+        text += &reset_table(&cells.collect::<Vec<_>>(), simulation);
+    }
+    if rows
+        .iter()
+        .any(|(_, it)| it.source == OffsetSource::Estimated)
+    {
+        text += "# kdrill: offsets are interpolated; history = \"batches\" makes them exact\n";
+    }
+    let now_ms = config
+        .start_epoch_ms
+        .saturating_add_unsigned(now.as_millis());
+    if matches!(reset.to, ResetTarget::Datetime(ms) if ms > now_ms) {
+        let line = format_args!(
+            "# kdrill: that time is in the future; it is now {}\n",
+            datetime(now_ms)
+        );
+        append(&mut text, line);
+    }
+    Ok(text)
+}
+
+/// `--describe` with more than one `--group`.
+pub(super) struct Describe(pub(super) Vec<GroupIndex>, pub(super) GroupDetail);
+
+impl Query for Describe {
+    fn line(&self, names: &Names) -> String {
+        let all = line(&GroupsInquiry::Describe(None, self.1), names);
+        all.replace(" --all-groups", &group_flags(&self.0, names))
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let one = |&it: &GroupIndex| answer(&GroupsInquiry::Describe(Some(it), self.1), simulation);
+        self.0.iter().map(one).collect()
+    }
+}
+
+/// `--list --state [STATE,…]`.
+pub(super) struct ListStates(pub(super) String);
+
+impl Query for ListStates {
+    fn line(&self, _names: &Names) -> String {
+        let line = format!("kafka-consumer-groups.sh --list --state {}", self.0);
+        line.trim_end().to_owned()
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let groups = (0..).map(GroupIndex).zip(&simulation.config().groups);
+        let rows: Vec<_> = groups
+            .filter(|(it, _)| simulation.is_group_known(*it))
+            .map(|(it, group)| (group.name.as_str(), simulation.group(it).state.name()))
+            .filter(|(_, state)| {
+                self.0.is_empty() || self.0.split(',').any(|it| it.eq_ignore_ascii_case(state))
+            })
+            .collect();
+        let width = rows.iter().map(|it| it.0.len()).fold(15, usize::max) + 10;
+        let mut text = String::new();
+        for (group, state) in [("GROUP", "STATE")].into_iter().chain(rows) {
+            append(&mut text, format_args!("{group:width$} {state:20}\n"));
+        }
+        Ok(text)
+    }
+}

@@ -1,0 +1,137 @@
+//! `kafka-log-dirs.sh` (`LogDirsCommand`).
+//!
+//! Simplifications: a broker has one directory; internal topics are absent; partitions are in
+//! scenario order.
+
+use super::common::{broker_id, listed_brokers};
+use super::dump_log::LOG_DIR;
+use super::query::Query;
+use crate::command::names::Names;
+use crate::command::parse::Resolver;
+use crate::command::problem::CommandProblem;
+use crate::sim::Simulation;
+use crate::sim::ids::BrokerIndex;
+
+const USAGE: &str = "usage: kafka-log-dirs.sh --describe [--broker-list B,…] [--topic-list T,…]";
+const QUERYING: &str = "Querying brokers for log directories information";
+
+/// Flags of `LogDirsCommand`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct KafkaLogDirs {
+    /// Accepted for compatibility; the address is ignored
+    #[arg(long, value_name = "HOST:PORT")]
+    bootstrap_server: Option<String>,
+    /// Show the size of each replica
+    #[arg(long)]
+    describe: bool,
+    /// Broker ids; by default, all
+    #[arg(long, value_name = "B,…", value_delimiter = ',')]
+    broker_list: Vec<String>,
+    /// Topic names; by default, all
+    #[arg(long, value_name = "T,…", value_delimiter = ',')]
+    topic_list: Vec<String>,
+}
+
+pub(super) struct LogDirs {
+    /// Sorted; empty means all.
+    brokers: Vec<u32>,
+    topics: Vec<String>,
+}
+
+impl Resolver<'_> {
+    pub(super) fn kafka_log_dirs(&self, tool: &KafkaLogDirs) -> Result<LogDirs, CommandProblem> {
+        if !tool.describe {
+            return Err(self.end("Missing required argument \"[describe]\"", USAGE));
+        }
+        let ids = tool
+            .broker_list
+            .iter()
+            .filter(|it| !it.is_empty())
+            .map(|id| {
+                let invalid = |_| self.end(&format!("`{id}` is not a broker id"), USAGE);
+                id.trim().parse().map_err(invalid)
+            });
+        let mut brokers = ids.collect::<Result<Vec<u32>, _>>()?;
+        brokers.sort_unstable();
+        brokers.dedup();
+        let mut topics = tool.topic_list.clone();
+        topics.retain(|it| !it.is_empty());
+        topics.sort_unstable();
+        Ok(LogDirs { brokers, topics })
+    }
+}
+
+fn joined(ids: impl Iterator<Item = u32>) -> String {
+    ids.map(|it| it.to_string()).collect::<Vec<_>>().join(",")
+}
+
+impl Query for LogDirs {
+    fn line(&self, _names: &Names) -> String {
+        let lists = [
+            ("broker", joined(self.brokers.iter().copied())),
+            ("topic", self.topics.join(",")),
+        ];
+        let given = lists.iter().filter(|(_, list)| !list.is_empty());
+        let flags =
+            given.map(|(kind, list)| format!(" --{kind}-list {}", shell_words::quote(list)));
+        format!(
+            "kafka-log-dirs.sh --describe{}",
+            flags.collect::<Vec<_>>().concat()
+        )
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let id = |broker: &BrokerIndex| broker_id(simulation, *broker);
+        let mut brokers = listed_brokers(simulation);
+        let absent = self.brokers.iter().copied();
+        let absent = joined(absent.filter(|&it| !brokers.iter().map(id).any(|id| id == it)));
+        if !absent.is_empty() {
+            return Err(format!(
+                "ERROR: The given brokers do not exist from --broker-list: {absent}. Current \
+                 existent brokers: {}",
+                joined(brokers.iter().map(id))
+            ));
+        }
+        brokers.retain(|it| self.brokers.is_empty() || self.brokers.contains(&id(it)));
+        for &broker in &brokers {
+            let checked = simulation.check_answers(broker);
+            checked.map_err(|why| format!("org.apache.kafka.common.errors.{why}"))?;
+        }
+        let entries: Vec<_> = brokers
+            .iter()
+            .map(|&it| self.entry(it, simulation))
+            .collect();
+        Ok(format!(
+            "{QUERYING}\nReceived log directory information from brokers {}\n\
+             {{\"brokers\":[{}],\"version\":1}}\n",
+            joined(brokers.iter().map(id)),
+            entries.join(",")
+        ))
+    }
+}
+
+impl LogDirs {
+    fn entry(&self, broker: BrokerIndex, simulation: &Simulation) -> String {
+        let replicas = simulation.partitions().filter_map(|partition| {
+            let topic = simulation
+                .config()
+                .topics
+                .get(partition.name().topic.index())?;
+            if !self.topics.is_empty() && !self.topics.contains(&topic.name) {
+                return None;
+            }
+            // `offsetLag` compares a replica's own high watermark with its own log end.
+            Some(format!(
+                "{{\"partition\":{},\"size\":{},\"offsetLag\":0,\"isFuture\":false}}",
+                serde_json::Value::from(simulation.partition_name(partition)),
+                simulation.replica_size(partition, broker)?
+            ))
+        });
+        let id = broker_id(simulation, broker);
+        format!(
+            "{{\"broker\":{id},\"logDirs\":[{{\"partitions\":[{}],\"error\":null,\
+             \"logDir\":\"{LOG_DIR}{id}\"}}]}}",
+            replicas.collect::<Vec<_>>().join(",")
+        )
+    }
+}

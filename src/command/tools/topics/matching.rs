@@ -1,0 +1,45 @@
+//! `kafka-topics.sh --list` and `--describe` of the topics that a regular expression selects.
+
+use super::describe_line;
+use super::output::describe_topics;
+use crate::command::names::Names;
+use crate::command::tools::query::Query;
+use crate::sim::Simulation;
+use crate::sim::command::TopicFilter;
+use crate::sim::ids::TopicIndex;
+
+pub(super) struct Matching {
+    pub(super) pattern: String,
+    pub(super) topics: Vec<TopicIndex>,
+    pub(super) shown: Shown,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Shown {
+    Names,
+    Partitions(Option<TopicFilter>),
+}
+
+impl Query for Matching {
+    fn line(&self, names: &Names) -> String {
+        let start = match self.shown {
+            Shown::Names => super::LIST_LINE.to_owned(),
+            Shown::Partitions(filter) => describe_line(None, filter, names),
+        };
+        format!("{start} --topic {}", shell_words::quote(&self.pattern))
+    }
+
+    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+        let topics = self.topics.iter();
+        let mut parts: Vec<String> = topics
+            .map(|&topic| match self.shown {
+                Shown::Names => format!("{}\n", simulation.config().topics[topic.index()].name),
+                Shown::Partitions(filter) => describe_topics(Some(topic), filter, simulation),
+            })
+            .collect();
+        if matches!(self.shown, Shown::Names) {
+            parts.sort_unstable();
+        }
+        Ok(parts.concat())
+    }
+}

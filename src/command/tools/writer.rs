@@ -1,0 +1,289 @@
+//! What the tools that produce share: their client, and a trial run that gives their output.
+//!
+//! A tool's producer runs in the simulation like any other. Because a command returns at once, its
+//! output comes from a copy of the simulation that runs until the producer exits.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::topics::create::flaw;
+use super::{console_producer, kcat, perf_test};
+use crate::command::faults::PERMANENT;
+use crate::command::parse::{Parsed, Resolver};
+use crate::command::problem::CommandProblem;
+use crate::command::units::show_duration;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::config::{java, rdkafka};
+use crate::kafka::rdkafka_version::RdkafkaVersion;
+use crate::kafka::version::KafkaVersion;
+use crate::sim::config::{
+    Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
+};
+use crate::sim::extension::Action;
+use crate::sim::fact::{Acknowledged, ErrorClass, Exception, Fact, Flow};
+use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::operation::{Operation, Step};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tool::{Report, ToolProducer};
+use crate::sim::{Output, Progress, Simulation};
+use crate::text::strings::escaped;
+
+/// Events that a trial run handles at most.
+const EVENTS_MAX: u64 = 5_000_000;
+const SLICE: SimSpan = SimSpan::from_millis(50);
+/// A tool that runs longer than this says so.
+const NOTICEABLE: SimSpan = SimSpan::from_seconds(1);
+
+/// What a tool sends.
+pub(super) enum Records {
+    Listed(Vec<ScriptRecord>),
+    Generated(Box<LoadConfig>),
+}
+
+impl Resolver<'_> {
+    /// The index that a topic has, or will get.
+    pub(super) fn topic_to_write(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+        if let Some(topic) = self.names.topic(name) {
+            return Ok(topic);
+        }
+        let count = self.names.topics().count();
+        let message = match flaw(name) {
+            Some(flaw) => format!("Topic name is invalid: {flaw}"),
+            None if count >= TOPICS_MAX => format!("too many topics (limit: {TOPICS_MAX})"),
+            None => return Ok(TopicIndex(count as u16)),
+        };
+        Err(CommandProblem::new(message, self.place.of(name)))
+    }
+
+    pub(super) fn produce(
+        &self,
+        report: Report,
+        topic: &str,
+        properties: BTreeMap<String, String>,
+        records: Records,
+    ) -> Result<Parsed, CommandProblem> {
+        let count = self.names.producers().count();
+        if count >= PRODUCERS_MAX {
+            let message = format!("too many producers (limit: {PRODUCERS_MAX})");
+            return Err(CommandProblem::new(message, 0..self.place.end));
+        }
+        let given: Vec<_> = properties.into_iter().collect();
+        let (name, last) = match report {
+            Report::Console => ("console-producer", Call::Close(None)),
+            Report::Kcat => ("kcat", Call::Flush),
+            Report::Performance(_) => ("perf-producer", Call::Close(None)),
+        };
+        let (load, calls) = match records {
+            Records::Generated(load) => (Some(*load), Vec::new()),
+            Records::Listed(records) => {
+                let sends = records.into_iter().map(Call::Produce);
+                (None, sends.chain([last, Call::Exit]).collect())
+            }
+        };
+        let step = |call| ScriptStep {
+            at: SimTime::ZERO,
+            call,
+            text: name.to_owned(),
+        };
+        let tool = ToolProducer {
+            index: ProducerIndex(count as u16),
+            name,
+            topic: (self.topic_to_write(topic)?, topic.to_owned()),
+            client: self.tool_client(report, &given)?,
+            given,
+            load,
+            script: calls.into_iter().map(step).collect(),
+            report,
+        };
+        self.operation(vec![Step::Produce(Box::new(tool))], PERMANENT)
+    }
+
+    fn tool_client(
+        &self,
+        report: Report,
+        given: &[(String, String)],
+    ) -> Result<ClientConfig, CommandProblem> {
+        let problem = |message: String| CommandProblem::new(message, 0..self.place.end);
+        for (key, _) in given {
+            if key == "transactional.id" {
+                return Err(problem(
+                    "transactions of command-line producers are not simulated".into(),
+                ));
+            }
+            // The Java client would ignore it, but its value may be a secret.
+            if report != Report::Kcat && !Component::Producer.accepts(key) {
+                return Err(problem(format!("unknown producer property `{key}`")));
+            }
+        }
+        let client = if report == Report::Kcat {
+            let valid = rdkafka::validate(RdkafkaVersion::DEFAULT, given);
+            valid.map(|(settings, _)| ClientConfig::Rdkafka(Box::new(settings)))
+        } else {
+            let valid = java::validate(KafkaVersion::DEFAULT, given);
+            valid.map(|(settings, _)| ClientConfig::Java(Arc::new(settings)))
+        };
+        client.map_err(|refusals| {
+            let texts = refusals
+                .iter()
+                .map(|it| format!("{}: {}", it.error.name(), it.text));
+            problem(texts.collect::<Vec<_>>().join("; "))
+        })
+    }
+}
+
+/// Records that ended in the same error.
+pub(super) struct Failure {
+    pub(super) records: u64,
+    /// Their positions in the script; empty for generated records.
+    pub(super) calls: Vec<usize>,
+    pub(super) exception: Arc<Exception>,
+}
+
+/// What happens to a tool's producer if no further command is typed.
+pub(super) struct Trial {
+    pub(super) started: SimTime,
+    pub(super) ended: SimTime,
+    pub(super) has_exited: bool,
+    pub(super) acknowledged: Vec<Acknowledged>,
+    pub(super) failures: Vec<Failure>,
+}
+
+/// What the tool of this operation prints.
+pub(super) fn output(
+    operation: &Operation,
+    tool: &ToolProducer,
+    simulation: &Simulation,
+) -> Result<String, String> {
+    let trial = Trial::run(operation, tool, simulation)?;
+    let text = match tool.report {
+        Report::Console => console_producer::report(tool, &trial),
+        Report::Kcat => kcat::report(&trial),
+        Report::Performance(interval) => perf_test::report(operation, tool, &trial, interval),
+    };
+    let took = trial.ended.since(trial.started);
+    let took_text = show_duration(SimSpan::from_millis(took.as_millis()));
+    let note = if !trial.has_exited {
+        format!("# kdrill: still running after {took_text}; it continues in the background\n")
+    } else if took > NOTICEABLE {
+        format!(
+            "# kdrill: runs for {took_text} in the background; later commands can change this\n"
+        )
+    } else {
+        String::new()
+    };
+    Ok(text + &note)
+}
+
+impl Trial {
+    fn run(
+        operation: &Operation,
+        tool: &ToolProducer,
+        simulation: &Simulation,
+    ) -> Result<Self, String> {
+        let (mut ahead, mut output) = (simulation.clone(), Output::default());
+        let started = ahead.now();
+        ahead.schedule(started, Action::Operation(operation.clone()));
+        ahead.config().check_buffer_limit([])?;
+        let mut trial = Self {
+            started,
+            ended: started,
+            has_exited: false,
+            acknowledged: Vec::new(),
+            failures: Vec::new(),
+        };
+        let limit = ahead.events_handled() + EVENTS_MAX;
+        while !trial.has_exited && ahead.events_handled() < limit {
+            let advance = ahead.advance_to(ahead.now() + SLICE, EVENTS_MAX);
+            ahead.drain(&mut output);
+            trial.ended = ahead.now();
+            trial.observe(&output, tool.index, &ahead);
+            if advance.progress == Progress::Ended {
+                break;
+            }
+        }
+        Ok(trial)
+    }
+
+    fn observe(&mut self, output: &Output, me: ProducerIndex, ahead: &Simulation) {
+        let mut failed_batches = Vec::new();
+        for flow in &output.flows {
+            match *flow {
+                Flow::Acknowledged(batch) if batch.producer == me => self.acknowledged.push(batch),
+                Flow::Failed {
+                    producer,
+                    partition,
+                    first_ordinal,
+                    ..
+                } if producer == me => failed_batches.push((partition, first_ordinal)),
+                _ => {}
+            }
+        }
+        let mut failed_batches = failed_batches.into_iter();
+        for stamped in &output.facts {
+            let (records, exception, batch) = match &stamped.fact {
+                Fact::ApplicationExited { producer, .. } if *producer == me => {
+                    (self.has_exited, self.ended) = (true, stamped.at);
+                    continue;
+                }
+                Fact::CallReturned {
+                    producer,
+                    call,
+                    exception: Some(_),
+                } if *producer == me => {
+                    // It follows the refusal of its record.
+                    let refused = self.failures.last_mut().filter(|it| it.calls.is_empty());
+                    if let Some(refused) = refused {
+                        refused.calls.push(*call as usize);
+                    }
+                    continue;
+                }
+                Fact::BatchFailed {
+                    producer,
+                    records,
+                    exception,
+                    ..
+                } if *producer == me => (*records, exception, failed_batches.next()),
+                Fact::UnassignedFailed {
+                    producer,
+                    records,
+                    exception,
+                    ..
+                } if *producer == me => (*records, exception, None),
+                Fact::RecordRefused {
+                    producer,
+                    exception,
+                    ..
+                }
+                | Fact::ClientFailed {
+                    producer,
+                    exception,
+                } if *producer == me => (1, exception, None),
+                _ => continue,
+            };
+            let calls = batch.into_iter().flat_map(|(partition, first)| {
+                let ordinals = first..first + u64::from(records);
+                ordinals.filter_map(move |it| ahead.script_call_of(me, partition, it))
+            });
+            self.failures.push(Failure {
+                records: records.into(),
+                calls: calls.collect(),
+                exception: Arc::clone(exception),
+            });
+        }
+    }
+}
+
+/// The first line of a Java exception's stack trace, or librdkafka's text for an error code.
+pub(super) fn described(exception: &Exception) -> String {
+    match exception.class {
+        ErrorClass::Java(class) => {
+            format!(
+                "{}.{}: {}",
+                class.package(),
+                exception.name(),
+                escaped(&exception.text)
+            )
+        }
+        ErrorClass::Rdkafka(error) => error.text().to_owned(),
+    }
+}

@@ -1,0 +1,71 @@
+//! What Kafka's tools ask of the engine beyond the released commands.
+
+use std::collections::BTreeMap;
+
+use crate::kafka::quota::QuotaEntity;
+use crate::sim::command::{Command, GroupScope, ResetOffsets, ResetTo};
+use crate::sim::config::{ClientConfig, LoadConfig, ScriptStep};
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::time::SimSpan;
+
+/// A producer that a tool starts, and that exits when it has sent its records.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct ToolProducer {
+    /// The index that it reserves, like a clone.
+    pub(crate) index: ProducerIndex,
+    /// Its name, unless that is taken.
+    pub(crate) name: &'static str,
+    /// The index is reserved too if the run does not know the topic.
+    pub(crate) topic: (TopicIndex, String),
+    pub(crate) client: ClientConfig,
+    pub(crate) given: Vec<(String, String)>,
+    pub(crate) load: Option<LoadConfig>,
+    pub(crate) script: Vec<ScriptStep>,
+    pub(crate) report: Report,
+}
+
+/// Validated settings contain no NaN.
+impl Eq for ToolProducer {}
+
+/// Whose output describes the outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Report {
+    Console,
+    Kcat,
+    /// With its `--reporting-interval`.
+    Performance(SimSpan),
+}
+
+/// `--reset-offsets` of several groups, or to a time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GroupReset {
+    pub(crate) groups: Vec<GroupIndex>,
+    /// `--all-groups` skips the groups that no coordinator knows.
+    pub(crate) is_all: bool,
+    pub(crate) scope: GroupScope,
+    pub(crate) to: ResetTarget,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ResetTarget {
+    Position(ResetTo),
+    /// `--to-datetime`, in milliseconds since the Unix epoch.
+    Datetime(i64),
+    /// `--by-duration`.
+    Ago(SimSpan),
+}
+
+impl GroupReset {
+    /// The released command for one of its groups. A reset to a time has none.
+    pub(crate) fn command(&self, group: GroupIndex) -> Option<Command> {
+        let ResetTarget::Position(to) = self.to else {
+            return None;
+        };
+        let scope = self.scope.clone();
+        Some(Command::ResetOffsets(ResetOffsets { group, scope, to }))
+    }
+}
+
+/// Quotas that are stored and described, but throttle nothing: by entity and key, as the bits of
+/// an `f64`.
+pub(crate) type StoredQuotas = BTreeMap<(QuotaEntity, &'static str), u64>;
