@@ -51,6 +51,7 @@ pub fn command() -> clap::Command {
     RunOptions::augment_args(Cli::command())
         .subcommand(metrics)
         .subcommand(AlertsOptions::augment_args(clap::Command::new("alerts")))
+        .mut_subcommand("rehearse", |it| it.arg(rehearse::mode()))
         .mut_subcommand("rehearse", MonitorOptions::augment_args)
         .mut_subcommand("rehearse", OwnClusterOptions::augment_args)
         .mut_subcommand("shot", MonitorOptions::augment_args)

@@ -11,14 +11,17 @@
 //!   digest. Going back in time is exactly such a replay, from a snapshot.
 //! - Nobody can look into the future: a command after going back drops the journal behind it.
 
+mod journal;
 mod known;
 mod logs;
 mod narration;
+pub(crate) mod operator;
 pub mod pair;
 mod query;
 mod rehearse;
 mod rewind;
 mod save;
+mod script;
 mod shell;
 mod snapshot;
 
@@ -38,6 +41,8 @@ use crate::insight::metrics::sampler::TooManySeries;
 use crate::insight::monitor::Monitor;
 use crate::logs::Logs;
 use crate::rehearsal::Rehearsal;
+use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::meaning::Meaning;
 use crate::rehearsal::narration::Narrator;
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::continued::TypedAction;
@@ -97,6 +102,7 @@ pub struct Session {
     narrator: Narrator,
     /// What the person did, looks too.
     deeds: Vec<Deed>,
+    attempt: Attempt,
     /// Every action that was typed.
     typed: Vec<TypedAction>,
     /// The released view of `typed`.
@@ -134,8 +140,8 @@ impl Session {
         let mut insight = Insight::from_specs(&config, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         let plan = scenario.plan.as_ref();
-        let rehearsal =
-            plan.map(|plan| Rehearsal::open(plan, &scenario.predicates, &mut insight, &config));
+        let extensions = (&scenario.predicates, &scenario.playbook);
+        let rehearsal = plan.map(|plan| Rehearsal::open(plan, extensions, &mut insight, &config));
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
@@ -147,6 +153,7 @@ impl Session {
             shell: crate::shell::State::new(&scenario.shell, scenario.path.as_deref()),
             rehearsal,
             deeds: Vec::new(),
+            attempt: Attempt::default(),
             typed: Vec::new(),
             journal: Vec::new(),
             given: 0,
@@ -318,16 +325,25 @@ impl Session {
 
     // === The outside acts ===
 
-    /// Gives a command now; what it does, in a sentence.
+    /// Runs one plain line of the command grammar.
     pub(crate) fn execute(&mut self, line: &str) -> Result<String, CommandProblem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
-        if let Some(output) = self.query(line).or_else(|| self.logs_command(line)) {
+        if let Some(output) = self.query(line) {
+            return output.inspect(|_| self.perform_read(line, "query"));
+        }
+        if let Some(output) = self
+            .logs_command(line)
+            .or_else(|| self.operator_command(line))
+        {
             return output;
         }
         let action = match command::parse_line(line, &self.names)? {
             command::Parsed::Action(action) => action,
-            command::Parsed::Query(query) => return output::run(&*query, line, &self.simulation),
+            command::Parsed::Query(query) => {
+                self.perform_read(line, &query.line(&self.names));
+                return output::run(&*query, line, &self.simulation);
+            }
         };
         // The parsed action has no secrets, so its rendering is safe to store.
         let line = if redact::spans(line).is_empty() {
@@ -335,65 +351,40 @@ impl Session {
         } else {
             command::render_action(&action, &self.names)
         };
-        if let Some(command) = action.command() {
-            return self.run_command(command.clone(), &line);
-        }
-        let reply = command::tools::action_output(&action, &line, &self.simulation).transpose()?;
-        self.submit(action.clone(), &line)?;
-        for command in action.released_parts() {
-            self.remember(&line, DeedKind::Acted(command));
-        }
-        Ok(reply.unwrap_or(line))
+        self.check_real(&action, &line)?;
+        self.run_action(action, &line)
     }
 
-    fn run_command(&mut self, command: Command, line: &str) -> Result<String, CommandProblem> {
-        let reply = match self.reply(&command, line) {
-            Ok(reply) => reply,
-            Err(problem) => {
-                self.remember(line, DeedKind::Refused(problem.message.clone()));
-                return Err(problem);
-            }
+    fn run_action(&mut self, action: Action, line: &str) -> Result<String, CommandProblem> {
+        let reply = match action.command() {
+            Some(command) => self.reply(command, line),
+            None => command::tools::action_output(&action, line, &self.simulation)
+                .unwrap_or_else(|| Ok(line.to_owned())),
         };
-        if matches!(command, Command::Inquire(_) | Command::Follow { .. }) {
-            // Looking changes nothing.
-            self.remember(line, DeedKind::Looked(command));
+        let read = action
+            .command()
+            .filter(|it| matches!(it, Command::Inquire(_) | Command::Follow { .. }));
+        if let Some(command) = read {
+            // An error is a finding too.
+            let meaning = Meaning::read(&command::render(command, &self.names));
+            self.note_read(line.trim().to_owned(), meaning);
+        }
+        let reply = reply.inspect_err(|problem| {
+            self.remember(line, DeedKind::Refused(problem.message.clone()));
+        })?;
+        if let Some(command) = read {
+            self.remember(line, DeedKind::Looked(command.clone()));
             return Ok(reply);
         }
-        self.submit(command.clone().into(), line)?;
-        self.remember(line, DeedKind::Acted(command));
-        Ok(reply)
-    }
-
-    /// Journals an action and gives it to the engine. Whatever was typed later is discarded.
-    fn submit(&mut self, action: Action, line: &str) -> Result<(), CommandProblem> {
-        let at = self.now();
-        if self.is_over() {
-            let problem = CommandProblem::new("the run is over", 0..line.trim_end().len());
-            return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
+        let parts = action.released_parts();
+        let delayed = self.act(action, line)?;
+        if parts.is_empty() {
+            self.remember(line, DeedKind::Viewed);
         }
-        let discarded = self
-            .typed
-            .drain(self.given..)
-            .filter(|it| it.action.command().is_some())
-            .count();
-        self.journal.truncate(self.journal.len() - discarded);
-        self.snapshots.forget_after(at);
-        self.deeds.retain(|deed| deed.at <= at);
-
-        self.known.forget_after(at);
-        self.journal
-            .extend(action.command().map(|command| JournalEntry {
-                at,
-                line: line.to_owned(),
-                command: command.clone(),
-            }));
-        self.typed.push(TypedAction {
-            at,
-            line: line.to_owned(),
-            action,
-        });
-        let _given = self.give_due();
-        Ok(())
+        for command in parts {
+            self.remember(line, DeedKind::Acted(command));
+        }
+        Ok(delayed.unwrap_or(reply))
     }
 
     /// Whether the operator typed a command at this time.
@@ -479,25 +470,6 @@ impl Session {
         }
     }
 
-    /// Hands the engine the next command of the journal, if its moment has come; whether it did.
-    /// One at a time: each comes after everything else of its moment.
-    fn give_due(&mut self) -> bool {
-        let Some(entry) = self
-            .typed
-            .get(self.given)
-            .filter(|entry| entry.at <= self.now())
-        else {
-            return false;
-        };
-        let brings_more = self.simulation.config().lacks_slot_for(&entry.action);
-        self.simulation.schedule(entry.at, entry.action.clone());
-        self.given += 1;
-        if brings_more {
-            self.follow_config();
-        }
-        true
-    }
-
     /// Where the engine must stop next: a sample, a command, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self
@@ -547,7 +519,8 @@ impl Session {
         if self.next_sample <= self.now() {
             self.insight.sample(&self.simulation);
             if let Some(rehearsal) = &mut self.rehearsal {
-                rehearsal.sample(&self.insight, &self.deeds, &self.simulation);
+                let typed = (&self.deeds[..], &self.attempt);
+                rehearsal.sample_attempt(&self.insight, typed, &self.simulation);
             }
             self.narrator.sample(
                 &self.insight,

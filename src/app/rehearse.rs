@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
-use crate::rehearsal::Verdict;
 use crate::rehearsal::debrief::Debrief;
-use crate::rehearsal::script::{self, Moment, ScriptLine};
+use crate::rehearsal::script::{self, ScriptLine};
+use crate::rehearsal::typed::DeedKind;
+use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Overrides, Scenario, Source, open};
 use crate::session::{Memory, Session};
-use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
 use super::headless::{Exit, paint_for, print_error};
@@ -67,7 +67,12 @@ pub fn run(request: &Request) -> Exit {
 
 /// [`run`] with values of `--set`.
 pub fn run_with(request: &Request, set: &[String]) -> Exit {
-    match rehearse(request, set) {
+    run_in(request, set, None)
+}
+
+/// [`run_with`] in a chosen mode, which adds a [`Review`] to the debrief.
+pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
+    match rehearse(request, set, mode) {
         Ok(exit) => exit,
         Err(problem) => {
             print_error(&problem.text);
@@ -95,7 +100,7 @@ impl Failure {
     }
 }
 
-fn rehearse(request: &Request, set: &[String]) -> Result<Exit, Failure> {
+fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exit, Failure> {
     let scenario =
         open_rehearsal_with(&request.source, request.seed, set).map_err(Failure::usage)?;
     let lines = match &request.script {
@@ -113,12 +118,27 @@ fn rehearse(request: &Request, set: &[String]) -> Result<Exit, Failure> {
         None => None,
     };
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    session.set_mode(mode.unwrap_or_default());
     play(&mut session, &lines).map_err(|problem| Failure::usage(format!("error: {problem}")))?;
-    let debrief = session
-        .debrief()
-        .ok_or_else(|| Failure::usage("error: no incident to rehearse".to_owned()))?;
+    let published = if mode.is_some() {
+        for deed in session.deeds() {
+            if let DeedKind::Refused(why) = &deed.kind {
+                print_error(&escaped(&format!(
+                    "warning: `{}` was refused: {why}",
+                    deed.line
+                )));
+            }
+        }
+        session
+            .review()
+            .map(|it| publish_review(&it, file, request.format))
+    } else {
+        session
+            .debrief()
+            .map(|it| publish(&it, file, request.format))
+    };
     let exit = exit_of(session.verdict());
-    match publish(&debrief, file, request.format) {
+    match published.ok_or_else(|| Failure::usage("error: no incident to rehearse".to_owned()))? {
         Exit::Held => Ok(exit),
         unwritten => Ok(unwritten),
     }
@@ -126,12 +146,21 @@ fn rehearse(request: &Request, set: &[String]) -> Result<Exit, Failure> {
 
 /// Prints a debrief, and writes it to a file where one is named.
 pub fn publish(debrief: &Debrief, file: Option<Destination>, format: Format) -> Exit {
+    write(&debrief.markdown(), &debrief.json(), file, format)
+}
+
+/// [`publish`] for a review.
+pub fn publish_review(review: &Review, file: Option<Destination>, format: Format) -> Exit {
+    write(&review.markdown(), &review.json(), file, format)
+}
+
+fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) -> Exit {
     let text = match format {
-        Format::Text => debrief.markdown(),
-        Format::Json => debrief.json(),
+        Format::Text => markdown,
+        Format::Json => json,
     };
-    let written = file.map_or(Ok(()), |file| file.write(&debrief.markdown()));
-    match written.and_then(|()| Destination::stdout().write(&text)) {
+    let written = file.map_or(Ok(()), |file| file.write(markdown));
+    match written.and_then(|()| Destination::stdout().write(text)) {
         Ok(()) => Exit::Held,
         Err(error) => {
             print_error(&format!("error: {error}"));
@@ -196,58 +225,8 @@ pub const fn exit_of(verdict: Verdict) -> Exit {
 
 /// Plays a script until the rehearsal is won or lost, or the run is over.
 pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), Untypable> {
-    let sample = session.scenario().config.sample;
-    let mut left: Vec<&ScriptLine> = lines.iter().collect();
-    while session.verdict() == Verdict::UnderWay {
-        let page = session
-            .rehearsal()
-            .and_then(|rehearsal| rehearsal.pages().first())
-            .map(|page| page.fired);
-        let due_at = |line: &ScriptLine| match line.when {
-            Moment::At(at) => Some(at),
-            Moment::AfterPage(span) => page.map(|page| page + span),
-        };
-        let now = session.now();
-        if let Some(place) = left
-            .iter()
-            .position(|line| due_at(line).is_some_and(|at| at <= now))
-        {
-            type_line(session, left.remove(place))?;
-            continue;
-        }
-        if session.is_over() {
-            break;
-        }
-        let due = left.iter().filter_map(|line| due_at(line)).min();
-        let next = (now + sample).min(due.unwrap_or(SimTime::NEVER));
-        let _reached = session.advance_to(next, u64::MAX);
-    }
-    session.finish();
-    Ok(())
-}
-
-/// Types one line. What a tool refuses is part of the story; what says nothing is not.
-fn type_line(session: &mut Session, line: &ScriptLine) -> Result<(), Untypable> {
-    match line.command.as_str() {
-        "hint" => {
-            let _told = session.take_hint();
-        }
-        "ack" => {
-            let _seen = session.acknowledge_all();
-        }
-        "give-up" => session.give_up(),
-        command => {
-            let refused_before = session.deeds().len();
-            let said = session.command(command);
-            if let Err(problem) = said
-                && session.deeds().len() == refused_before
-            {
-                return Err(Untypable {
-                    line: line.number,
-                    text: problem.to_string(),
-                });
-            }
-        }
-    }
-    Ok(())
+    session.play(lines).map_err(|problem| Untypable {
+        line: problem.line,
+        text: problem.text,
+    })
 }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum};
 
 use super::ScreenArgs;
+use crate::rehearsal::Mode;
 
 /// Options of `kdrill rehearse`.
 #[derive(Debug, Args)]
@@ -48,4 +49,13 @@ pub enum DebriefFormatName {
     Text,
     /// Machine-readable JSON.
     Json,
+}
+
+/// `--mode`, which [`RehearseArgs`] cannot hold.
+pub(super) fn mode() -> clap::Arg {
+    clap::Arg::new("mode")
+        .long("mode")
+        .value_name("MODE")
+        .value_parser(clap::value_parser!(Mode))
+        .help("What you can see and do; operator on a terminal, practice with --script")
 }

@@ -1,6 +1,6 @@
 //! What a rehearsal came to: times, deeds, damage, score, cause and reference solution.
 
-mod text;
+pub(super) mod text;
 
 use serde::Serialize;
 
@@ -228,17 +228,19 @@ impl Debrief {
 
     /// As JSON with sorted keys.
     pub fn json(&self) -> String {
-        // A value's maps are sorted; a derived form has nothing that cannot be written.
-        let value = serde_json::to_value(self).unwrap_or_default();
-        let mut text = serde_json::to_string_pretty(&value).unwrap_or_default();
-        text.push('\n');
-        text
+        sorted_json(self)
     }
 
     /// As Markdown, for people.
     pub fn markdown(&self) -> String {
-        text::markdown(self)
+        text::markdown(self, None)
     }
+}
+
+pub(super) fn sorted_json(report: &impl Serialize) -> String {
+    // A value's maps are sorted, and a derived form cannot fail to serialize.
+    let value = serde_json::to_value(report).unwrap_or_default();
+    serde_json::to_string_pretty(&value).unwrap_or_default() + "\n"
 }
 
 /// The links of a chain in words.

@@ -10,11 +10,18 @@
 //!   so neither slicing nor a replay from a snapshot changes what is decided.
 //! - A verdict never changes once it is spoken.
 
+pub(crate) mod attempt;
 pub mod debrief;
+pub(crate) mod grade;
+pub(crate) mod meaning;
 pub mod narration;
+pub(crate) mod operator;
 pub mod plan;
+pub(crate) mod playbook;
+pub(crate) mod review;
 pub mod score;
 pub mod script;
+mod steps;
 pub mod typed;
 mod watch;
 
@@ -28,9 +35,15 @@ use crate::sim::fact::Flow;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Output, Simulation};
 
-use plan::{Plan, Predicates, Requirement, StepRule, Sustained, Trigger};
+use attempt::Attempt;
+use plan::{Plan, Predicates, Requirement, Sustained, Trigger};
+use playbook::{Playbook, StepTerms};
+use steps::{Progress, Sample};
 use typed::{Deed, DeedKind, HintId};
 use watch::Watch;
+
+pub use operator::Mode;
+pub use review::Review;
 
 /// Pages that are remembered at most.
 pub const PAGES_MAX: usize = 1_000;
@@ -138,14 +151,15 @@ pub struct GoalState {
 #[derive(Clone, Debug)]
 pub struct Rehearsal {
     plan: Arc<Plan>,
+    playbook: Arc<Playbook>,
     config: Arc<Config>,
     alerts: Vec<(Watch, AlertState)>,
     pages: Vec<Page>,
-    /// For each step its trigger, its requirement, and how it stands.
-    steps: Vec<(Option<Watch>, Option<Watch>, StepState)>,
+    steps: Vec<Progress>,
     goals: Vec<Watch>,
     /// Deeds that were looked at.
     deeds_taken: usize,
+    actions_taken: usize,
     /// Records that were acknowledged later than the objective allows.
     late: u64,
     /// Where it came from, as it stood when an alert fired last: it is told in the debrief.
@@ -158,12 +172,17 @@ pub struct Rehearsal {
 impl Rehearsal {
     /// Nothing happened yet. Asks for the figures that its conditions look at.
     pub fn new(plan: &Arc<Plan>, insight: &mut Insight, config: &Arc<Config>) -> Self {
-        Self::open(plan, &Predicates::default(), insight, config)
+        Self::open(
+            plan,
+            (&Predicates::default(), &Arc::default()),
+            insight,
+            config,
+        )
     }
 
     pub(crate) fn open(
         plan: &Arc<Plan>,
-        predicates: &Predicates,
+        (predicates, playbook): (&Predicates, &Arc<Playbook>),
         insight: &mut Insight,
         config: &Arc<Config>,
     ) -> Self {
@@ -181,7 +200,11 @@ impl Rehearsal {
                 Some(Requirement::State(sustained)) => Some(watch(sustained)),
                 _ => None,
             };
-            (trigger, requirement, StepState::default())
+            Progress {
+                trigger,
+                requirement,
+                state: StepState::default(),
+            }
         });
         let steps = steps.collect();
         let goals = plan.victory.iter();
@@ -189,12 +212,14 @@ impl Rehearsal {
         let goals = goals.collect();
         Self {
             plan: Arc::clone(plan),
+            playbook: Arc::clone(playbook),
             config: Arc::clone(config),
             alerts,
             pages: Vec::new(),
             steps,
             goals,
             deeds_taken: 0,
+            actions_taken: 0,
             late: 0,
             chains: Vec::new(),
             verdict: Verdict::UnderWay,
@@ -230,7 +255,7 @@ impl Rehearsal {
         let steps = self
             .steps
             .iter_mut()
-            .flat_map(|(when, require, _)| [when, require]);
+            .flat_map(|step| [&mut step.trigger, &mut step.requirement]);
         for watch in alerts.chain(steps.flatten()).chain(&mut self.goals) {
             watch.observe(event, &self.config);
         }
@@ -238,6 +263,16 @@ impl Rehearsal {
 
     /// Looks at the samples of `now`, and at what was typed before it.
     pub fn sample(&mut self, insight: &Insight, deeds: &[Deed], simulation: &Simulation) {
+        self.sample_attempt(insight, (deeds, &Attempt::default()), simulation);
+    }
+
+    /// [`Rehearsal::sample`], with commands matched by meaning.
+    pub(crate) fn sample_attempt(
+        &mut self,
+        insight: &Insight,
+        (deeds, attempt): (&[Deed], &Attempt),
+        simulation: &Simulation,
+    ) {
         let now = simulation.now();
         self.now = now;
         let plan = Arc::clone(&self.plan);
@@ -247,12 +282,25 @@ impl Rehearsal {
             self.ask_why(insight, simulation);
         }
         let firing = self.firing();
-        let taken = self.deeds_taken.min(deeds.len());
-        let new = deeds[taken..].iter().take_while(|deed| deed.at < now);
-        let new: Vec<&Deed> = new.collect();
-        self.deeds_taken = taken + new.len();
-        for (state, rule) in self.steps.iter_mut().zip(&plan.steps) {
-            sample_step(state, rule, (insight, &firing), (&new, now));
+        let new = take_new(deeds, &mut self.deeds_taken, |deed| deed.at < now);
+        let sample = Sample {
+            now,
+            insight,
+            firing: &firing,
+            deeds: new,
+            actions: take_new(&attempt.actions, &mut self.actions_taken, |it| it.at < now),
+            has_begun: self.called_at().is_some(),
+            counts_early: attempt.mode == Mode::Operator,
+        };
+        let plain = StepTerms::default();
+        for (index, rule) in plan.steps.iter().enumerate() {
+            let terms = self.playbook.steps.get(index).unwrap_or(&plain);
+            let is_unblocked = terms.after.is_none_or(|earlier| {
+                let state = self.steps[earlier].state;
+                let is_optional = self.playbook.steps[earlier].is_optional;
+                state.done.or(state.missed).is_some() || is_optional && state.opened.is_some()
+            });
+            self.steps[index].sample((rule, terms), is_unblocked, &sample);
         }
         for watch in &mut self.goals {
             watch.sample(insight, (now, &firing));
@@ -293,6 +341,18 @@ impl Rehearsal {
         &self.plan
     }
 
+    /// What is rehearsed beyond the plan.
+    pub(crate) fn playbook(&self) -> &Playbook {
+        &self.playbook
+    }
+
+    /// When the operator was called: at the first page, or when an incident without alerts begins.
+    pub(crate) fn called_at(&self) -> Option<SimTime> {
+        let has_begun = self.plan.alerts.is_empty() && self.plan.begins <= self.now;
+        let page = self.pages.first().map(|page| page.fired);
+        page.or(has_begun.then_some(self.plan.begins))
+    }
+
     /// How it stands. Who gave up has lost, though the next sample is still to come.
     pub fn verdict(&self, deeds: &[Deed]) -> Verdict {
         self.verdict_of(deeds.iter())
@@ -331,7 +391,7 @@ impl Rehearsal {
     pub fn step(&self, place: usize) -> StepState {
         self.steps
             .get(place)
-            .map_or_else(StepState::default, |(_, _, state)| *state)
+            .map_or_else(StepState::default, |step| step.state)
     }
 
     /// How a goal stands, by its place in the plan.
@@ -363,28 +423,41 @@ impl Rehearsal {
         is_open.then(|| (opened + before).since(self.now))
     }
 
-    /// The next hint that can be had: of the first step that is open, or failing that of the last
-    /// ones that were opened.
+    /// The next hint: of the first step that is not done, or else of any step.
     pub fn next_hint(&self, deeds: &[Deed]) -> Option<(HintId, &str)> {
-        let is_taken = |id: HintId| deeds.iter().any(|deed| deed.kind == DeedKind::Hint(id));
-        let steps = self.plan.steps.iter().enumerate();
-        let mut opened = steps.filter(|(place, _)| self.step(*place).opened.is_some());
-        opened.find_map(|(step, rule)| {
-            let mut hints = rule.hints.iter().enumerate();
-            hints.find_map(|(hint, text)| {
-                let id = HintId { step, hint };
-                (!is_taken(id)).then_some((id, text.as_str()))
-            })
-        })
+        let hints = || self.untaken_hints(deeds);
+        let pending = hints().find(|(id, _)| self.step(id.step).done.is_none());
+        pending.or_else(|| hints().next())
     }
 
     /// How many hints are still to be had now.
     pub fn hints_left(&self, deeds: &[Deed]) -> usize {
-        let steps = self.plan.steps.iter().enumerate();
-        let opened = steps.filter(|(place, _)| self.step(*place).opened.is_some());
-        let all: usize = opened.map(|(_, rule)| rule.hints.len()).sum();
-        let is_hint = |deed: &&Deed| matches!(deed.kind, DeedKind::Hint(_));
-        all.saturating_sub(deeds.iter().filter(is_hint).count())
+        self.untaken_hints(deeds).count()
+    }
+
+    /// Hints of the steps that are open, or that only wait for an earlier step.
+    fn untaken_hints(&self, deeds: &[Deed]) -> std::vec::IntoIter<(HintId, &str)> {
+        let is_available = |index: usize| {
+            let waits = self
+                .playbook
+                .steps
+                .get(index)
+                .is_some_and(|it| it.opens_at_page);
+            self.step(index).opened.is_some() || waits && self.called_at().is_some()
+        };
+        let mut hints = Vec::new();
+        for (step, rule) in self
+            .plan
+            .steps
+            .iter()
+            .enumerate()
+            .filter(|it| is_available(it.0))
+        {
+            let texts = rule.hints.iter().enumerate();
+            hints.extend(texts.map(|(hint, text)| (HintId { step, hint }, text.as_str())));
+        }
+        hints.retain(|(id, _)| deeds.iter().all(|deed| deed.kind != DeedKind::Hint(*id)));
+        hints.into_iter()
     }
 
     /// From what was seen when an alert fired last to where it came from.
@@ -486,45 +559,9 @@ impl Rehearsal {
     }
 }
 
-/// Lets one step open, be done, or be missed.
-fn sample_step(
-    (trigger, requirement, state): &mut (Option<Watch>, Option<Watch>, StepState),
-    rule: &StepRule,
-    (insight, firing): (&Insight, &[bool]),
-    (deeds, now): (&[&Deed], SimTime),
-) {
-    for watch in trigger.iter_mut().chain(requirement.as_mut()) {
-        watch.sample(insight, (now, firing));
-    }
-    let before = state.opened;
-    if state.opened.is_none() {
-        let opens = match (&rule.when, trigger.as_ref()) {
-            (Trigger::At(at), _) => *at <= now,
-            (Trigger::When(sustained), Some(watch)) => watch.holds(sustained.hold, now),
-            (Trigger::When(_), None) => false,
-        };
-        state.opened = opens.then_some(now);
-    }
-    let Some(opened) = state.opened.filter(|_| state.done.is_none()) else {
-        return;
-    };
-    state.done = match (&rule.require, requirement.as_ref()) {
-        (None, _) => Some(opened),
-        (Some(Requirement::Commands(commands, _)), _) => deeds
-            .iter()
-            .find(|deed| {
-                let command = deed.kind.command();
-                command.is_some_and(|command| commands.contains(command))
-            })
-            .map(|deed| deed.at),
-        (Some(Requirement::State(sustained)), Some(watch)) => {
-            // It has to come to hold once the step is open.
-            (before.is_some() && watch.holds(sustained.hold, now)).then_some(now)
-        }
-        (Some(Requirement::State(_)), None) => None,
-    };
-    let is_late = rule.before.is_some_and(|before| before < now.since(opened));
-    if state.missed.is_none() && is_late && state.done.is_none() {
-        state.missed = Some(now);
-    }
+/// The due items after the first `taken`, which it advances.
+fn take_new<'a, T>(items: &'a [T], taken: &mut usize, is_due: impl Fn(&T) -> bool) -> &'a [T] {
+    let from = (*taken).min(items.len());
+    *taken = from + items[from..].iter().take_while(|it| is_due(it)).count();
+    &items[from..*taken]
 }

@@ -27,7 +27,10 @@ pub type Typed<'a> = (SimTime, &'a str, &'a Command);
 /// An action that was typed at the prompt.
 #[derive(Clone, Debug)]
 pub(crate) struct TypedAction {
+    /// When it takes effect.
     pub(crate) at: SimTime,
+    /// When it was typed: earlier than `at` for an operator's action that takes time.
+    pub(crate) issued: SimTime,
     pub(crate) line: String,
     pub(crate) action: Action,
 }
@@ -37,6 +40,7 @@ fn as_actions(typed: &[Typed<'_>]) -> Vec<TypedAction> {
         .iter()
         .map(|&(at, line, command)| TypedAction {
             at,
+            issued: at,
             line: line.to_owned(),
             action: command.clone().into(),
         })

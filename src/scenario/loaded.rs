@@ -9,6 +9,7 @@ use crate::insight::exposition::Naming;
 use crate::insight::monitor;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::Predicates;
+use crate::rehearsal::playbook::Playbook;
 use crate::sim::extension::Setup;
 
 use super::view::View;
@@ -29,6 +30,7 @@ pub struct Loaded {
     pub(crate) specs: Arc<[Spec]>,
     /// Completes `scenario.plan`.
     pub(crate) predicates: Predicates,
+    pub(crate) playbook: Arc<Playbook>,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Arc<[Caption]>,
@@ -111,6 +113,7 @@ impl Loaded {
             Some(Ok(loaded)) if scenario.notes.iter().any(|note| note.text == INCOMPLETE) => loaded,
             // The callback may have changed the scenario after loading it.
             Some(Ok(loaded)) if loaded.config == scenario.config => Self {
+                playbook: loaded.playbook,
                 view: loaded.view,
                 shell: loaded.shell,
                 narration: loaded.narration,
@@ -132,6 +135,7 @@ impl From<Arc<Scenario>> for Loaded {
             setup: Arc::clone(&scenario.config).into(),
             specs: Spec::all(&scenario.expectations),
             predicates: Predicates::default(),
+            playbook: Arc::default(),
             view: View::default(),
             shell: crate::shell::Profile::default(),
             narration: Arc::default(),

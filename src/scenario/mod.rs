@@ -192,6 +192,7 @@ pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
         setup: lowered.setup,
         specs: lowered.expectations.into(),
         predicates: lowered.predicates,
+        playbook: Arc::new(lowered.playbook),
         view: lowered.view,
         shell: lowered.shell,
         narration: lowered.narration.into(),

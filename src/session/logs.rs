@@ -28,7 +28,8 @@ impl Session {
                 .iter()
                 .fold(self.log_sources(), |text, it| it.filter(&text));
         };
-        self.viewed("logs");
+        let line = format!("logs {}", self.names.peer_name(source));
+        self.perform_read(&line, &line);
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
         let mut lines: Vec<String> = entries
             .flat_map(|lines| lines.into_iter().rev())

@@ -7,7 +7,7 @@ use crate::insight::monitor::and_more;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::plan::{AlertRule, Predicate};
 use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
-use crate::rehearsal::{AlertState, Rehearsal, Verdict};
+use crate::rehearsal::{AlertState, Rehearsal, Verdict, grade};
 use crate::sim::time::SimTime;
 
 use super::Session;
@@ -46,12 +46,25 @@ impl Session {
     pub fn debrief(&self) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
         let names = (self.scenario.name.as_str(), self.scenario.title.as_str());
-        Some(Debrief::of(
+        let mut debrief = Debrief::of(
             names,
             (rehearsal, &self.deeds),
             &self.insight,
             &self.simulation,
-        ))
+        );
+        grade::apply(&mut debrief, rehearsal, &self.attempt);
+        Some(debrief)
+    }
+
+    /// The run at the time of its verdict, which a frame or a seek may have passed.
+    pub(crate) fn at_verdict(&self) -> Option<Self> {
+        let (Verdict::Won { at, .. } | Verdict::Lost { at, .. }) = self.verdict() else {
+            return None;
+        };
+        let mut then = self.clone();
+        then.rewind_to(at);
+        then.attempt.is_unscored = self.attempt.is_unscored;
+        Some(then)
     }
 
     /// The next hint, which costs score.

@@ -1,5 +1,6 @@
 //! Moving through the run: a snapshot, and a replay of the journal from there.
 
+use crate::rehearsal::Mode;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Session;
@@ -30,6 +31,7 @@ impl Session {
         }) else {
             return is_ahead;
         };
+        self.attempt.is_unscored |= !is_ahead && self.attempt.mode == Mode::Operator;
         self.known.note(self.insight.log().markers());
         self.simulation.restore(&snapshot.simulation);
         self.rehearsal.clone_from(&snapshot.rehearsal);

@@ -48,11 +48,12 @@ impl Session {
             self.deeds.clone(),
             self.typed.len(),
         );
+        let actions = self.attempt.actions.clone();
         let output = shell.renew(self);
         self.shell = shell;
         // The operator typed it only once.
         if self.typed.len() == changes {
-            self.deeds = deeds;
+            (self.deeds, self.attempt.actions) = (deeds, actions);
         }
         output
     }
@@ -74,7 +75,7 @@ impl Session {
     /// The operator has read something that has no line in the grammar: `df 2`, `iostat 2`,
     /// `status NAME`, or `status` for all processes.
     fn inspected(&mut self, canonical: &str) {
-        self.viewed(canonical);
+        self.perform_read(canonical, canonical);
     }
 }
 

@@ -105,12 +105,7 @@ pub(super) fn decided(run: &Run) -> Option<Msg> {
 
 /// The debrief of the moment of the verdict, which a frame or a seek may have gone past.
 pub(super) fn debrief(session: &Session) -> Option<Debrief> {
-    let (Verdict::Won { at, .. } | Verdict::Lost { at, .. }) = session.verdict() else {
-        return None;
-    };
-    let mut then = session.clone();
-    then.rewind_to(at);
-    then.debrief()
+    session.at_verdict()?.debrief()
 }
 
 /// What cannot be done, in words.

@@ -44,9 +44,12 @@ fn main() -> ExitCode {
         Some(("shot", options)) => code(shot::run(options)),
         Some(("record", options)) => code(record::run(options)),
         Some(("alerts", options)) => kdrill::alerts::run(&parsed(options)).into(),
-        Some(("rehearse", options)) => {
-            rehearse::run(&parsed(options), &parsed(options), &monitor(options))
-        }
+        Some(("rehearse", options)) => rehearse::run(
+            &parsed(options),
+            &parsed(options),
+            &monitor(options),
+            options.get_one("mode").copied(),
+        ),
         Some(("run", options)) => run(parsed(options), &parsed(options)),
         None => run(parsed(&matches), &parsed(&matches)),
         _ => dispatch(parsed(&matches)),

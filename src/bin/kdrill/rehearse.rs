@@ -6,9 +6,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use kdrill::cli::{DebriefFormatName, OwnClusterOptions, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
 use kdrill::headless::rehearse::{
-    Format, Request, open_rehearsal_with, own_cluster, publish, run_with,
+    Format, Request, open_rehearsal_with, own_cluster, publish, run_in,
 };
 use kdrill::headless::{Exit, print_error, protect_inputs, select, wheel};
+use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
 use kdrill::scenario::Source;
@@ -20,7 +21,12 @@ use crate::screen;
 const DRAWN_SEEDS: u64 = 1_000_000;
 
 /// Rehearses.
-pub fn run(args: &RehearseArgs, own: &OwnClusterOptions, set: &[String]) -> ExitCode {
+pub fn run(
+    args: &RehearseArgs,
+    own: &OwnClusterOptions,
+    set: &[String],
+    mode: Option<Mode>,
+) -> ExitCode {
     let set = &[set, &own.set].concat();
     // What is picked without a name is drawn anew each time.
     let seed = args
@@ -57,7 +63,7 @@ pub fn run(args: &RehearseArgs, own: &OwnClusterOptions, set: &[String]) -> Exit
         debrief: args.debrief.clone(),
         format: format(args),
     };
-    run_with(&request, set).into()
+    run_in(&request, set, mode).into()
 }
 
 fn format(args: &RehearseArgs) -> Format {

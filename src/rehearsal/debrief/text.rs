@@ -3,12 +3,13 @@
 use crate::text::strings::{append, escaped};
 
 use super::{Debrief, Moment};
+use crate::rehearsal::Review;
 
 /// Warnings that are told at most.
 const WARNINGS_TOLD: usize = 12;
 
 /// The whole debrief.
-pub(super) fn markdown(debrief: &Debrief) -> String {
+pub(in crate::rehearsal) fn markdown(debrief: &Debrief, review: Option<&Review>) -> String {
     let mut text = String::new();
     let name = escaped(&debrief.scenario).replace('`', "'");
     let title = literal(&debrief.title);
@@ -16,14 +17,15 @@ pub(super) fn markdown(debrief: &Debrief) -> String {
         &mut text,
         format_args!("# Debrief: {title}\n\n{}\n", literal(&debrief.verdict_text)),
     );
+    let score = match review {
+        Some(review) if !review.is_scored => "Unscored practice: the run was rewound".to_owned(),
+        _ => format!("Score: {} of {}", debrief.score, super::score::FULL),
+    };
+    let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
+    let seed = debrief.seed;
     append(
         &mut text,
-        format_args!(
-            "\nScenario `{name}`, seed {}. Score: {} of {}.\n",
-            debrief.seed,
-            debrief.score,
-            super::score::FULL
-        ),
+        format_args!("\nScenario `{name}`, seed {seed}{mode}. {score}.\n"),
     );
     for item in &debrief.costs {
         append(
@@ -31,12 +33,76 @@ pub(super) fn markdown(debrief: &Debrief) -> String {
             format_args!("- −{}: {}\n", item.points, literal(&item.what)),
         );
     }
+    if let Some(review) = review {
+        assessment(review, &mut text);
+        comparison(review, &mut text);
+    }
     times(debrief, &mut text);
     told(debrief, &mut text);
     damage(debrief, &mut text);
     deeds(debrief, &mut text);
     cause(debrief, &mut text);
     text
+}
+
+fn assessment(review: &Review, text: &mut String) {
+    // The mistakes of a scored win are among its costs.
+    if review.debrief.costs.is_empty() {
+        for mistake in &review.mistakes {
+            append(text, format_args!("- {}\n", literal(mistake)));
+        }
+    }
+    let diagnosis = &review.diagnosis;
+    let named = literal(diagnosis.named.as_deref().unwrap_or("none"));
+    let cause = literal(&diagnosis.accepted.join(" or "));
+    match diagnosis.is_correct {
+        Some(true) => append(text, format_args!("\nDiagnosis: {named} (correct).\n")),
+        Some(false) => append(
+            text,
+            format_args!("\nDiagnosis: {named}. The cause was {cause}.\n"),
+        ),
+        None if diagnosis.named.is_some() => append(text, format_args!("\nDiagnosis: {named}.\n")),
+        None => {}
+    }
+}
+
+fn comparison(review: &Review, text: &mut String) {
+    if review.comparison.len() < 2 {
+        return;
+    }
+    let header = [
+        "", "Result", "Score", "Recovery", "Failed", "Lost", "Dupl.", "Late",
+    ];
+    let mut rows = vec![header.map(str::to_owned)];
+    for (index, run) in review.comparison.iter().enumerate() {
+        let is_scored = index > 0 || review.is_scored;
+        rows.push([
+            run.run.to_owned(),
+            run.verdict.to_owned(),
+            if is_scored {
+                run.score.to_string()
+            } else {
+                "none".to_owned()
+            },
+            run.recovery
+                .map_or_else(|| "never".to_owned(), |it| format!("{it:.0} s")),
+            run.failed.to_string(),
+            run.lost.to_string(),
+            run.duplicated.to_string(),
+            run.delayed.to_string(),
+        ]);
+    }
+    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
+    let widths: [usize; 8] = std::array::from_fn(width);
+    rows.insert(1, widths.map(|width| "-".repeat(width)));
+    text.push_str("\n## Comparison\n\n");
+    for row in rows {
+        for (cell, width) in row.iter().zip(widths) {
+            append(text, format_args!("|{cell:width$}"));
+        }
+        text.push_str("|\n");
+    }
+    text.push_str("\nRecovery counts from the page, and records up to each run's result.\n");
 }
 
 fn seconds(value: f64) -> String {

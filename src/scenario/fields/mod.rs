@@ -22,7 +22,7 @@ pub(crate) use expect::EXPECT;
 pub(crate) use keys::{KEY, VALUE, WEIGHTED_KEY_TABLE};
 pub(crate) use load::LOAD;
 pub(crate) use producer::PRODUCER;
-pub(crate) use rehearsal::{ALERT, REHEARSAL, STEP, VICTORY};
+pub(crate) use rehearsal::{ALERT, ESCALATION, REHEARSAL, STEP, VICTORY};
 pub(crate) use scenario::{CLUSTER, ROOT, SCENARIO};
 
 use crate::command::units::Quantity;

@@ -42,6 +42,7 @@ const WARNING: Field = optional(
     Kind::Name,
     "name of a warning that must be active, such as `buffer-bound`",
 );
+const COMMANDS: Kind = Kind::Either(&[Kind::Command, Kind::List(&Kind::Command)]);
 const ALERT_NAME: Field = optional("alert", Kind::Text, "name of an alert that must be firing");
 
 pub(crate) static REHEARSAL: TableSpec = TableSpec {
@@ -54,6 +55,11 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "briefing shown to the operator at the start",
         ),
         required("cause", Kind::Text, "root cause, shown in the debrief"),
+        optional(
+            "diagnosis",
+            Kind::Either(&[Kind::Name, Kind::List(&Kind::Name)]),
+            "the cause that `diagnose` must name, such as `disk-full`, or a list of correct ones",
+        ),
         optional(
             "solution",
             Kind::List(&Kind::Text),
@@ -204,10 +210,21 @@ pub(crate) static STEP: TableSpec = TableSpec {
     name: "[[step]]",
     help: "One step of the playbook",
     fields: &[
-        required(
+        optional(
+            "name",
+            Kind::Name,
+            "name by which `after` refers to this step",
+        ),
+        optional(
+            "after",
+            Kind::Name,
+            "earlier step that must be done before this one opens",
+        ),
+        optional(
             "when",
             Kind::Either(&[DURATION, Kind::Table(&CONDITION)]),
-            "time or condition that opens the step, such as { alert = \"SendErrors\" }",
+            "time or condition that opens the step, such as { alert = \"SendErrors\" }; the \
+             first page by default",
         ),
         required("say", Kind::Text, "message shown when the step opens"),
         optional(
@@ -219,6 +236,13 @@ pub(crate) static STEP: TableSpec = TableSpec {
             ]),
             "what completes the step: a command, any of several commands, or a condition",
         ),
+        default(
+            "optional",
+            Kind::Flag,
+            "false",
+            "skipping the step costs nothing",
+        ),
+        optional("forbid", COMMANDS, "commands that lower the score"),
         optional(
             "before",
             DURATION,
@@ -229,5 +253,25 @@ pub(crate) static STEP: TableSpec = TableSpec {
             Kind::List(&Kind::Text),
             "hints, least specific first; each one used lowers the score",
         ),
+    ],
+};
+
+pub(crate) static ESCALATION: TableSpec = TableSpec {
+    name: "[[escalation]]",
+    help: "What another team does after `escalate TEAM`. A team without an entry finds nothing",
+    fields: &[
+        required(
+            "team",
+            Kind::Name,
+            "application, network, platform, security or storage",
+        ),
+        default(
+            "delay",
+            DURATION,
+            "60s",
+            "time until the team acts and replies",
+        ),
+        optional("do", COMMANDS, "timeline commands that the team runs"),
+        required("reply", Kind::Text, "what the team tells the operator"),
     ],
 };

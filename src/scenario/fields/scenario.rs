@@ -8,9 +8,9 @@ use super::portable::PORTABLE;
 use super::prometheus::PROMETHEUS;
 use super::shell::SHELL;
 use super::{
-    ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, EXPECT,
-    Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default, optional,
-    required,
+    ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, ESCALATION,
+    EXPECT, Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default,
+    optional, required,
 };
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 
@@ -95,6 +95,11 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "step",
             Kind::Tables(&STEP, Merge::Replace),
             "playbook steps, shown during a rehearsal",
+        ),
+        optional(
+            "escalation",
+            Kind::Tables(&ESCALATION, Merge::Replace),
+            "what other teams do when the operator of a rehearsal asks them",
         ),
         optional(
             "victory",

@@ -14,6 +14,7 @@ mod keys;
 mod load;
 mod metric;
 mod narration;
+mod playbook;
 mod producer;
 pub(super) mod prometheus;
 mod quota;
@@ -38,6 +39,7 @@ use crate::insight::monitor;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::{Plan, Predicates};
+use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
 };
@@ -68,6 +70,7 @@ pub(crate) struct Lowered {
     pub(crate) expectations: Vec<Spec>,
     pub(crate) plan: Option<Arc<Plan>>,
     pub(crate) predicates: Predicates,
+    pub(crate) playbook: Playbook,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
     pub(crate) narration: Vec<Caption>,
@@ -104,6 +107,7 @@ struct World<'w> {
     samples: Vec<values::ReadSample>,
     keys: keys::shared::SharedKeys,
     predicates: Predicates,
+    playbook: Playbook,
     monitor: Arc<monitor::Setup>,
 }
 
@@ -177,6 +181,7 @@ pub(crate) fn lower(
         expectations,
         plan: plan.map(Arc::new),
         predicates: world.predicates,
+        playbook: world.playbook,
         view,
         narration,
         monitor: world.monitor,
@@ -222,6 +227,7 @@ impl<'w> World<'w> {
             samples: Vec::new(),
             keys: BTreeMap::new(),
             predicates: Predicates::default(),
+            playbook: Playbook::default(),
             monitor: Arc::default(),
         }
     }

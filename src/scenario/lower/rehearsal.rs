@@ -1,23 +1,17 @@
 //! What makes a scenario a rehearsal.
 
 use crate::command::units::show_duration;
-use crate::command::{self, Names};
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::warning::warning_names;
-use crate::rehearsal::plan::{
-    AlertRule, Goal, Objective, Plan, Predicate, Requirement, Secrecy, StepRule, Sustained, Trigger,
-};
-use crate::rehearsal::script::{self, ScriptLine};
+use crate::rehearsal::plan::{AlertRule, Goal, Objective, Plan, Predicate, Secrecy, Sustained};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::scenario::tree::{Node, Value};
-use crate::sim::command::Command;
+use crate::scenario::tree::Node;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, nearest};
 
-use super::timeline::pointed_at;
-use super::{World, expect, metric, prometheus};
+use super::{World, expect, metric, playbook, prometheus};
 
 /// What each form of a condition is made of, besides `for`.
 const FORMS: [(&str, &[&str]); 5] = [
@@ -50,7 +44,7 @@ pub(super) fn plan(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> 
     let alert_names: Vec<&str> = alerts.iter().map(|alert| alert.name.as_str()).collect();
     let first = config.timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
     let mut plan = Plan {
-        steps: steps(world, root, (config, &alert_names)),
+        steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
         begins: first,
         ..Plan::default()
@@ -62,6 +56,7 @@ pub(super) fn plan(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> 
         plan.secrecy = Secrecy::Blind;
     }
     plan.alerts = alerts;
+    playbook::escalations(world, root, config);
     if let Some(table) = root.table("rehearsal") {
         rehearsal(world, &table, config, &mut plan);
     }
@@ -82,33 +77,12 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
         share_ppm: objective.share("share").unwrap_or(1_000_000),
         within: objective.duration("within").unwrap_or_default(),
     });
-    plan.solution = lines(world, table.items("solution"), config);
-    plan.trap = lines(world, table.items("trap"), config);
-}
-
-/// Commands with their moments.
-fn lines(world: &mut World<'_>, nodes: &[Node], config: &Config) -> Vec<ScriptLine> {
-    let names = Names::planned(config);
-    let mut lines = Vec::new();
-    for (number, node) in (1..).zip(nodes) {
-        let Some(line) = node.as_text() else {
-            continue;
-        };
-        let mut line = match script::parse_line(line, number) {
-            Ok(line) => line,
-            Err(text) => {
-                world.problem(Problem::new("invalid script line").at(node.place, text));
-                continue;
-            }
-        };
-        if let Err(problem) = command::parse(&line.command, &names) {
-            let problem = pointed_at(&problem, &line.command, node.place, world.sources);
-            world.problem(problem);
-        }
-        line.command = command::redact::masked(&line.command);
-        lines.push(line);
-    }
-    lines
+    plan.solution = playbook::script(world, table, "solution", config);
+    plan.trap = playbook::script(world, table, "trap", config);
+    let diagnoses = playbook::list(table, "diagnosis")
+        .iter()
+        .filter_map(Node::as_text);
+    world.playbook.diagnoses = diagnoses.map(str::to_owned).collect();
 }
 
 fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<AlertRule> {
@@ -154,70 +128,8 @@ fn victory(world: &mut World<'_>, root: Fields<'_>, context: (&Config, &[&str]))
     list
 }
 
-fn steps(world: &mut World<'_>, root: Fields<'_>, context: (&Config, &[&str])) -> Vec<StepRule> {
-    let names = Names::planned(context.0);
-    let mut list = Vec::new();
-    for fields in root.tables("step") {
-        let when = match fields.table("when") {
-            Some(table) => sustained(world, &table, context).map(Trigger::When),
-            None => world.moment(&fields, "when").map(Trigger::At),
-        };
-        let require = match (fields.node("require"), fields.table("require")) {
-            (Some(_), Some(table)) => sustained(world, &table, context).map(Requirement::State),
-            (Some(node), None) => commands(world, node, &names),
-            (None, _) => None,
-        };
-        if fields.has("before") && require.is_none() {
-            let problem = Problem::new("`before` needs `require`");
-            let problem = problem.at(fields.place_of("before"), "this step has no `require`");
-            world.problem(problem);
-        }
-        let Some(when) = when else {
-            continue;
-        };
-        list.push(StepRule {
-            when,
-            say: fields.text("say").unwrap_or_default().trim().to_owned(),
-            require,
-            before: fields.duration("before"),
-            hints: fields
-                .texts("hints")
-                .into_iter()
-                .map(str::to_owned)
-                .collect(),
-        });
-    }
-    list
-}
-
-/// One command, or one of several.
-fn commands(world: &mut World<'_>, node: &Node, names: &Names) -> Option<Requirement> {
-    let nodes = match &node.value {
-        Value::Array(items) => items.as_slice(),
-        _ => std::slice::from_ref(node),
-    };
-    let mut commands: Vec<Command> = Vec::new();
-    let mut words = String::new();
-    for node in nodes {
-        let line = node.as_text()?;
-        match command::parse(line, names) {
-            Ok(command) => {
-                if words.is_empty() {
-                    words = command::redact::masked(line);
-                }
-                commands.push(command);
-            }
-            Err(problem) => {
-                let problem = pointed_at(&problem, line, node.place, world.sources);
-                world.problem(problem);
-            }
-        }
-    }
-    (!commands.is_empty()).then_some(Requirement::Commands(commands, words))
-}
-
 /// The condition that a table holds, and for how long it must hold.
-fn sustained(
+pub(super) fn sustained(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     context: (&Config, &[&str]),

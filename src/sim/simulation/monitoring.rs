@@ -26,6 +26,10 @@ impl Simulation {
         self.cluster.broker(broker).is_serving()
     }
 
+    pub(crate) fn is_stopping_or_down(&self, broker: BrokerIndex) -> bool {
+        self.cluster.broker(broker).is_stopping_or_down()
+    }
+
     pub(crate) fn broker_state_code(&self, broker: BrokerIndex) -> Option<u8> {
         self.cluster.broker_state_code(broker)
     }

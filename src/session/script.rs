@@ -1,0 +1,91 @@
+//! Plays timed commands in a rehearsal, and reviews an attempt against such plays.
+
+use crate::rehearsal::review::{Outcome, Review};
+use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
+use crate::rehearsal::{Mode, Verdict};
+use crate::sim::time::SimTime;
+
+use super::{Memory, Session};
+
+impl Session {
+    /// Plays a script until the rehearsal is won or lost, or the run is over.
+    pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
+        let sample = self.scenario.config.sample;
+        let mut left: Vec<&ScriptLine> = lines.iter().collect();
+        while self.verdict() == Verdict::UnderWay {
+            let page = self
+                .rehearsal()
+                .and_then(|it| it.pages().first())
+                .map(|it| it.fired);
+            let page = page.or(self.called_at().filter(|_| self.mode() == Mode::Operator));
+            let due_at = |line: &ScriptLine| match line.when {
+                Moment::At(at) => Some(at),
+                Moment::AfterPage(span) => page.map(|page| page + span),
+            };
+            let now = self.now();
+            let is_due = |line: &&ScriptLine| due_at(line).is_some_and(|at| at <= now);
+            if let Some(index) = left.iter().position(is_due) {
+                self.type_line(left.remove(index))?;
+                continue;
+            }
+            if self.is_over() {
+                break;
+            }
+            let due = left.iter().filter_map(|line| due_at(line)).min();
+            let next = (now + sample).min(due.unwrap_or(SimTime::NEVER));
+            let _reached = self.advance_to(next, u64::MAX);
+        }
+        // The cause can be named until the debrief.
+        for line in left.iter().filter(|it| it.command.starts_with("diagnose ")) {
+            self.type_line(line)?;
+        }
+        self.finish();
+        Ok(())
+    }
+
+    /// A refused command is part of the attempt; one that cannot be parsed is an error.
+    fn type_line(&mut self, line: &ScriptLine) -> Result<(), ScriptProblem> {
+        match line.command.as_str() {
+            "hint" => drop(self.take_hint()),
+            "ack" => drop(self.acknowledge_all()),
+            "give-up" => self.give_up(),
+            command => {
+                let before = self.deeds.len();
+                if let Err(problem) = self.command(command)
+                    && self.deeds.len() == before
+                {
+                    let (line, text) = (line.number, problem.to_string());
+                    return Err(ScriptProblem { line, text });
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The debrief, with the mode, the diagnosis and a comparison with doing nothing and with the
+    /// reference solution. That takes two more runs.
+    pub fn review(&self) -> Option<Review> {
+        let mut review = self.quick_review()?;
+        let solution = &self.rehearsal.as_ref()?.plan().solution;
+        let reference = (!solution.is_empty()).then_some(("reference solution", &solution[..]));
+        for (name, lines) in [("doing nothing", &[][..])].into_iter().chain(reference) {
+            let mut other = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
+            other.set_mode(self.mode());
+            if other.play(lines).is_ok() {
+                review
+                    .comparison
+                    .extend(other.debrief().map(|it| Outcome::of(name, &it)));
+            }
+        }
+        Some(review)
+    }
+
+    /// [`Session::review`] without the other runs.
+    pub(crate) fn quick_review(&self) -> Option<Review> {
+        Some(Review::of(
+            self.debrief()?,
+            self.rehearsal.as_ref()?,
+            &self.attempt,
+        ))
+    }
+}
