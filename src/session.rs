@@ -24,6 +24,7 @@ mod save;
 mod script;
 mod shell;
 mod snapshot;
+mod tools;
 
 use std::sync::Arc;
 
@@ -377,12 +378,16 @@ impl Session {
             return Ok(reply);
         }
         let parts = action.released_parts();
+        let tool = action.tool_producer().map(|it| it.index);
         let delayed = self.act(action, line)?;
         if parts.is_empty() {
             self.remember(line, DeedKind::Viewed);
         }
         for command in parts {
             self.remember(line, DeedKind::Acted(command));
+        }
+        if let Some(producer) = tool.filter(|_| delayed.is_none()) {
+            self.await_tool(producer);
         }
         Ok(delayed.unwrap_or(reply))
     }

@@ -38,6 +38,8 @@ use super::parse::{Parsed, Resolver};
 use super::problem::CommandProblem;
 use super::render::render;
 
+pub(crate) use writer::FOREGROUND_MAX;
+
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Tool {
     /// List, describe, create or delete topics, or add partitions

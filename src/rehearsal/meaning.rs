@@ -107,6 +107,15 @@ impl Meaning {
             }));
         }
         if lines.is_empty() {
+            // A reset of several groups means a reset of each.
+            lines.extend(
+                action
+                    .released_parts()
+                    .iter()
+                    .map(|it| command::render(it, names)),
+            );
+        }
+        if lines.is_empty() {
             lines.push(command::render_action(action, names));
         }
         lines.iter().map(|line| Self::of(line, effect)).collect()

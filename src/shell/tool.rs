@@ -142,7 +142,7 @@ impl Machine<'_> {
             let is_address =
                 abbreviates(flag, ADDRESSES) || has_address_list && flag == "--broker-list";
             let is_file = abbreviates(flag, JSON_FILES)
-                || is_in(flag, "--files --add-config-file")
+                || is_in(flag, "--files --add-config-file --from-file")
                 || is_kcat && flag == "-l";
             if !is_client_file && !is_address && !is_file {
                 let is_unset = word.starts_with("bootstrap.servers=") && expand::is_unset(word);
@@ -165,6 +165,7 @@ impl Machine<'_> {
                 Some(value) if is_address => (flag, value.to_owned()),
                 Some(value) if flag == "--files" => (flag, self.segments(value)),
                 Some(value) if flag == "-l" => ("--stdin", self.read_file(value)?),
+                Some(value) if flag == "--from-file" => (flag, self.read_file(value)?),
                 Some(value) if flag == "--add-config-file" => {
                     ("--add-config", settings(&self.read_file(value)?))
                 }

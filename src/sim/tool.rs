@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::kafka::quota::QuotaEntity;
 use crate::sim::command::{Command, GroupScope, ResetOffsets, ResetTo};
 use crate::sim::config::{ClientConfig, LoadConfig, ScriptStep};
-use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;
 
 /// A producer that a tool starts, and that exits when it has sent its records.
@@ -44,6 +44,8 @@ pub(crate) struct GroupReset {
     pub(crate) is_all: bool,
     pub(crate) scope: GroupScope,
     pub(crate) to: ResetTarget,
+    /// The rows of `--from-file`.
+    pub(crate) listed: Vec<(GroupIndex, TopicPartition, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,10 +55,12 @@ pub(crate) enum ResetTarget {
     Datetime(i64),
     /// `--by-duration`.
     Ago(SimSpan),
+    /// `--from-file`.
+    Listed,
 }
 
 impl GroupReset {
-    /// The released command for one of its groups. A reset to a time has none.
+    /// The released command for one of its groups. A reset to a time or from a file has none.
     pub(crate) fn command(&self, group: GroupIndex) -> Option<Command> {
         let ResetTarget::Position(to) = self.to else {
             return None;

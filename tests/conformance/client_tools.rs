@@ -23,7 +23,7 @@ topic = [
 producer = [{ name = "idle", script = [{ at = "1s", do = "flush" }] }]
 consumer = [
   { group = "billing", topic = "events" },
-  { group = "active", topic = "events", start = "515s" },
+  { group = "active", topic = "events", start = "518s" },
 ]
 timeline = [{ at = "9s", do = "consumer close billing" }]
 [scenario]
@@ -38,7 +38,7 @@ brokers = 3
 auto.create.topics.enable = false
 group.initial.rebalance.delay.ms = 0
 "#;
-/// Case N runs at N times this interval, in which every tool exits.
+/// The time between two cases, in which every tool exits.
 const INTERVAL: SimSpan = SimSpan::from_seconds(10);
 
 const MASKS: [(&str, &str); 14] = [

@@ -137,7 +137,13 @@ fn an_outdated_line_names_its_replacement() {
     }
     let current = "kafka-run-class.sh org.apache.kafka.tools.GetOffsetShell --topic notes";
     assert_eq!(say(session, current), "notes:0:0\n");
-    assert!(refusal(session, "kafka-delete-records.sh").contains("not simulated"));
+    for line in [
+        "kafka-delete-records.sh",
+        "kafka-cluster.sh list-endpoints",
+        "kcat -G g notes",
+    ] {
+        assert!(refusal(session, line).contains("not simulated"), "{line}");
+    }
 }
 
 #[test]
@@ -146,7 +152,6 @@ fn a_produced_record_can_be_read_back() {
     let produce = "kafka-console-producer.sh --topic notes --property parse.key=true \
                    --property key.separator=: --stdin 'k:one\u{1b}[2J\nk:two'";
     assert_eq!(say(session, produce), "");
-    wait(session, 1);
     let read = say(session, "kcat -C -t notes -e -q -K =");
     assert_eq!(read, "k=one\\u{1b}[2J\nk=two\n");
 }
@@ -354,6 +359,46 @@ fn a_reset_to_a_time_finds_the_records_of_that_time() {
 }
 
 #[test]
+fn exported_offsets_can_be_restored() {
+    let session = &mut at_40s(SCENARIO);
+    let reset = "kafka-consumer-groups.sh --reset-offsets --group audit";
+    let current = format!("{reset} --all-topics --to-current --export");
+    let before = say(session, &current);
+    assert_eq!(before.lines().count(), 4, "{before}");
+    say(session, &format!("{current} > offsets.csv"));
+    say(
+        session,
+        &format!("{reset} --all-topics --to-latest --execute"),
+    );
+    assert_ne!(say(session, &current), before);
+    say(
+        session,
+        &format!("{reset} --from-file offsets.csv --execute"),
+    );
+    assert_eq!(say(session, &current), before);
+    say(session, "echo bookings,9,0 > wrong.csv");
+    let refused = refusal(session, &format!("{reset} --from-file wrong.csv --execute"));
+    assert!(refused.contains("invalid reset plan: row 1"), "{refused}");
+}
+
+#[test]
+fn a_long_performance_test_goes_on_until_it_is_stopped() {
+    let session = &mut at_40s(SCENARIO);
+    let line = "kafka-producer-perf-test.sh --topic notes --record-size 9 --throughput 2 \
+                --num-records 50000000";
+    let output = say(session, line);
+    assert!(
+        output.ends_with("`producer crash perf-producer` stops it\n"),
+        "{output}"
+    );
+    wait(session, 9);
+    say(session, "producer crash perf-producer");
+    wait(session, 5);
+    // Two records per second for 1 s in the foreground and 9 s more; the last one is due at the end.
+    assert!((19..=20).contains(&records_in(session, "notes")));
+}
+
+#[test]
 fn a_reset_of_all_groups_skips_the_active_one() {
     let session = &mut at_40s(SCENARIO);
     let reset = "kafka-consumer-groups.sh --reset-offsets --all-topics";
@@ -413,6 +458,11 @@ fn metadata_shows_a_wrong_advertised_address_and_no_dead_broker() {
     say(session, "address refuse 2");
     let listed = say(session, "kcat -L");
     assert!(listed.contains(" 3 brokers:") && listed.contains("broker 2 at localhost:9092"));
+    let all = say(session, "kafka-configs.sh --describe --broker 2 --all");
+    assert!(
+        all.contains(" advertised.listeners=PLAINTEXT://localhost:9092 "),
+        "{all}"
+    );
     let versions = say(session, "kafka-broker-api-versions.sh");
     let brokers: Vec<_> = versions.lines().filter(|it| it.contains("id:")).collect();
     assert_eq!(

@@ -107,6 +107,9 @@ pub(crate) struct KafkaConsumerGroups {
     /// Reset to the first record of this last period, such as PT5M
     #[arg(long, value_name = "PnDTnHnMnS")]
     by_duration: Option<String>,
+    /// Reset to the offsets that `--export` printed
+    #[arg(long, value_name = "CSV")]
+    from_file: Option<String>,
     /// With `--reset-offsets`: print CSV
     #[arg(long)]
     export: bool,
@@ -164,11 +167,17 @@ impl Resolver<'_> {
     }
 
     fn reset_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+        let groups = self.groups(tool)?;
+        let (scope, listed) = match &tool.from_file {
+            Some(csv) => (GroupScope::AllTopics, self.listed_offsets(csv, &groups)?),
+            None => (self.scope(tool)?, Vec::new()),
+        };
         let reset = GroupReset {
-            groups: self.groups(tool)?,
+            groups,
             is_all: tool.all_groups,
-            scope: self.scope(tool)?,
+            scope,
             to: self.target(tool)?,
+            listed,
         };
         let dry_run = match (tool.execute, tool.dry_run) {
             (true, false) => None,
@@ -290,12 +299,15 @@ impl Resolver<'_> {
             tool.to_offset.map(ResetTo::Offset),
         ];
         let positions = given.into_iter().flatten().map(ResetTarget::Position);
-        let mut given = positions.chain(self.timed_targets(tool)?.into_iter().flatten());
+        let listed = tool.from_file.as_ref().map(|_| ResetTarget::Listed);
+        let mut given = positions
+            .chain(listed)
+            .chain(self.timed_targets(tool)?.into_iter().flatten());
         if let (Some(only), None) = (given.next(), given.next()) {
             return Ok(only);
         }
         let message = "--reset-offsets takes one of --to-earliest, --to-latest, --to-current, \
-                       --to-offset, --shift-by, --to-datetime and --by-duration";
+                       --to-offset, --shift-by, --to-datetime, --by-duration and --from-file";
         Err(self.end(message, USAGE))
     }
 }

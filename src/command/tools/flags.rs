@@ -108,7 +108,7 @@ impl Scan<'_> {
 
     /// The full name of a flag and what becomes of it; `None` for any other word.
     fn flag(&self, word: &Word) -> Result<Option<(String, Treatment)>, CommandProblem> {
-        if !word.text.starts_with('-') {
+        if !word.text.starts_with('-') && !self.current.has_subcommands() {
             return Ok(None);
         }
         let mut known = self.known_flags();

@@ -228,6 +228,10 @@ impl Resolver<'_> {
         found.filter(exists).ok_or_else(|| {
             let message =
                 format!("{TOPICS_COMMAND_ERROR}Topic '{name}' does not exist as expected");
+            if ["__consumer_offsets", "__transaction_state"].contains(&name) {
+                let message = "describing or altering internal topics is not simulated";
+                return CommandProblem::new(message, self.place.of(name));
+            }
             let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
             let hint = self.unknown("topic", name, &known).hint;
             let problem = CommandProblem::new(message, self.place.of(name));

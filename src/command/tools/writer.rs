@@ -29,10 +29,14 @@ use crate::sim::{Output, Progress, Simulation};
 use crate::text::strings::escaped;
 
 /// Events that a trial run handles at most.
-const EVENTS_MAX: u64 = 5_000_000;
+const EVENTS_MAX: u64 = 2_000_000;
 const SLICE: SimSpan = SimSpan::from_millis(50);
-/// A tool that runs longer than this says so.
-const NOTICEABLE: SimSpan = SimSpan::from_seconds(1);
+/// A trial run ends after this long: beyond librdkafka's default `message.timeout.ms`.
+const TRIAL_MAX: SimSpan = SimSpan::from_seconds(310);
+/// The same once records have been acknowledged.
+const WORKING_TRIAL_MAX: SimSpan = SimSpan::from_seconds(60);
+/// A tool that runs longer than this goes on in the background.
+pub(crate) const FOREGROUND_MAX: SimSpan = SimSpan::from_seconds(1);
 
 /// What a tool sends.
 pub(super) enum Records {
@@ -141,6 +145,7 @@ pub(super) struct Failure {
 
 /// What happens to a tool's producer if no further command is typed.
 pub(super) struct Trial {
+    name: String,
     pub(super) started: SimTime,
     pub(super) ended: SimTime,
     pub(super) has_exited: bool,
@@ -163,8 +168,9 @@ pub(super) fn output(
     let took = trial.ended.since(trial.started);
     let took_text = show_duration(SimSpan::from_millis(took.as_millis()));
     let note = if !trial.has_exited {
-        format!("# kdrill: still running after {took_text}; it continues in the background\n")
-    } else if took > NOTICEABLE {
+        let name = &trial.name;
+        format!("# kdrill: still running after {took_text}; `producer crash {name}` stops it\n")
+    } else if took > FOREGROUND_MAX {
         format!(
             "# kdrill: runs for {took_text} in the background; later commands can change this\n"
         )
@@ -185,6 +191,7 @@ impl Trial {
         ahead.schedule(started, Action::Operation(operation.clone()));
         ahead.config().check_buffer_limit([])?;
         let mut trial = Self {
+            name: ahead.config().producers[tool.index.index()].name.clone(),
             started,
             ended: started,
             has_exited: false,
@@ -197,7 +204,13 @@ impl Trial {
             ahead.drain(&mut output);
             trial.ended = ahead.now();
             trial.observe(&output, tool.index, &ahead);
-            if advance.progress == Progress::Ended {
+            let is_working = tool.load.is_some() && !trial.acknowledged.is_empty();
+            let most = if is_working {
+                WORKING_TRIAL_MAX
+            } else {
+                TRIAL_MAX
+            };
+            if advance.progress == Progress::Ended || ahead.now().since(started) >= most {
                 break;
             }
         }

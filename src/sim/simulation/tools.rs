@@ -114,6 +114,7 @@ impl Simulation {
     ) -> Result<Vec<PlannedOffset>, Cow<'static, str>> {
         let (to, since) = match reset.to {
             ResetTarget::Position(to) => (to, None),
+            ResetTarget::Listed => return self.plan_listed_reset(reset, group),
             ResetTarget::Datetime(ms) => (ResetTo::Latest, Some(self.time_of_epoch_ms(ms))),
             ResetTarget::Ago(span) => {
                 let nanos = now.as_nanos().saturating_sub(span.as_nanos());
@@ -134,6 +135,26 @@ impl Simulation {
             }
         });
         Ok(resolved.collect())
+    }
+
+    fn plan_listed_reset(
+        &self,
+        reset: &GroupReset,
+        group: GroupIndex,
+    ) -> Result<Vec<PlannedOffset>, Cow<'static, str>> {
+        let mut planned = Vec::new();
+        for &(_, name, offset) in reset.listed.iter().filter(|it| it.0 == group) {
+            let (scope, to) = (GroupScope::Partitions(vec![name]), ResetTo::Offset(offset));
+            planned.extend(self.plan_reset(&ResetOffsets { group, scope, to })?);
+        }
+        let exact = planned
+            .into_iter()
+            .map(|(partition, offset)| PlannedOffset {
+                partition,
+                offset,
+                source: OffsetSource::Exact,
+            });
+        Ok(exact.collect())
     }
 
     /// Fails only if it fails for every group.

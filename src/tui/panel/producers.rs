@@ -100,13 +100,17 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> (Rollup<'a>, Vec<Row
     });
     let visible = scene.visible(PANE, &order, height).iter();
     let up = loads.iter().filter(|it| it.score.is_some()).count();
+    // A command-line tool that has exited is not down.
+    let tools = scene.config().tool_producers();
+    let done = tools.filter(|it| loads.get(it.index()).is_none_or(|it| it.score.is_none()));
+    let expected = producers.len() - done.count();
     let table = Rollup {
         theme: scene.theme(),
         columns: COLUMNS,
         visible: visible.map(|&it| rows[it].cells()).collect(),
         rows: order.len(),
         listing: Listing::table(&sort_keys),
-        value: format!("{up} of {} up", producers.len()),
+        value: format!("{up} of {expected} up"),
     };
     let key = |&it: &usize| RowKey::Producers(rows[it].from, rows[it].to);
     (table, order.iter().map(key).collect())

@@ -5,7 +5,8 @@ use super::{ERROR, KafkaConfigs, NOT_TOGETHER, named, quotas};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
-use crate::command::tools::common::{broker_id, existing_topics, listed_brokers};
+use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
+use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::query::Query;
 use crate::kafka::config::broker::dynamic;
 use crate::kafka::config::catalog::Component;
@@ -230,6 +231,12 @@ fn broker_keys(broker: BrokerIndex, simulation: &Simulation) -> Result<String, S
         let rack = simulation.config().brokers[broker.index()].rack.as_ref();
         let own = match key {
             "node.id" | "broker.id" => Some(id.to_string()),
+            "advertised.listeners"
+                if all.is_empty() || simulation.advertises_wrong_address(broker) =>
+            {
+                Some(format!("PLAINTEXT://{}", address(simulation, broker)))
+            }
+            "log.dirs" => Some(format!("{LOG_DIR}{id}")),
             "broker.rack" => rack.map(|it| escaped(it)),
             _ => None,
         };

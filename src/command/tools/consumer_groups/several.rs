@@ -1,5 +1,5 @@
 //! The invocations of `kafka-consumer-groups.sh` that a released `Command` cannot express: several
-//! groups, resets to a time, `--export` and `--list --state`.
+//! groups, resets to a time or from a file, `--export` and `--list --state`.
 
 use std::sync::LazyLock;
 
@@ -13,7 +13,7 @@ use crate::command::problem::CommandProblem;
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
-use crate::sim::ids::GroupIndex;
+use crate::sim::ids::{GroupIndex, TopicPartition};
 use crate::sim::simulation::tools::OffsetSource;
 use crate::sim::time::SimSpan;
 use crate::sim::tool::{GroupReset, ResetTarget};
@@ -68,6 +68,45 @@ fn duration(text: &str) -> Option<SimSpan> {
 }
 
 impl Resolver<'_> {
+    /// The rows of `--from-file`: `GROUP,TOPIC,N,OFFSET`, or without the group if there is one.
+    pub(super) fn listed_offsets(
+        &self,
+        csv: &str,
+        groups: &[GroupIndex],
+    ) -> Result<Vec<(GroupIndex, TopicPartition, u64)>, CommandProblem> {
+        let row = |line: &str| {
+            let cells: Vec<_> = line
+                .split(',')
+                .map(|it| it.trim().trim_matches('"'))
+                .collect();
+            let (group, [topic, number, offset]) = match (&cells[..], groups) {
+                (&[topic, number, offset], &[group]) => (group, [topic, number, offset]),
+                (&[group, topic, number, offset], _) => {
+                    (self.names.group(group)?, [topic, number, offset])
+                }
+                _ => return None,
+            };
+            let partition = self.names.partition(&format!("{topic}-{number}"))?;
+            Some((group, partition, offset.parse().ok()?))
+        };
+        let invalid = |what: &str| {
+            CommandProblem::new(format!("invalid reset plan: {what}"), self.place.of(csv))
+                .hint("expected rows of TOPIC,PARTITION,OFFSET, as --export --dry-run prints them")
+        };
+        let lines = csv
+            .lines()
+            .zip(1..)
+            .filter(|(line, _)| !line.trim().is_empty());
+        let rows =
+            lines.map(|(line, number)| row(line).ok_or_else(|| invalid(&format!("row {number}"))));
+        let mut rows = rows.collect::<Result<Vec<_>, _>>()?;
+        rows.retain(|it| groups.contains(&it.0));
+        if rows.is_empty() {
+            return Err(invalid("it has no row for these groups"));
+        }
+        Ok(rows)
+    }
+
     /// The targets of `--to-datetime` and `--by-duration`.
     pub(super) fn timed_targets(
         &self,
@@ -112,6 +151,16 @@ impl Query for PlanReset {
         let to = match reset.to {
             ResetTarget::Position(to) => target_flag(to),
             ResetTarget::Datetime(ms) => format!("--to-datetime {}", datetime(ms)),
+            ResetTarget::Listed => {
+                let rows = reset.listed.iter().map(|&(group, it, offset)| {
+                    let (group, topic) = (names.group_name(group), names.topic_name(it.topic));
+                    format!("{group},{topic},{},{offset}", it.number)
+                });
+                format!(
+                    "--from-file {}",
+                    shell_words::quote(&rows.collect::<Vec<_>>().join("\n"))
+                )
+            }
             ResetTarget::Ago(span) => format!("--by-duration PT{}S", span.as_seconds()),
         };
         let (scope, export) = (
@@ -122,7 +171,8 @@ impl Query for PlanReset {
     }
 
     fn output(&self, simulation: &Simulation) -> Result<String, String> {
-        let note = if self.dry_run == DryRun::Assumed {
+        // The real warning goes to standard error, and must not end up in an exported file.
+        let note = if self.dry_run == DryRun::Assumed && !self.exports {
             NO_ACTION
         } else {
             ""

@@ -19,7 +19,7 @@ pub(super) enum Treatment {
 
 use Treatment::{Help, Ignored, IgnoredWithValue, NotSimulated, Outdated, Version};
 
-/// Flags, separated by spaces.
+/// Flags or subcommands, separated by spaces.
 type Rows = &'static [(&'static str, Treatment)];
 
 const USE_BOOTSTRAP_SERVER: Treatment = Outdated("use --bootstrap-server");
@@ -51,7 +51,17 @@ const BY_TOOL: &[(&str, Rows)] = &[
     ),
     (
         "kafka-cluster.sh",
-        &[("-b -c --config --bootstrap-controller", IgnoredWithValue)],
+        &[
+            ("-b -c --config --bootstrap-controller", IgnoredWithValue),
+            ("list-endpoints unregister", NotSimulated),
+        ],
+    ),
+    (
+        "kafka-features.sh",
+        &[(
+            "disable downgrade feature-dependencies upgrade version-mapping",
+            NotSimulated,
+        )],
     ),
     (
         "kafka-configs.sh",
@@ -68,9 +78,9 @@ const BY_TOOL: &[(&str, Rows)] = &[
         &[
             ("--consumer.config", IgnoredWithValue),
             ("--skip-message-on-error", Ignored),
+            ("--key-deserializer --value-deserializer", IgnoredWithValue),
             (
-                "--enable-systest-events --formatter --formatter-config --key-deserializer \
-                 --value-deserializer",
+                "--enable-systest-events --formatter --formatter-config",
                 NotSimulated,
             ),
             ("--whitelist", Outdated("use --include")),
@@ -89,7 +99,7 @@ const BY_TOOL: &[(&str, Rows)] = &[
         "kafka-consumer-groups.sh",
         &[
             ("--timeout", IgnoredWithValue),
-            ("--from-file --type --validate-regex", NotSimulated),
+            ("--type --validate-regex", NotSimulated),
             ("--new-consumer", Outdated("remove the flag")),
         ],
     ),
@@ -119,7 +129,10 @@ const BY_TOOL: &[(&str, Rows)] = &[
     ),
     (
         "kafka-metadata-quorum.sh",
-        &[("--human-readable", NotSimulated)],
+        &[
+            ("--human-readable", Ignored),
+            ("add-controller remove-controller", NotSimulated),
+        ],
     ),
     (
         "kafka-producer-perf-test.sh",
