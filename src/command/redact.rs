@@ -57,12 +57,14 @@ fn starts_secret(before: &str, separator: char, after: &str) -> bool {
         }
         return is_secret(key) || shown(key, value) != value;
     }
-    (key.contains('.') || key.starts_with("--")) && suggests_secret(key)
+    let is_named = key.contains('.') || key.starts_with("--") || separator == ':';
+    is_named && suggests_secret(key) && (key.contains(['.', '-']) || is_shell_text(before))
 }
 
 /// Whether the name of a variable or key suggests a credential.
 pub(crate) fn is_secret_name(name: &str) -> bool {
-    const WORDS: [&str; 7] = [
+    const WORDS: [&str; 8] = [
+        "creds",
         "pass",
         "pw",
         "pwd",

@@ -73,7 +73,12 @@ impl Prompt {
             Some("the text is too long".to_owned())
         } else {
             let last = lines.pop().unwrap_or_default();
-            let last = last.trim_start_matches('\t').replace('\t', " ");
+            let tab = if last.contains(['"', '\'']) {
+                "\t"
+            } else {
+                " "
+            };
+            let last = last.trim_start_matches('\t').replace('\t', tab);
             self.line.set_before_cursor(&last);
             self.earlier = lines;
             None

@@ -298,6 +298,9 @@ fn give(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
             "no output; exit status {}",
             run.session.exit_status()
         )),
+        (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
+            Ok("no output".to_owned())
+        }
         (result, _) => result,
     }
 }

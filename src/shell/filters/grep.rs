@@ -6,7 +6,7 @@ use crate::shell::options::Options;
 pub(super) const OPTIONS: &str = "E,extended-regexp F,fixed-strings P,perl-regexp G e,regexp= \
     i,ignore-case v,invert-match w,word-regexp x,line-regexp c,count o,only-matching q,quiet \
     n,line-number m,max-count= A,after-context= B,before-context= C,context,#= h,no-filename s a \
-    color,colour? line-buffered";
+    r,R color,colour? line-buffered";
 
 /// The lines that match a Perl pattern, in any case unless it has a capital.
 pub(in crate::shell) fn matching<'a>(

@@ -252,6 +252,7 @@ impl Machine<'_> {
                 (start, selection.until) = (life.previous_start, epoch(ended));
             }
             selection.since = selection.since.max(epoch(start));
+            selection.is_one_process = true;
         } else if options.has("p") {
             return Err("`--previous` needs one pod".into());
         }

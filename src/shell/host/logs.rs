@@ -19,6 +19,8 @@ pub(super) struct Selection {
     pub(super) since: Option<i64>,
     pub(super) until: Option<i64>,
     pub(super) follows: bool,
+    /// Whether `since` and `until` are the start and end of one process.
+    pub(super) is_one_process: bool,
     /// The least syslog severity, from 0 (emergency) to 7 (debug).
     pub(super) priority: Option<usize>,
     /// A text that every line contains.
@@ -98,6 +100,15 @@ impl Machine<'_> {
             }
         }
         lines.sort_by_key(|it| it.0);
+        if selection.is_one_process {
+            // A broker can start in the millisecond in which its predecessor ends.
+            let start_at = |lines: &[(i64, String)], at| {
+                let mut lines = lines.iter();
+                lines.position(|it| Some(it.0) == at && it.1.contains(" to STARTING"))
+            };
+            lines.truncate(start_at(&lines, selection.until).unwrap_or(usize::MAX));
+            lines.drain(..start_at(&lines, selection.since).unwrap_or(0));
+        }
         // What was written since following began is never cut.
         let began = self.watching.as_ref().and_then(|it| it.follows_from);
         let began = began.map(|it| clock::epoch_ms(self.backend.simulation(), it));
@@ -169,6 +180,7 @@ impl Machine<'_> {
         let names = self.backend.names();
         let client = parts.find(|it| names.producer(it).is_some() || names.group(it).is_some());
         let here = self.current_host();
+        let is_all = name.is_empty() || is_in(name, "*.log kafka");
         let is_client_host = matches!(
             here.as_deref(),
             Ok([Process::Producer(_) | Process::Consumer(_), ..])
@@ -176,7 +188,7 @@ impl Machine<'_> {
         let processes = match client {
             _ if name == "controller.log" => vec![Process::Controller],
             Some(client) => self.find(client)?,
-            None if is_broker_log(name) || name == "*.log" || is_client_host => here?,
+            None if is_broker_log(name) || is_all || is_client_host => here?,
             None => {
                 return Err(format!(
                     "{path} is not simulated\nbrokers write server.log, controller.log, \

@@ -66,6 +66,8 @@ fn a_deleted_pod_stops_in_order_and_starts_again() {
             "kubectl logs pod/kafka-2 | grep -c 'controlled shutdown'",
             "0\n",
         )
+        .shows("kubectl logs kafka-2 | head -1", "to STARTING")
+        .shows("kubectl logs -p kafka-2 | tail -1", "shut down completed")
         .prints("kubectl get pods -l app=kafka -o name | wc -l", "4\n")
         .fails("kubectl delete pod zookeeper-1", "no host")
         .fails("kubectl get pvc", "not simulated");
@@ -159,7 +161,7 @@ fn logs_are_those_of_the_logs_command() {
         .prints("kubectl logs kafka-2 --tail=3", &last)
         .prints("kubectl logs desk", &Shell::new().ok("logs desk"))
         .shows(
-            "kubectl logs kafka-2 -n travel | grep -i \"error\\|exception\\|warn\" | tail -20",
+            "kubectl logs kafka-1 -n travel | grep -i \"error\\|exception\\|warn\" | tail -20",
             "WARN",
         )
         .shows("ssh kafka-2", "broker 2")
