@@ -43,7 +43,9 @@ fn starts_secret(before: &str, separator: char, after: &str) -> bool {
     let before = match separator {
         '=' | ':' => before.trim_end_matches([' ', '"', '\'']),
         ' ' if before.ends_with("sshpass -p") => return true,
-        ' ' if before.ends_with(" -u") || before.ends_with(" --user") => {
+        ' ' if (before.ends_with(" -u") || before.ends_with(" --user"))
+            && before.contains("curl") =>
+        {
             return after.split(' ').next().is_some_and(|it| it.contains(':'));
         }
         ' ' if !after.starts_with(['=', '-']) => before,

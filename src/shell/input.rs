@@ -47,10 +47,10 @@ pub(super) fn options() -> ParserOptions {
 }
 
 pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
+    static EMPTY_TAG: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(''|""|\$[({]|\\\n)"#));
     if text.matches("$(").count() + nested_parameters(text) > SUBSTITUTIONS_MAX {
         return Err(Syntax::Invalid(TOO_NESTED.to_owned()));
     }
-    static EMPTY_TAG: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(''|""|\$[({]|\\\n)"#));
     if EMPTY_TAG.is_match(&text.replace("<<<", "")) {
         return Err(Syntax::Invalid("a here-document needs a name".to_owned()));
     }
@@ -72,6 +72,9 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
     if tokens.iter().map(weight).sum::<usize>() > COMPOUNDS_MAX {
         return Err(Syntax::Invalid(TOO_NESTED.to_owned()));
     }
+    if tokens.windows(2).any(|it| overflows(&it[0], &it[1])) {
+        return Err(Syntax::Invalid("invalid file descriptor".to_owned()));
+    }
     brush_parser::parse_tokens(&tokens, &options(), &SourceInfo::default()).map_err(|error| {
         match error {
             ParseError::ParsingNearToken(Token::Operator(operator, _)) => {
@@ -81,6 +84,15 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
             _ => Syntax::Invalid("syntax error".to_owned()),
         }
     })
+}
+
+/// Whether these are a redirection with a number so large that the parser would panic.
+fn overflows(number: &Token, next: &Token) -> bool {
+    let digits = number.to_str();
+    digits.bytes().all(|it| it.is_ascii_digit())
+        && digits.parse::<i32>().is_err()
+        && next.to_str().starts_with(['<', '>'])
+        && number.location().end.index == next.location().start.index
 }
 
 /// The number of `${` that open more than a name.
@@ -94,6 +106,10 @@ fn nested_parameters(text: &str) -> usize {
 
 /// Fails for a word that would take the parser too long.
 pub(super) fn check_word(word: &str) -> Result<(), String> {
+    static INDEX: LazyLock<Regex> = LazyLock::new(|| pattern(r"\$\{[!#]?\w*\[[^\]]*[$\[(`]"));
+    if INDEX.is_match(word) {
+        return Err("array indices are not supported".to_owned());
+    }
     let substitutions = word.matches("$(").count();
     let mut depths = word.chars().scan(0_usize, |depth, c| {
         *depth = (*depth + usize::from(c == '(')).saturating_sub(usize::from(c == ')'));

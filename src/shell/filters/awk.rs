@@ -17,7 +17,7 @@ const TOKENS_MAX: usize = 400;
 /// The parser recurses through a dozen functions for each level.
 const NESTING_MAX: usize = 12;
 /// Evaluated expressions in one run; 16 bytes of a string count as one more.
-const FUEL: usize = 10_000_000;
+const FUEL: usize = 4_000_000;
 const FIELDS_MAX: usize = 100_000;
 /// Variables whose meaning is not implemented.
 const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS PROCINFO OFMT";

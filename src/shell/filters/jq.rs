@@ -23,7 +23,7 @@ type Variables = Vec<(String, Val)>;
 const PROGRAM_BYTES_MAX: usize = 1_000;
 const NESTING_MAX: usize = 48;
 /// Visits of values in one run, and what one step of the program counts as.
-const FUEL: usize = 20_000_000;
+const FUEL: usize = 8_000_000;
 const STEP_FUEL: usize = 20;
 /// The most elements in a value; 16 bytes of a string count as one.
 const ELEMENTS_MAX: usize = 1_000_000;

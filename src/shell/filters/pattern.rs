@@ -115,7 +115,7 @@ impl Pattern {
         }
         RegexBuilder::new(translated)
             .case_insensitive(ignores_case)
-            .backtrack_limit((BACKTRACKING_MAX / uses.max(4)).max(2_000))
+            .backtrack_limit((BACKTRACKING_MAX / uses.max(20)).max(2_000))
             .delegate_size_limit(COMPILED_BYTES_MAX)
             .build()
             .map(Self)

@@ -100,6 +100,11 @@ fn runaway_commands_are_stopped() {
         ("f() { f; }; f", "nested too deeply"),
         ("X=aaaaaaaa; for i in {1..40}; do X=$X$X; done", "too large"),
         ("echo {1..99999999}", "too many"),
+        ("echo 99999999999>f", "file descriptor"),
+        (
+            "echo ${a[${a[${a[${a[${a[${a[1]}]}]}]}]}]}",
+            "not supported",
+        ),
         (&nested, "nested too deeply"),
         (
             "echo aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa | grep -P '^(a*)*\\1(?=b)'",
