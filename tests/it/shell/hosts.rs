@@ -1,5 +1,7 @@
 //! Service control, logs and disks through the tools of hosts, Kubernetes and Docker.
 
+use kdrill::rehearsal::Mode;
+
 use super::Shell;
 
 #[test]
@@ -201,4 +203,37 @@ fn df_and_iostat_show_the_disk() {
         .pass(2)
         .shows("df -h", "100%")
         .shows("systemctl status kafka", "status=1/FAILURE");
+}
+
+#[test]
+fn commands_that_block_let_time_pass() {
+    let up = "kubectl get pods -l app=kafka | grep -c '1/1 *Running'";
+    for mode in [Mode::Practice, Mode::Operator] {
+        let mut shell = Shell::new();
+        shell.0.set_mode(mode);
+        shell.ok("sleep 2");
+        shell.prints("date +%T", "00:00:42\n");
+        shell.ok("ssh kafka-2 'sudo systemctl stop kafka && sudo systemctl start kafka'");
+        shell.prints("ssh kafka-2 systemctl is-active kafka", "activating\n");
+        shell.ok("kubectl rollout restart sts/kafka && kubectl rollout status sts/kafka");
+        shell.prints(up, "4\n");
+        let starts = "logs all | grep 'SHUTDOWN to STARTING' | grep -oP 'id=\\K\\d' | tail -4";
+        shell.prints(starts, "4\n3\n2\n1\n");
+        shell.ok("kubectl set env deploy/desk CLIENT_ID=till; kubectl rollout status deploy/desk");
+        shell.ok("broker kill 1; sleep 1");
+        shell.shows("kubectl logs desk", "clientId=till");
+    }
+}
+
+#[test]
+fn an_operator_waits_for_a_broker_that_hangs() {
+    let mut shell = Shell::new();
+    shell.ok("broker pause 1");
+    shell.0.set_mode(Mode::Operator);
+    let asked = shell.0.now();
+    shell.ok("ssh kafka-1; systemctl stop kafka; systemctl start kafka");
+    assert!(asked < shell.0.now());
+    shell
+        .pass(40)
+        .prints("systemctl is-active kafka", "active\n");
 }

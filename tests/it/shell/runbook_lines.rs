@@ -234,3 +234,100 @@ fn watch_renews_every_five_simulated_seconds() {
     shell.shows("watch broker stop 1", "not repeated");
     assert_eq!(shell.pass(5).0.renew_watch(), None);
 }
+
+#[test]
+fn flags_of_runbooks_reach_the_tools() {
+    const CONFIGS: &str = "bin/kafka-configs.sh --bootstrap-server $BS";
+    same(
+        "kafka-topics.sh --bootstrap-server kafka-1:9092 --describe --under-replicated",
+        "kafka-topics.sh --describe --under-replicated-partitions",
+        "Partition: 2",
+    );
+    Shell::new()
+        .prints(&format!("{CONFIGS} --describe --entity-type users"), "")
+        .shows(&format!("{CONFIGS} --describe --entity-type clients"), "producer_byte_rate=7340032")
+        .shows(
+            &format!("{CONFIGS} --alter --add-config 'producer_byte_rate=4096,consumer_byte_rate=8192,request_percentage=150' --entity-type clients --entity-name desk"),
+            "Completed",
+        )
+        .shows(&format!("{CONFIGS} --describe --entity-type clients"), "consumer_byte_rate=8192")
+        .shows(
+            &format!("{CONFIGS} --describe --entity-type topics \\\n --entity-name bookings --all"),
+            "segment.bytes=",
+        )
+        .shows(
+            &format!("{CONFIGS} --alter --entity-type topics --entity-name bookings --add-config retention.ms=$((3600 * 1000))"),
+            "Completed",
+        )
+        .shows("kafka-topics.sh --describe --topic bookings", "retention.ms=3600000")
+        .shows("kafka-topics.sh --help", "--describe")
+        .shows("broker restart 2", "2");
+}
+
+#[test]
+fn offsets_are_reset_only_with_execute_and_only_for_the_empty_group() {
+    let lag = "lag audit | awk '/bookings/ {sum += $6} END {print (sum > 0)}'";
+    let mut shell = Shell::new();
+    shell.shows(
+        "kafka-consumer-groups.sh --bootstrap-server $BS --group audit \\\n \
+         --reset-offsets --topic bookings --to-datetime 2026-01-01T00:00:10.000 --dry-run",
+        "NEW-OFFSET",
+    );
+    assert!(shell.prints(lag, "1\n").journal().is_empty());
+    shell
+        .shows(
+            "docker compose exec kafka kafka-consumer-groups --bootstrap-server kafka-1:9092 \
+             --all-groups --all-topics --reset-offsets --to-latest --execute",
+            "group 'seating' is inactive",
+        )
+        .prints(lag, "0\n");
+}
+
+#[test]
+fn the_other_tools_work_in_pipes() {
+    let end = "kafka-get-offsets.sh --topic bookings | awk -F: '{sum += $3} END {print sum}'";
+    let mut shell = Shell::new();
+    shell
+        .prints(
+            "kafka-broker-api-versions.sh --bootstrap-server $BS | grep \"id:\" | grep -oP 'id: \\K\\d'",
+            "1\n2\n4\n",
+        )
+        .shows(
+            "kafka-log-dirs.sh \\\n --bootstrap-server kafka-1:9092 \\\n --broker-list 2 --describe 2>&1 \\\n | grep -i \"error\\|offline\"",
+            "\"logDirs\"",
+        )
+        .prints("kafka-log-dirs.sh --describe --broker-list 2 | grep '^{' | jq '.brokers[].broker'", "2\n")
+        .shows(
+            "kafka-console-consumer.sh --bootstrap-server $BS --topic refunds \\\n \
+             --partition 0 --offset 3 --max-messages 1 \\\n --isolation-level read_uncommitted",
+            "Processed a total of 1 messages",
+        )
+        .shows("kcat -C -b kafka-1 -t bookings -p 0 -o -5 -e | wc -l | sed s/^/=/", "=5\n")
+        .shows("kcat -L -b $BS", "topic \"bookings\" with 4 partitions")
+        .fails(
+            "kubectl exec -n travel kafka-1 -- kafka-run-class.sh kafka.tools.GetOffsetShell \\\n \
+             --broker-list kafka-1:9092 \\\n --topic bookings \\\n --time -1",
+            "kafka-get-offsets.sh",
+        );
+    shell.ok("producer crash desk");
+    let count = |shell: &mut Shell| {
+        shell
+            .pass(5)
+            .ok(end)
+            .trim()
+            .parse::<u64>()
+            .expect("a number")
+    };
+    let before = count(&mut shell);
+    shell.ok(
+        "echo \"probe\" | kubectl exec -n travel client -- \\\n kafka-console-producer.sh --topic bookings \\\n \
+         --bootstrap-server kafka-1:9092 \\\n --producer-property acks=1",
+    );
+    assert_eq!(count(&mut shell), before + 1);
+    shell.shows(
+        "bin/kafka-producer-perf-test.sh --topic bookings --record-size 200 --num-records 5000 \\\n \
+         --throughput -1 --producer-props acks=1 bootstrap.servers=kafka-1:9092",
+        "5000 records sent",
+    );
+    assert_eq!(count(&mut shell), before + 5_001);
+}
