@@ -13,6 +13,7 @@ mod host;
 pub(crate) mod input;
 mod machine;
 mod options;
+mod redirect;
 mod secrets;
 mod tool;
 mod wrappers;
@@ -47,6 +48,10 @@ pub(crate) trait Backend {
     /// The number of commands that have changed the run.
     fn changes(&self) -> usize;
     fn is_rehearsal(&self) -> bool;
+    /// Whether actions have the delays of operator mode.
+    fn is_operator(&self) -> bool;
+    /// Whether a delayed action on this broker or client has yet to finish.
+    fn is_changing(&self, name: &str) -> bool;
     fn simulation(&self) -> &Simulation;
     fn names(&self) -> &Names;
     fn processes(&self) -> &Processes;

@@ -100,6 +100,15 @@ impl Backend for Session {
         self.rehearsal.is_some()
     }
 
+    fn is_operator(&self) -> bool {
+        self.mode() == crate::rehearsal::Mode::Operator
+    }
+
+    fn is_changing(&self, name: &str) -> bool {
+        self.in_progress()
+            .any(|it| it.meaning.target() == Some(name))
+    }
+
     fn simulation(&self) -> &Simulation {
         &self.simulation
     }

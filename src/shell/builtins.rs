@@ -46,7 +46,6 @@ impl Machine<'_> {
             return status;
         }
         match name {
-            "" => expand::check_set(words).map_or_else(|it| Err(it.into()), |()| self.grammar(words)),
             "true" | ":" | "cd" | "pushd" | "popd" | "mkdir" | "chmod" | "clear" => Ok(0),
             "false" => Ok(1),
             "break" => Err(Stop::Break),
@@ -57,7 +56,11 @@ impl Machine<'_> {
                 self.state.variables.retain(|it, _| !arguments.contains(it));
                 Ok(0)
             }
-            "set" if arguments.first().is_some_and(|it| it.starts_with(['-', '+'])) => {
+            "set"
+                if arguments
+                    .first()
+                    .is_some_and(|it| it.starts_with(['-', '+'])) =>
+            {
                 for flags in arguments.iter().filter(|it| it.starts_with(['-', '+'])) {
                     if flags.contains('e') {
                         self.stops_at_failure = flags.starts_with('-');
@@ -71,10 +74,9 @@ impl Machine<'_> {
                 self.dispatch(&[&tool, &arguments[1..]].concat())
             }
             _ if filters::is_filter(name) => self.filter(name, words),
-            _ if is_in(name, ABSENT) => Err(format!(
-                "`{name}` is not simulated\nno line starts a real process; `help shell` lists what works"
-            )
-            .into()),
+            _ if is_in(name, ABSENT) => {
+                Err(format!("`{name}` is not simulated\n`help shell` lists what works").into())
+            }
             _ => self.builtin(name, words),
         }
     }

@@ -103,8 +103,8 @@ impl Machine<'_> {
         if let Some(text) = self.state.files.get(normalized(path)) {
             return Ok(Some(text.to_string()));
         }
-        let folders = self.state.folders.iter().rev();
-        let Some(file) = folders.filter_map(|it| inside(it, path)).next() else {
+        let mut folders = self.state.folders.iter().rev();
+        let Some(file) = folders.find_map(|it| inside(it, path)) else {
             return Ok(None);
         };
         let extension = file.extension().unwrap_or_default().to_string_lossy();

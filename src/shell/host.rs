@@ -377,24 +377,32 @@ impl Machine<'_> {
         names
     }
 
-    /// The grammar's verbs that do this to a process in its present state.
-    fn verbs(&self, process: Process, control: Control) -> &'static [&'static str] {
-        use Control::{Kill, Restart, Start, Stop};
-        let (simulation, seen) = (self.backend.simulation(), self.see(process));
-        // A process that ignores SIGTERM is killed.
-        let is_deaf = match process {
+    fn ignores_sigterm(&self, process: Process) -> bool {
+        let simulation = self.backend.simulation();
+        match process {
             Process::Broker(it) => matches!(
                 simulation.broker(it).state,
                 BrokerState::Paused | BrokerState::Starting
             ),
             Process::Consumer(it) => simulation.consumer(it).state == ProcessState::Paused,
             _ => true,
-        };
+        }
+    }
+
+    /// The grammar's verbs that do this to a process in its present state.
+    fn verbs(&self, process: Process, control: Control) -> &'static [&'static str] {
+        use Control::{Kill, Restart, Start, Stop};
+        let seen = self.see(process);
+        // A process that ignores SIGTERM is killed. Operator mode does that after a timeout.
+        let is_deaf = self.ignores_sigterm(process)
+            && !(self.backend.is_operator() && matches!(process, Process::Broker(_)));
         let is_pending = seen.phase == Phase::Starting && seen.life.is_down;
         match (process, control, seen.phase) {
             _ if is_pending => &[],
-            (_, _, Phase::Created) | (_, Stop | Kill, Phase::Ended(_)) => &[],
-            (_, Start, Phase::Starting | Phase::Running) | (_, Stop, Phase::Stopping) => &[],
+            (_, _, Phase::Created)
+            | (_, Stop | Kill, Phase::Ended(_))
+            | (_, Start, Phase::Starting | Phase::Running)
+            | (_, Stop, Phase::Stopping) => &[],
             (Process::Broker(_), Start, _)
             | (Process::Broker(_), Restart, Phase::Ended(_) | Phase::Stopping) => &["start"],
             (Process::Broker(_), Restart, _) if is_deaf => &["kill", "start"],
@@ -436,6 +444,9 @@ impl Machine<'_> {
                 };
                 for verb in verbs {
                     replies.push(self.ask(&tool::join(&[kind, verb, &name]))?);
+                }
+                if verbs == ["stop"] && self.ignores_sigterm(process) {
+                    self.wait_for(process, 5, |it, process| it.see(process).life.is_down)?;
                 }
                 if verbs.is_empty() {
                     let state = systemd::active_state(self.see(process).phase);

@@ -1,4 +1,4 @@
-//! Evaluates lists, pipelines, loops and redirections.
+//! Evaluates lists, pipelines and loops.
 
 use std::mem;
 use std::ops::Range;
@@ -6,11 +6,10 @@ use std::sync::Arc;
 
 use brush_parser::ast::{
     self, AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,
-    IoFileRedirectKind as Kind, IoFileRedirectTarget as Target, IoRedirect,
 };
 
 use super::input::{self, Syntax};
-use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, secrets};
+use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand};
 use crate::command::{CommandProblem, words};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -56,12 +55,6 @@ pub(super) fn problem(text: &str) -> CommandProblem {
         Some((message, hint)) => CommandProblem::new(message, WHOLE).hint(hint),
         None => CommandProblem::new(text, WHOLE),
     }
-}
-
-/// What a command's standard output is redirected to.
-enum Sink {
-    File { path: String, appends: bool },
-    Terminal,
 }
 
 /// The evaluation of one input.
@@ -525,96 +518,6 @@ impl<'a> Machine<'a> {
             self.state.variables = outer;
         }
         status
-    }
-
-    fn redirected(
-        &mut self,
-        redirects: &[&IoRedirect],
-        body: impl FnOnce(&mut Self) -> Status,
-    ) -> Status {
-        let (mut sink, mut stdin) = (None, None);
-        for redirect in redirects {
-            self.redirect(redirect, &mut sink, &mut stdin)?;
-        }
-        let outer = stdin.map(|text| self.stdin.replace(text));
-        let (status, text) = match sink {
-            Some(_) => self.capture(body),
-            None => (body(self), String::new()),
-        };
-        if let Some(outer) = outer {
-            self.stdin = outer;
-        }
-        match sink {
-            Some(Sink::File { path, appends }) if status.is_ok() => {
-                self.write_file(&path, &text, appends)?;
-            }
-            Some(Sink::Terminal) => self.note(text.trim_end()),
-            _ => {}
-        }
-        status
-    }
-
-    /// Errors and notes always reach the terminal, so redirections of standard error are ignored.
-    fn redirect(
-        &mut self,
-        redirect: &IoRedirect,
-        sink: &mut Option<Sink>,
-        stdin: &mut Option<String>,
-    ) -> Result<(), Stop> {
-        let (word, appends) = match redirect {
-            IoRedirect::File(Some(2), ..) => return Ok(()),
-            IoRedirect::File(None | Some(1), Kind::DuplicateOutput, target)
-                if target.to_string() == "2" =>
-            {
-                *sink = Some(Sink::Terminal);
-                return Ok(());
-            }
-            IoRedirect::File(
-                None | Some(1),
-                kind @ (Kind::Write | Kind::Clobber | Kind::Append),
-                Target::Filename(word),
-            ) => (word, matches!(kind, Kind::Append)),
-            IoRedirect::OutputAndError(word, appends) => (word, *appends),
-            _ => {
-                *stdin = Some(self.redirected_input(redirect)?);
-                return Ok(());
-            }
-        };
-        let path = self.word(&word.value)?;
-        expand::check_set(&[&path])?;
-        *sink = match path.as_str() {
-            "/dev/stdout" => None,
-            "/dev/stderr" | "/dev/tty" => Some(Sink::Terminal),
-            _ => {
-                super::files::check_writable(&path)?;
-                Some(Sink::File { path, appends })
-            }
-        };
-        Ok(())
-    }
-
-    fn redirected_input(&mut self, redirect: &IoRedirect) -> Result<String, Stop> {
-        match redirect {
-            IoRedirect::File(None | Some(0), Kind::Read, Target::Filename(word)) => {
-                let path = self.word(&word.value)?;
-                self.read_file(&path)
-            }
-            IoRedirect::File(None, Kind::Read, Target::ProcessSubstitution(_, inner)) => {
-                self.substitute(|it| it.list(&inner.list))
-            }
-            IoRedirect::HereDocument(None | Some(0), document) => {
-                let text = if document.requires_expansion {
-                    self.here_document(&document.doc.value)?
-                } else {
-                    document.doc.value.clone()
-                };
-                Ok(secrets::scrub(&text))
-            }
-            IoRedirect::HereString(None | Some(0), word) => {
-                Ok(secrets::scrub(&self.word(&word.value)?) + "\n")
-            }
-            _ => Err("this redirection is not supported".into()),
-        }
     }
 }
 

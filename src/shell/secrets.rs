@@ -49,7 +49,7 @@ pub(super) fn scrub(text: &str) -> String {
     safe + &text[done..]
 }
 
-/// The text of a file. A properties file shows only the values of keys that are known to be harmless.
+/// The text of a file. A properties file shows only the values of keys known to be harmless.
 pub(super) fn file(path: &str, text: &str) -> String {
     let text = scrub(text);
     if !path.to_ascii_lowercase().ends_with(".properties") {

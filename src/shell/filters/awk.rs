@@ -1,98 +1,25 @@
 //! awk without `getline`, `system`, redirection and functions of its own.
 
+mod functions;
+mod syntax;
+
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use awk_rs::Value;
 use awk_rs::ast::{self, AssignOp, BinaryOp, Expr, Program, Stmt, UnaryOp};
 use awk_rs::value::compare_values;
-use awk_rs::{Lexer, Parser, Token, TokenKind, Value};
 
 use super::pattern::{Dialect, Pattern, translate};
 use super::{check_size, printf};
-use crate::shell::input::is_in;
 use crate::shell::options::Options;
 
-const TOKENS_MAX: usize = 400;
-/// The parser recurses through a dozen functions for each level.
-const NESTING_MAX: usize = 12;
+pub(super) use syntax::{parse, reads};
+
 /// Evaluated expressions in one run; 16 bytes of a string count as one more.
 const FUEL: usize = 4_000_000;
 const FIELDS_MAX: usize = 100_000;
-/// Variables whose meaning is not implemented.
-const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS PROCINFO OFMT";
-
-pub(super) fn parse(program: &str) -> Result<Program, String> {
-    let invalid = |error| format!("awk: {error}");
-    let (mut tokens, mut depth) = (Vec::<Token>::new(), 0_usize);
-    let read = Lexer::new(program).tokenize().map_err(invalid)?;
-    let mut prefixes = 0;
-    for (index, token) in read.iter().enumerate() {
-        let next = read.get(index + 1).map(|it| &it.kind);
-        let like = |kind| Token {
-            kind,
-            ..token.clone()
-        };
-        match &token.kind {
-            TokenKind::LeftBrace | TokenKind::LeftParen | TokenKind::LeftBracket => depth += 1,
-            TokenKind::RightBrace | TokenKind::RightParen | TokenKind::RightBracket => {
-                depth = depth.saturating_sub(1);
-            }
-            TokenKind::Getline | TokenKind::Function | TokenKind::Pipe | TokenKind::Append => {
-                return Err("awk: getline, functions and redirection are not supported".into());
-            }
-            TokenKind::Identifier(name) if is_in(name, REFUSED) => {
-                return Err(format!("awk: `{name}` is not supported"));
-            }
-            // The parser takes a rule's first regular expression as its whole pattern.
-            TokenKind::Regex(_) if matches!(next, Some(TokenKind::And | TokenKind::Or)) => {
-                if depth == 0 && tokens.last().is_none_or(|it| !is_match_operator(&it.kind)) {
-                    tokens.extend([
-                        like(TokenKind::LeftParen),
-                        token.clone(),
-                        like(TokenKind::RightParen),
-                    ]);
-                    continue;
-                }
-            }
-            // It also joins a pattern with the action of the next rule.
-            TokenKind::Semicolon | TokenKind::Newline if depth == 0 => {
-                let last = tokens.last().map(|it| &it.kind);
-                if last.is_some_and(|it| it.produces_value() || matches!(it, TokenKind::Regex(_))) {
-                    tokens.extend(
-                        [
-                            TokenKind::LeftBrace,
-                            TokenKind::Print,
-                            TokenKind::RightBrace,
-                        ]
-                        .map(like),
-                    );
-                }
-                continue;
-            }
-            TokenKind::Assign | TokenKind::Question | TokenKind::Caret | TokenKind::If => {
-                prefixes += 1
-            }
-            _ => {}
-        }
-        if depth > NESTING_MAX || read.len() > TOKENS_MAX || prefixes > 40 {
-            return Err("awk: the program is too long or nested too deeply".to_owned());
-        }
-        tokens.push(token.clone());
-    }
-    Parser::new(tokens).parse().map_err(invalid)
-}
-
-const fn is_match_operator(kind: &TokenKind) -> bool {
-    matches!(kind, TokenKind::Match | TokenKind::NotMatch)
-}
-
-/// Whether a program has more than `BEGIN` rules.
-pub(super) fn reads(program: &Program) -> bool {
-    let mut rules = program.rules.iter();
-    rules.any(|it| !matches!(it.pattern, Some(ast::Pattern::Begin)))
-}
-
 /// Why a statement did not end normally.
 enum Jump {
     Break,
@@ -585,81 +512,6 @@ impl Awk {
             &self.value(left)?,
             &self.value(right)?,
         ))))
-    }
-
-    fn call(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
-        Ok(match (name, arguments) {
-            ("length", []) => number(self.fields[0].chars().count()),
-            ("length", [Expr::Var(it, _)]) if self.arrays.contains_key(it) => {
-                number(self.arrays[it].len())
-            }
-            ("length", [text]) => number(self.text(text)?.chars().count()),
-            ("int", [value]) => Value::Number(self.value(value)?.to_number().trunc()),
-            ("tolower", [text]) => Value::String(self.text(text)?.to_lowercase()),
-            ("toupper", [text]) => Value::String(self.text(text)?.to_uppercase()),
-            ("sprintf", [template, rest @ ..]) => Value::String(self.format(template, rest)?),
-            ("index", [text, part]) => {
-                let (text, part) = (self.text(text)?, self.text(part)?);
-                number(
-                    text.find(&part)
-                        .map_or(0, |it| text[..it].chars().count() + 1),
-                )
-            }
-            ("substr", [text, start, length @ ..]) => {
-                let (text, start) = (self.text(text)?, self.value(start)?.to_number());
-                let length = length.first().map(|it| self.value(it)).transpose()?;
-                let end = start + length.map_or(f64::MAX, |it| it.to_number());
-                let chars = text.chars().take((end - 1.0) as usize);
-                Value::String(chars.skip((start - 1.0) as usize).collect())
-            }
-            ("split", [text, Expr::Var(array, _), separator @ ..]) => {
-                let (text, default) = (self.text(text)?, self.get("FS").to_string_val());
-                let separator = separator
-                    .first()
-                    .map_or(Ok(default), |it| self.source(it))?;
-                let parts = self
-                    .split(&text, &separator)?
-                    .into_iter()
-                    .map(Value::from_string);
-                let keys = (1..=parts.len()).map(|it| it.to_string());
-                self.arrays.insert(array.clone(), keys.zip(parts).collect());
-                number(self.arrays[array].len())
-            }
-            _ => self.search(name, arguments)?,
-        })
-    }
-
-    /// The functions that take a regular expression.
-    fn search(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
-        match (name, arguments) {
-            ("match", [text, pattern]) => {
-                let (text, source) = (self.text(text)?, self.source(pattern)?);
-                let found = self.pattern(&source)?.matches(&text).next().transpose()?;
-                let count = |range: std::ops::Range<usize>| text[range].chars().count();
-                let start = found.as_ref().map_or(0, |it| count(0..it.start) + 1);
-                self.set("RSTART", number(start));
-                self.set(
-                    "RLENGTH",
-                    found.map_or(Value::Number(-1.0), |it| number(count(it))),
-                );
-                Ok(number(start))
-            }
-            ("sub" | "gsub", [pattern, replacement, target @ ..]) => {
-                let (source, replacement) = (self.source(pattern)?, self.text(replacement)?);
-                let at = awk_rs::SourceLocation::new(0, 0);
-                let record = Expr::Field(Box::new(Expr::Number(0.0, at)), at);
-                let target = target.first().unwrap_or(&record);
-                let which = 1..=if name == "sub" { 1 } else { usize::MAX };
-                let old = self.text(target)?;
-                let (new, count) = self.pattern(&source)?.replace(&old, &replacement, which)?;
-                self.spend(new.len())?;
-                if count > 0 {
-                    self.update(target, |_| Ok(Value::String(new)))?;
-                }
-                Ok(number(count))
-            }
-            _ => unsupported(&format!("`{name}` with {} arguments", arguments.len())),
-        }
     }
 }
 

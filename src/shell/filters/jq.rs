@@ -189,7 +189,7 @@ fn children<'t, 'a>(term: &'t mut Term<&'a str>) -> Vec<&'t mut Term<&'a str>> {
 
 /// Whether a pattern computes a key, which would not be metered.
 fn computes(pattern: &Pattern<&str>) -> bool {
-    let is_literal = |key: &Term<&str>| matches!(key, Term::Str(_, parts) if parts.iter().all(|it| !matches!(it, StrPart::Term(_))));
+    let is_literal = |key: &Term<&str>| matches!(key, Term::Str(..)) && is_constant(key);
     match pattern {
         Pattern::Var(_) => false,
         Pattern::Arr(items) => items.iter().any(computes),

@@ -79,7 +79,7 @@ pub(super) fn format(
             ""
         };
         let body = format!("{sign}{body}");
-        text += &match body.strip_prefix('-') {
+        let padded = match body.strip_prefix('-') {
             _ if flags.contains('-') => format!("{body:<width$}"),
             Some(digits) if flags.contains('0') => {
                 format!("-{digits:0>0$}", width.saturating_sub(1))
@@ -87,6 +87,7 @@ pub(super) fn format(
             None if flags.contains('0') => format!("{body:0>width$}"),
             _ => format!("{body:>width$}"),
         };
+        text.push_str(&padded);
         check_size(&text)?;
     }
     Ok(text + &template[done..])

@@ -302,6 +302,8 @@ impl Machine<'_> {
             if self.backend.simulation().broker(it).state == BrokerState::Fenced);
         seen.phase == Phase::Running
             && !is_fenced
+            && !self.backend.is_changing(&self.grammar_name(process))
+            && !self.backend.is_changing(&self.service_name(process))
             && asked.is_none_or(|it| *it <= seen.life.started)
     }
 
