@@ -22,6 +22,7 @@ mod habits;
 mod import_clients;
 mod import_clusters;
 mod import_data;
+mod incident_evidence;
 mod infrastructure;
 mod keys;
 mod ledger;
