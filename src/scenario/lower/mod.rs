@@ -167,7 +167,8 @@ pub(crate) fn lower(
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let naming = prometheus::lower(&mut world, root, sample);
-    let plan = rehearsal::plan(&mut world, root, &config);
+    let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
+    let plan = rehearsal::plan(&mut world, root, &config, first);
     let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());
     Some(Lowered {
         shell: shell::lower(&mut world, root, &config),

@@ -34,15 +34,20 @@ const FORMS: [(&str, &[&str]); 5] = [
 /// Keys that are no part of a condition.
 const BESIDE: [&str; 3] = ["name", "say", "for"];
 
-/// What makes the scenario a rehearsal; nothing where no table says so.
-pub(super) fn plan(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Option<Plan> {
+/// What makes the scenario a rehearsal; nothing where no table says so. `first` is the time of
+/// the first timeline entry.
+pub(super) fn plan(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    config: &Config,
+    first: SimTime,
+) -> Option<Plan> {
     let names = ["rehearsal", "alert", "step", "victory"];
     if !names.iter().any(|name| root.has(name)) && world.monitor.alerts().next().is_none() {
         return None;
     }
     let alerts = alerts(world, root, config);
     let alert_names: Vec<&str> = alerts.iter().map(|alert| alert.name.as_str()).collect();
-    let first = config.timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
     let mut plan = Plan {
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
