@@ -67,7 +67,12 @@ impl Incident {
     /// The scenario in which the incident happens to these victims.
     pub(crate) fn on(&self, host: &Host, victims: &Victims) -> Source {
         let rewriter = Rewriter::new(&self.roles, host, victims);
-        let mut root = Value::Table(self.portable_part());
+        let mut root = self.portable_part();
+        let victim = &host.loaded.config.producers[victims.producer.index()];
+        if victim.client.transactional_id().is_some() && self.roles.group.is_none() {
+            allow_restart(&mut root, &self.roles.producer.name);
+        }
+        let mut root = Value::Table(root);
         rewriter.rewrite(&mut root);
         let mut root = root.as_table().cloned().unwrap_or_default();
         for goal in tables_mut(&mut root, "victory") {
@@ -173,6 +178,35 @@ impl Incident {
             && producer.client.java().is_none()
         {
             alerts.push(backlog_alert(&producer.name).into());
+        }
+    }
+}
+
+/// A transactional application exits if its transaction times out during an outage. Restarting it
+/// is then part of the solution, and its uncommitted records do not count as lost.
+fn allow_restart(root: &mut Table, producer: &str) {
+    let restart = format!("producer restart {producer}");
+    let has =
+        |value: Option<&Value>, text: &str| value.is_some_and(|it| it.to_string().contains(text));
+    for (list, key, text) in [
+        ("step", "forbid", restart.as_str()),
+        ("victory", "metric", "ledger.records-abandoned"),
+    ] {
+        if let Some(Value::Array(items)) = root.get_mut(list) {
+            items.retain(|it| !has(it.get(key), text));
+        }
+    }
+    if let Some(Value::Table(rehearsal)) = root.get_mut("rehearsal")
+        && !has(rehearsal.get("solution"), &restart)
+    {
+        if let Some(Value::Array(lines)) = rehearsal.get_mut("solution") {
+            lines.push(format!("at page+3m {restart}").into());
+        }
+        if let Some(Value::String(cause)) = rehearsal.get_mut("cause") {
+            *cause = format!(
+                "{} Restart {producer} if it has exited after a transaction timed out.",
+                cause.trim_end()
+            );
         }
     }
 }
