@@ -130,7 +130,7 @@ fn a_presenter_pauses_at_each_mark_at_any_speed() {
 
 #[test]
 fn after_its_debrief_a_rehearsal_is_split_and_its_result_stays() {
-    let stage = Stage::new("slow-acks", MEDIUM)
+    let stage = Stage::rehearsal(MEDIUM)
         .at(5.0)
         .type_in("F")
         .shows("after its debrief");
@@ -192,7 +192,7 @@ fn the_present_follows_a_drag_that_began_on_the_timeline() {
 
 #[test]
 fn a_command_at_the_very_moment_of_a_hidden_fault_does_not_uncover_it() {
-    Stage::new("slow-acks", MEDIUM)
+    Stage::rehearsal(MEDIUM)
         .at(20.0)
         .type_in(":rate shop 1999")
         .press(&[ENTER])
@@ -232,7 +232,7 @@ fn without_a_broker_a_tool_gets_no_answer() {
 #[test]
 fn the_debrief_is_of_the_verdicts_moment_however_far_one_jumps() {
     let after = |line| {
-        let mut stage = Stage::new("slow-acks", MEDIUM);
+        let mut stage = Stage::rehearsal(MEDIUM);
         stage.run.patience = Patience::Whole;
         stage
             .type_in(line)

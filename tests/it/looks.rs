@@ -23,7 +23,11 @@ fn every_preset_at_three_sizes() {
         (4, "rolling-restart", 62.0),
         (5, "slow-acks", 70.0),
     ] {
-        let mut stage = Stage::new(name, SMALL).at(at).press(&[F(key)]);
+        let stage = match name {
+            "slow-acks" => Stage::rehearsal(SMALL),
+            _ => Stage::new(name, SMALL),
+        };
+        let mut stage = stage.at(at).press(&[F(key)]);
         let preset = word(&stage.run.model.settings.preset);
         for (width, height) in [SMALL, MEDIUM, LARGE] {
             stage.area = Rect::new(0, 0, width, height);
@@ -83,9 +87,7 @@ fn metric_and_truth_differ_in_shape_with_every_marker() {
 
 #[test]
 fn an_alert_on_free_bytes_is_a_line_across_the_chart_of_those_in_use() {
-    Stage::new("slow-acks", MEDIUM)
-        .at(10.0)
-        .shows("╌╌╌ 24.0 MiB");
+    Stage::rehearsal(MEDIUM).at(10.0).shows("╌╌╌ 24.0 MiB");
 }
 
 #[test]

@@ -36,7 +36,7 @@ fn an_expectation_that_fails_is_told_by_the_exit_code() {
 
 #[test]
 fn a_blind_rehearsal_keeps_its_secret_until_the_debrief() {
-    let (_, lines) = plain("slow-acks");
+    let (_, lines) = plain("tests/fixtures/incidents/slow-acks.toml");
     let (before, after) = lines.split_once("Lost").expect("a debrief");
     assert!(
         before.contains("alert OrdersWait is firing") && !before.contains("disk"),

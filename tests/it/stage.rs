@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
-use kdrill::scenario::Scenario;
+use kdrill::scenario::{Overrides, Scenario, Source};
 use kdrill::session::Session;
 use kdrill::tui::model::Origin;
 use kdrill::tui::msg::{Effect, Life};
@@ -50,6 +50,15 @@ impl Stage {
             size,
             Settings::new(Colors::True, Charset::Unicode),
         )
+    }
+
+    /// A short blind rehearsal that does not change with the library: a disk slows at 20 s, metric
+    /// alerts page at 25.5 s, and the deadline is at 110 s.
+    pub fn rehearsal(size: (u16, u16)) -> Self {
+        let file = Source::Path(crate::sandbox::fixtures("incidents/slow-acks.toml"));
+        let scenario = kdrill::scenario::load(file, &Overrides::default()).expect("valid");
+        let settings = Settings::new(Colors::True, Charset::Unicode);
+        Self::of(Arc::new(scenario), size, settings)
     }
 
     /// Lets the run get to a moment, as frames would.

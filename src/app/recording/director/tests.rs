@@ -159,7 +159,7 @@ fn a_script_acts_at_its_very_moment_and_the_recording_ends_at_its_own() {
 #[test]
 fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
     let request = Request {
-        scenario: "slow-acks".into(),
+        scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         to: Some(SimSpan::from_seconds(27)),
         ..request("")
     };
@@ -235,7 +235,7 @@ fn the_journal_of_another_scenario_is_refused() {
 #[test]
 fn a_recording_shows_the_debrief_and_goes_on() {
     let request = Request {
-        scenario: "slow-acks".into(),
+        scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         from: SimSpan::from_seconds(108),
         to: Some(SimSpan::from_seconds(113)),
         ..request("")
