@@ -151,7 +151,7 @@ impl Session {
             narrator: Narrator::new(&scenario.narration, &mut insight, &config),
             insight,
             logs: Logs::default(),
-            shell: crate::shell::State::new(&scenario.shell, scenario.path.as_deref()),
+            shell: crate::shell::State::new(&scenario.shell, scenario.home()),
             rehearsal,
             deeds: Vec::new(),
             attempt: Attempt::default(),

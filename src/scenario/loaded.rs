@@ -51,6 +51,13 @@ impl Loaded {
         &self.files
     }
 
+    /// Its file, or for a generated scenario the file that it extends.
+    pub(crate) fn home(&self) -> Option<&Path> {
+        let is_generated = matches!(self.origin.source, Source::Text { .. });
+        let extended = self.files.first().filter(|_| is_generated);
+        self.path.as_deref().or(extended.map(PathBuf::as_path))
+    }
+
     /// The same scenario without its faults and other commands.
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();

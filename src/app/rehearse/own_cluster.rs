@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use crate::insight::metrics::path::resolve;
-use crate::rehearsal::Verdict;
 use crate::rehearsal::script::ScriptLine;
+use crate::rehearsal::typed::DeedKind;
+use crate::rehearsal::{Mode, Verdict};
 use crate::scenario::transplant::{Host, Incident, PartitionLoad, Victims, changes_host};
 use crate::scenario::{Loaded, Overrides, Source, select};
 use crate::session::{Memory, Session};
@@ -172,16 +173,9 @@ impl Trial<'_> {
     }
 
     fn verify(&self, incident: &Incident, mut victims: Victims) -> Result<Source, String> {
-        let idle = played(self.load(&incident.on(&self.host, &victims))?, &[])?;
-        if idle
-            .rehearsal()
-            .is_none_or(|it| it.pages().is_empty() && !it.plan().alerts.is_empty())
-        {
-            return Err("its fault fires no alert there".to_owned());
-        }
-        if is_won(&idle) {
-            return Err("service recovers from its fault without any action".to_owned());
-        }
+        let scenario = self.load(&incident.on(&self.host, &victims))?;
+        let idle = played(scenario, &[], Mode::Practice)?;
+        check_idle(&idle)?;
         let mut partitions = idle.insight().partitions().iter();
         let partition =
             partitions.find(|it| (it.topic, it.number) == (victims.topic, victims.partition));
@@ -191,7 +185,11 @@ impl Trial<'_> {
         let solution = loaded.plan.as_ref().map(|it| it.solution.clone());
         let solution = solution.filter(|it| !it.is_empty());
         let solution = solution.ok_or("it has no `solution` to show that it can be won there")?;
-        let solved = played(loaded, &solution)?;
+        let mut solved = played(loaded.clone(), &solution, Mode::Operator)?;
+        // Such as `link heal`, in an incident that was written for practice mode.
+        if (solved.deeds().iter()).any(|it| matches!(it.kind, DeedKind::Refused(_))) {
+            solved = played(loaded, &solution, Mode::Practice)?;
+        }
         if is_won(&solved) {
             return Ok(source);
         }
@@ -209,8 +207,24 @@ impl Trial<'_> {
     }
 }
 
-fn played(scenario: Loaded, lines: &[ScriptLine]) -> Result<Session, String> {
+/// A run in which nobody responds must page and lose.
+fn check_idle(idle: &Session) -> Result<(), String> {
+    let rehearsal = idle.rehearsal().ok_or("it is not a rehearsal")?;
+    let plan = rehearsal.plan();
+    match (rehearsal.pages().first(), is_won(idle)) {
+        (None, _) if !plan.alerts.is_empty() => Err("its fault fires no alert there".to_owned()),
+        (Some(page), true) if page.fired < plan.begins => {
+            let name = escaped(&plan.alerts[page.alert].name);
+            Err(format!("the alert `{name}` fires there before the fault"))
+        }
+        (_, true) => Err("service recovers from its fault without any action".to_owned()),
+        (_, false) => Ok(()),
+    }
+}
+
+fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session, String> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    session.set_mode(mode);
     play(&mut session, lines).map_err(|it| format!("its solution fails there in {it}"))?;
     Ok(session)
 }
