@@ -74,6 +74,9 @@ impl Incident {
         }
         let mut root = Value::Table(root);
         rewriter.rewrite(&mut root);
+        let [from, to] = [&self.loaded, &host.loaded].map(|it| it.monitor.naming.profile);
+        let series = from.renamed_in(to);
+        phrases::each_text(&mut root, "", &|_, text| phrases::replaced(text, &series));
         let mut root = root.as_table().cloned().unwrap_or_default();
         for goal in tables_mut(&mut root, "victory") {
             scale(goal, &self.roles, host, victims);
@@ -88,7 +91,7 @@ impl Incident {
         let cluster = table(&own, "cluster");
         assumed.retain(|key, _| !cluster.contains_key(key));
         root.insert("cluster".to_owned(), assumed.into());
-        self.adapt_alerts(&mut root, host, victims);
+        Self::cover_client(&mut root, host, victims);
         // The host's own alerts stay, and win if a name is the same.
         if let Some(Value::Array(alerts)) = root.get_mut("alert") {
             let own = items(&own, "alert");
@@ -161,17 +164,12 @@ impl Incident {
         rehearsal
     }
 
-    /// Translates the incident's alerts to the host's naming profile and client library.
-    fn adapt_alerts(&self, root: &mut Table, host: &Host, victims: &Victims) {
-        let [from, to] = [&self.loaded, &host.loaded].map(|it| it.monitor.naming.profile);
-        let names = from.renamed_in(to);
-        let mut watches_java = false;
-        for alert in tables_mut(root, "alert") {
-            if let Some(Value::String(expr)) = alert.get_mut("expr") {
-                watches_java |= expr.contains("kafka_producer_");
-                *expr = phrases::replaced(expr, &names);
-            }
-        }
+    /// Adds an alert if those of the incident cannot see the victim's client library.
+    fn cover_client(root: &mut Table, host: &Host, victims: &Victims) {
+        let mut exprs = items(root, "alert")
+            .iter()
+            .filter_map(|it| it.get("expr")?.as_str());
+        let watches_java = exprs.any(|it| it.contains("kafka_producer_"));
         let producer = &host.loaded.config.producers[victims.producer.index()];
         if let Some(Value::Array(alerts)) = root.get_mut("alert")
             && watches_java

@@ -242,7 +242,7 @@ pub(super) fn replaced(text: &str, pairs: &[(String, String)]) -> String {
 }
 
 /// `change` gets each string with the key that it belongs to.
-fn each_text(value: &mut Value, key: &str, change: &dyn Fn(&str, &str) -> String) {
+pub(super) fn each_text(value: &mut Value, key: &str, change: &dyn Fn(&str, &str) -> String) {
     match value {
         Value::String(text) => *text = change(key, text),
         Value::Array(items) => items.iter_mut().for_each(|it| each_text(it, key, change)),
