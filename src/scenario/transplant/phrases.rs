@@ -101,6 +101,8 @@ impl<'a> Rewriter<'a> {
         };
         // The host's other producers may be idle.
         add(&["producer."], "*", &new.name);
+        // The former has no value while a quiet producer's buffer is empty.
+        add(&["kdrill-"], "oldest-batch-age-ms", "longest-wait-ms");
         add(BEFORE_TOPIC, &roles.topic, topic);
         add(
             BEFORE_CLIENT_ID,
