@@ -12,6 +12,7 @@ pub mod recording;
 #[cfg(test)]
 mod reference;
 pub mod rehearse;
+pub(crate) mod runbook;
 pub mod scaffold;
 pub mod screenshot;
 pub mod swarm;

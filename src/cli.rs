@@ -22,6 +22,7 @@ pub use crate::app::headless::options::{OutputArgs, RunOptions};
 pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
 pub use crate::app::monitor_options::MonitorOptions;
 pub use crate::app::rehearse::own_cluster::OwnClusterOptions;
+pub use crate::app::runbook::{ChecklistOptions, RunbookOptions};
 pub use diff::{DiffArgs, DiffFormatName};
 pub use keys::{KeysArgs, KeysFormat, ListedKeys, SerializerName};
 pub use record::{AsciicastName, RecordArgs};
@@ -52,8 +53,10 @@ pub fn command() -> clap::Command {
         .subcommand(metrics)
         .subcommand(AlertsOptions::augment_args(clap::Command::new("alerts")))
         .mut_subcommand("rehearse", |it| it.arg(rehearse::mode()))
+        .subcommand(RunbookOptions::augment_args(clap::Command::new("runbook")))
         .mut_subcommand("rehearse", MonitorOptions::augment_args)
         .mut_subcommand("rehearse", OwnClusterOptions::augment_args)
+        .mut_subcommand("rehearse", ChecklistOptions::augment_args)
         .mut_subcommand("shot", MonitorOptions::augment_args)
         .mut_subcommand("record", MonitorOptions::augment_args)
         .mut_subcommand("run", RunOptions::augment_args)

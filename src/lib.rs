@@ -46,6 +46,7 @@ mod os;
 mod promql;
 pub mod rehearsal;
 pub mod report;
+mod runbook;
 pub mod scenario;
 pub mod session;
 mod shell;

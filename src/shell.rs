@@ -14,7 +14,7 @@ pub(crate) mod input;
 mod machine;
 mod options;
 mod redirect;
-mod secrets;
+pub(crate) mod secrets;
 mod tool;
 mod wrappers;
 

@@ -117,6 +117,20 @@ pub(crate) fn findings(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<Item> {
     items
 }
 
+/// The indices of all needless disruptions of an attempt, also of those after its verdict.
+pub(crate) fn needless_disruptions(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<usize> {
+    let mitigated = match rehearsal.verdict {
+        Verdict::Won { since, .. } => Some(since),
+        Verdict::Lost { .. } | Verdict::UnderWay => None,
+    };
+    let actions: Vec<&Performed> = attempt.actions.iter().collect();
+    let needless = needless(&rehearsal.playbook, &actions, mitigated).into_iter();
+    needless
+        .filter(|it| it.meaning.verb() != "escalate")
+        .filter_map(|it| actions.iter().position(|other| std::ptr::eq(*other, it)))
+        .collect()
+}
+
 /// Escalations that found nothing, and disruptions that neither the solution nor a step calls for.
 fn needless<'a>(
     playbook: &Playbook,

@@ -46,6 +46,15 @@ pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String
 
 /// Like [`load_one`], but keeps everything that the scenario specifies.
 pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
+    let source = one(wanted)?;
+    let paint = crate::os::paint_for(&std::io::stderr());
+    let (name, overrides) = (shown(&source), overrides.clone());
+    let load = move || open(source, &overrides).map_err(|problems| problems.render(paint));
+    loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
+}
+
+/// The one scenario that is meant; the error is what to print.
+pub(crate) fn one(wanted: &Path) -> Result<Source, String> {
     let mut found = select_one(wanted);
     let source = match (found.pop(), found.len()) {
         (Some(found), 0) => found,
@@ -55,11 +64,7 @@ pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> 
             "specify a file instead of a directory",
         )),
     };
-    let source = source.map_err(|nothing| nothing.to_string())?;
-    let paint = crate::os::paint_for(&std::io::stderr());
-    let (name, overrides) = (shown(&source), overrides.clone());
-    let load = move || open(source, &overrides).map_err(|problems| problems.render(paint));
-    loading(&name, &AtomicBool::new(false), load).unwrap_or_else(|| Err("interrupted".to_owned()))
+    source.map_err(|nothing| nothing.to_string())
 }
 
 /// Loads a scenario and extends it to `until` if it would end earlier. An earlier `until` leaves

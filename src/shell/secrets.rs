@@ -18,7 +18,7 @@ pub(super) fn variable(name: &str, value: &str) -> String {
 }
 
 /// Masks private keys, passwords in URLs, and the values of names that suggest a secret.
-pub(super) fn scrub(text: &str) -> String {
+pub(crate) fn scrub(text: &str) -> String {
     static KEY: LazyLock<Regex> =
         LazyLock::new(|| pattern(r"(?s)-----BEGIN [A-Z ]*KEY-----.*?(?:-----END[A-Z ]*-----|\z)"));
     static URL: LazyLock<Regex> = LazyLock::new(|| pattern(r"://[^/\s@]+@"));

@@ -12,6 +12,7 @@
 //! - However the program ends, the terminal is given back ([`terminal`]).
 
 mod app;
+mod checklist;
 pub mod cue;
 pub mod draw;
 mod fork;
@@ -54,6 +55,7 @@ pub mod zoom;
 pub use crate::text::number;
 
 pub use app::show;
+pub use checklist::Checklist;
 pub use draw::draw;
 pub use run::{Load, Patience, Run};
 pub use shell::{Exit, Options, Outcome, Start};

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 
 use crate::session::Session;
 use crate::sim::time::SimSpan;
+use crate::tui::checklist::{self, Checklist};
 use crate::tui::input::FRAME;
 use crate::tui::model::{Layer, Notice, Origin, Rehearsing, Sheet};
 use crate::tui::msg::{Effect, Msg, Trouble};
@@ -133,6 +134,9 @@ impl Teller<'_> {
                     self.out,
                     "Rehearsal commands: ack, hint, show playbook, give-up."
                 )?;
+                if let Some(checklist) = self.run.model.checklist() {
+                    writeln!(self.out, "{}.\n{}", checklist::USAGE, checklist.summary())?;
+                }
                 self.obey("")?;
             }
         }
@@ -177,7 +181,7 @@ impl Teller<'_> {
             return Ok(());
         }
         let text = std::mem::take(&mut self.unfinished);
-        self.obey(text.trim())
+        self.follow_runbook(text.trim())
     }
 
     /// Prints a watched command again, or the new lines of a followed log.
@@ -218,6 +222,23 @@ impl Teller<'_> {
         Ok(())
     }
 
+    /// Obeys a line, and names the runbook's next command if that changes.
+    fn follow_runbook(&mut self, line: &str) -> io::Result<()> {
+        let summary = |run: &Run| run.model.checklist().map(Checklist::summary);
+        let before = summary(&self.run);
+        self.obey(line)?;
+        let after = summary(&self.run).filter(|it| before.as_ref() != Some(it));
+        after.map_or(Ok(()), |it| writeln!(self.out, "{it}"))
+    }
+
+    fn runbook(&mut self) -> io::Result<()> {
+        let Some(checklist) = self.run.model.checklist() else {
+            return Ok(());
+        };
+        (0..checklist.entries().len())
+            .try_for_each(|it| writeln!(self.out, "{}", checklist.said(it)))
+    }
+
     fn obey(&mut self, line: &str) -> io::Result<()> {
         let line = line.trim_start_matches(':');
         match line.split_whitespace().collect::<Vec<_>>()[..] {
@@ -226,6 +247,9 @@ impl Teller<'_> {
             ["faster"] => return self.pace(Msg::Faster),
             ["slower"] => return self.pace(Msg::Slower),
             ["status"] => return self.status(),
+            ["runbook"] | ["show", "runbook"] if self.run.model.checklist().is_some() => {
+                return self.runbook();
+            }
             ["help" | "?"] => {
                 return writeln!(self.out, "{USAGE} `help commands` lists the commands.");
             }

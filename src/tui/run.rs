@@ -92,6 +92,7 @@ impl Run {
             horizon: SimTime::NEVER,
         };
         run.open_view();
+        run.open_checklist();
         run
     }
 
@@ -197,7 +198,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
             left = Some(Effect::Remember(line.clone()));
-            rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line))
+            typed(run, line)
         }
         Effect::Acknowledge => rehearsing::acknowledge(&mut run.session),
         Effect::Hint => rehearsing::hint(&mut run.session),
@@ -232,6 +233,20 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
         let _none = update(&mut run.model, decided);
     }
     left
+}
+
+/// Runs a line of the prompt, or the runbook's command that it names.
+fn typed(run: &mut Run, line: String) -> Msg {
+    let line = match run.runbook_command(&line) {
+        Some(Ok(answer)) => return answer,
+        Some(Err(step)) => step,
+        None => line,
+    };
+    let outcome = rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line));
+    if run.session.partial_output().is_none() {
+        run.model.tick_command(&line, &outcome);
+    }
+    outcome
 }
 
 fn copy(run: &mut Run) -> Effect {
@@ -455,6 +470,7 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
             );
             run.session.allow_folders_of(&before);
             run.other = None;
+            run.open_checklist();
             ask_for_series(&mut run.session);
             let same = before.scenario().text == run.session.scenario().text;
             run.model.run = run.session.end().since(SimTime::ZERO);

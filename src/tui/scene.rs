@@ -272,6 +272,7 @@ impl<'a> Scene<'a> {
         match self.content(pane) {
             _ if self.pane_view(pane) == View::Producers => "Producers",
             _ if self.pane_view(pane) == View::Logs => "Logs",
+            _ if self.pane_view(pane) == View::Runbook => "Runbook",
             Content::Playbook => "Play",
             _ => pane.short_name(),
         }

@@ -124,6 +124,7 @@ impl Settings {
         self.view = ViewState {
             followed: Some(0),
             hides_captions: self.view.hides_captions,
+            checklist: self.view.checklist.take(),
             ..ViewState::default()
         };
     }

@@ -30,6 +30,7 @@ pub(crate) enum View {
     UnfoldedEvents,
     Logs,
     Producers,
+    Runbook,
 }
 
 /// Dashboard state of one run. [`Model`] cannot gain fields, so its settings carry this.
@@ -45,6 +46,7 @@ pub(crate) struct ViewState {
     pub(crate) service: Option<(u16, u16)>,
     pub(crate) charted: Vec<MetricId>,
     pub(crate) logs: LogsView,
+    pub(crate) checklist: Option<super::Checklist>,
     /// The selected row of the focused pane.
     pub(crate) selected: Option<RowKey>,
     /// The row on each line of the focused pane, as last measured.
@@ -142,6 +144,9 @@ impl Scene<'_> {
             Pane::Markers if config.groups.is_empty() => &[Standard, Offsets],
             Pane::Markers => &[Standard, Offsets, Consumers],
             Pane::Events => &[Standard, View::UnfoldedEvents, View::Logs],
+            Pane::Expectations if self.model.checklist().is_some() => {
+                &[View::Runbook, Standard, Producers]
+            }
             Pane::Expectations if self.lists_producers() => &[Producers, Standard],
             Pane::Expectations => &[Standard, Producers],
             _ => &[Standard],
@@ -164,6 +169,7 @@ impl Scene<'_> {
             View::Consumers => "Consumers",
             View::UnfoldedEvents => "Events, unfolded",
             View::Logs => "Logs",
+            View::Runbook => "Runbook",
             View::Producers => "Producers",
         }
     }

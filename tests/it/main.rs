@@ -43,6 +43,7 @@ mod prometheus;
 mod rehearse;
 mod released_paths;
 mod replica_tools;
+mod runbook;
 mod safety;
 mod sandbox;
 mod saved;

@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use kdrill::cli::{DebriefFormatName, OwnClusterOptions, RehearseArgs};
+use kdrill::cli::{ChecklistOptions, DebriefFormatName, OwnClusterOptions, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
 use kdrill::headless::rehearse::{
     Format, Request, open_rehearsal_with, own_cluster, publish, run_in,
@@ -13,7 +13,7 @@ use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::report::output::Destination;
 use kdrill::scenario::Source;
-use kdrill::tui::Start;
+use kdrill::tui::{Checklist, Start};
 
 use crate::screen;
 
@@ -26,7 +26,12 @@ pub fn run(
     own: &OwnClusterOptions,
     set: &[String],
     mode: Option<Mode>,
+    runbook: &ChecklistOptions,
 ) -> ExitCode {
+    let checklist = match runbook.open(screen::has_terminal(), args.debrief.as_deref()) {
+        Ok(checklist) => checklist,
+        Err(exit) => return exit.into(),
+    };
     let set = &[set, &own.set].concat();
     // What is picked without a name is drawn anew each time.
     let seed = args
@@ -54,7 +59,7 @@ pub fn run(
     };
 
     if screen::has_terminal() && args.script.is_none() {
-        return on_screen(args, &source, seed, set);
+        return on_screen(args, &source, seed, set, checklist);
     }
     let request = Request {
         source,
@@ -101,7 +106,13 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
     }
 }
 
-fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>, set: &[String]) -> ExitCode {
+fn on_screen(
+    args: &RehearseArgs,
+    source: &Source,
+    seed: Option<u64>,
+    set: &[String],
+    checklist: Option<Checklist>,
+) -> ExitCode {
     let scenario = match open_rehearsal_with(source, seed, set) {
         Ok(scenario) => scenario,
         Err(problem) => {
@@ -123,7 +134,7 @@ fn on_screen(args: &RehearseArgs, source: &Source, seed: Option<u64>, set: &[Str
         }
     };
     let start = Start::Run(Box::new(screen::session(scenario)));
-    let outcome = match screen::show(start, &args.screen, None) {
+    let outcome = match screen::show_with(start, &args.screen, None, checklist) {
         Ok(outcome) => outcome,
         Err(exit) => return exit.into(),
     };

@@ -15,7 +15,7 @@ use kdrill::session::{Memory, Session};
 use kdrill::still::ansi;
 use kdrill::tui::pace::Speed;
 use kdrill::tui::theme::Environment;
-use kdrill::tui::{self, Load, Options, Outcome, Start, plain};
+use kdrill::tui::{self, Checklist, Load, Options, Outcome, Start, plain};
 
 use crate::{config, wrong_usage};
 
@@ -69,6 +69,16 @@ pub fn show(
     screen: &ScreenArgs,
     exporter: Option<Exporter>,
 ) -> Result<Outcome, Exit> {
+    show_with(start, screen, exporter, None)
+}
+
+/// [`show`], with a runbook.
+pub fn show_with(
+    start: Start,
+    screen: &ScreenArgs,
+    exporter: Option<Exporter>,
+    checklist: Option<Checklist>,
+) -> Result<Outcome, Exit> {
     if let Start::Run(session) = &start
         && session.scenario().path.is_some()
         && !session.scenario().is_blind()
@@ -78,7 +88,7 @@ pub fn show(
         }
     }
     let is_watched = has_terminal() || exporter.is_some();
-    let options = Options {
+    let mut options = Options {
         settings: config::for_terminal(screen)?,
         speed: screen.speed.map_or(
             if is_watched { Speed::REAL } else { Speed::Max },
@@ -89,6 +99,9 @@ pub fn show(
         config_file: screen.looks.config.clone().or_else(home::config_file),
         exporter,
     };
+    if let Some(checklist) = checklist {
+        checklist.attach(&mut options.settings);
+    }
     options.state.log_panics();
     let outcome = match start {
         Start::Run(session) if is_plain(screen) => {

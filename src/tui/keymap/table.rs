@@ -65,6 +65,12 @@ pub static KEYMAP: &[Binding] = rows! {
         "stop seeking", "";
     Dashboard Running  [char(' ')] "Space" Msg::TogglePause, "pause or resume", "pause";
     Dashboard Paused   [char(' ')] "Space" Msg::TogglePause, "", "resume";
+    Dashboard Always   [char('r')] "r" Action::Runbook.msg(), "expand or restore the runbook",
+        "runbook";
+    Dashboard Always   [char('n')] "n" Action::CopyStep.msg(),
+        "copy the runbook's selected or next command to the prompt", "to prompt";
+    Dashboard Always   [char('x')] "x" Action::TickStep.msg(),
+        "tick or untick the runbook's selected step", "tick";
     Dashboard Rehearsing [char('a')] "a" Msg::Acknowledge, "acknowledge the page",
         "acknowledge";
     Dashboard Rehearsing [char('h')] "h" Msg::Hint, "show a hint (costs points)", "hint";
@@ -263,6 +269,9 @@ pub static ACTIONS: &[(&str, Msg)] = &[
     ("captions", Action::Captions.msg()),
     ("logs-next", Action::NextLog.msg()),
     ("logs-previous", Action::PreviousLog.msg()),
+    ("runbook", Action::Runbook.msg()),
+    ("runbook-copy", Action::CopyStep.msg()),
+    ("runbook-tick", Action::TickStep.msg()),
     ("focus-next", Msg::FocusNext),
     ("focus-previous", Msg::FocusPrevious),
     ("producer-next", Msg::ProducerNext),

@@ -21,6 +21,7 @@ pub(super) mod producers;
 pub mod queue;
 mod rollup;
 pub mod room;
+mod runbook;
 pub mod settings;
 pub mod sheet;
 pub mod trend;
@@ -76,6 +77,7 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
     match (scene.pane_view(pane), scene.content(pane)) {
         (View::Chart, _) => without_rows(MetricChart(scene)),
         (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
+        (View::Runbook, _) => with_rows(runbook::RunbookPane::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
         (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
         (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),

@@ -102,6 +102,9 @@ impl Run {
         let (producer, is_pinned) = (self.model.producer, self.model.is_pinned());
         let view = self.model.view_mut();
         match action {
+            Action::Runbook => self.model.turn_checklist(),
+            Action::CopyStep => self.model.copy_step(),
+            Action::TickStep => self.model.tick_step(),
             Action::Open => return self.open_row(),
             Action::NextView if view.views == 1 => {}
             Action::NextView => {
@@ -131,6 +134,7 @@ impl Run {
 
     fn open_row(&mut self) -> Option<Msg> {
         match self.model.view().row_to_open() {
+            Some(RowKey::Step(_)) => self.model.copy_step(),
             None => return Some(Msg::Expand),
             Some(RowKey::Topic(topic)) => {
                 self.model.show(Pane::Partitions, View::Standard);
@@ -178,6 +182,7 @@ impl Run {
                     About::Producers(from..to),
                 )
             }
+            RowKey::Step(_) => return None,
             RowKey::Topic(it) => (names::topic(config, it).to_owned(), About::Topic(it, None)),
             RowKey::Partition(it) => (
                 names::partition(config, it),

@@ -36,7 +36,10 @@ pub(super) fn look_at(model: &mut Model, msg: &Msg) {
             let producers = model.producers.max(1);
             model.pin((model.producer + producers - 1) % producers);
         }
-        Msg::OpenPrompt => model.layer = Layer::Prompt,
+        Msg::OpenPrompt => {
+            model.forget_copied_step();
+            model.layer = Layer::Prompt;
+        }
         Msg::OpenFilter => open_filter(model),
         Msg::Sort => {
             let pane = model.focus.index();

@@ -17,6 +17,9 @@ pub(crate) enum Action {
     Right,
     NextLog,
     PreviousLog,
+    Runbook,
+    CopyStep,
+    TickStep,
 }
 
 impl Action {
@@ -38,6 +41,9 @@ impl Action {
     pub(crate) fn is_offered(self, model: &Model) -> bool {
         let view = model.view();
         match self {
+            Self::Runbook | Self::CopyStep => model.checklist().is_some(),
+            Self::TickStep => model.is_reading_checklist(),
+            Self::Open if model.is_reading_checklist() => false,
             Self::Open => view.row_to_open().is_some(),
             Self::NextView => view.views > 1,
             Self::Pin => model.is_pinned(),

@@ -20,6 +20,8 @@ pub(crate) enum RowKey {
     Warning(usize),
     /// A time, and an ordinal among the rows of that time.
     Event(SimTime, u32),
+    /// An index into the entries of the runbook.
+    Step(usize),
 }
 
 impl RowKey {
@@ -31,7 +33,11 @@ impl RowKey {
     pub(crate) const fn heading_lines(self) -> u16 {
         match self {
             Self::Producers(..) | Self::Topic(_) | Self::Partition(_) | Self::Broker(_) => 1,
-            Self::Group(_) | Self::Consumer(..) | Self::Warning(_) | Self::Event(..) => 0,
+            Self::Group(_)
+            | Self::Consumer(..)
+            | Self::Warning(_)
+            | Self::Event(..)
+            | Self::Step(_) => 0,
         }
     }
 }

@@ -1,0 +1,205 @@
+//! `kdrill runbook`, which plays a Markdown runbook against an incident, and `rehearse --runbook`.
+
+mod play;
+mod render;
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+
+use super::monitor_options::MonitorOptions;
+use super::rehearse::own_cluster::{self, OwnClusterOptions};
+use crate::command::units;
+use crate::os::progress::interrupt_flag;
+use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
+use crate::rehearsal::Mode;
+use crate::runbook::{Runbook, Variable};
+use crate::scenario::{self, Loaded, Overrides, select};
+use crate::sim::config::DURATION_MAX;
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
+use crate::tui::Checklist;
+
+/// The run is extended by this much, beside the pauses, for the runbook's own waits.
+const WAITS: SimSpan = SimSpan::from_seconds(1_800);
+
+/// Options of `kdrill runbook`.
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+#[command(about = "Play the commands of a Markdown runbook against an incident", long_about = None)]
+#[command(
+    after_help = "Exit codes: 0 the incident was resolved and no line failed, 1 it was not \
+    resolved or a line failed or is outdated, 2 invalid usage, runbook or scenario, 3 some lines \
+    lack a value or were not reached, 4 the report could not be written."
+)]
+pub struct RunbookOptions {
+    /// The runbook, or - for standard input.
+    #[arg(value_name = "FILE.md")]
+    file: PathBuf,
+    /// Scenario file or library name.
+    #[arg(value_name = "SCENARIO")]
+    scenario: PathBuf,
+    #[command(flatten)]
+    selection: Selection,
+    /// Simulated time before each step: a code block, or a paragraph with inline commands.
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = units::duration)]
+    pause: SimSpan,
+    /// Begin at this simulated time, instead of at the first page or after the last fault.
+    #[arg(long, value_name = "TIME", value_parser = units::duration)]
+    at: Option<SimSpan>,
+    /// Allow only real actions, with their delays, or every command.
+    #[arg(long, value_name = "MODE", value_enum, default_value = "operator")]
+    mode: Mode,
+    /// Also fail for unsupported lines and needless disruptions.
+    #[arg(long)]
+    strict: bool,
+    /// Override the random seed, which also varies the incident.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    #[command(flatten)]
+    own: OwnClusterOptions,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    /// Include each command's output in the text report.
+    #[arg(short, long)]
+    verbose: bool,
+    /// Report format.
+    #[arg(long, value_name = "FORMAT", value_enum, default_value_t)]
+    format: Format,
+    /// Write the report to FILE atomically.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, Default, ValueEnum)]
+enum Format {
+    /// Human-readable text.
+    #[default]
+    Text,
+    /// JSON.
+    Json,
+    /// JUnit XML, with one test case per command and one for the incident.
+    Junit,
+}
+
+#[derive(Clone, Debug, Args)]
+struct Selection {
+    /// Fill the runbook's placeholder or shell variable NAME, such as topic=orders.
+    #[arg(long = "var", value_name = "NAME=VALUE")]
+    variables: Vec<Variable>,
+    /// Use only the runbook's sections whose heading contains TEXT.
+    #[arg(long = "section", value_name = "TEXT")]
+    sections: Vec<String>,
+}
+
+impl Selection {
+    fn open(&self, path: &Path) -> Result<Runbook, String> {
+        let runbook = Runbook::open(path, &self.variables, &self.sections)?;
+        for name in &runbook.unused {
+            let name = escaped(name);
+            print_error(&format!("warning: no command of the runbook has `{name}`"));
+        }
+        Ok(runbook)
+    }
+}
+
+// clap would take a doc comment for the description of the command that this extends.
+#[cfg_attr(doc, doc = "The runbook options of `kdrill rehearse`.")]
+#[cfg_attr(not(doc), expect(missing_docs, reason = "documented for rustdoc only"))]
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+#[command(mut_arg("variables", |it| it.requires("runbook")))]
+#[command(mut_arg("sections", |it| it.requires("runbook")))]
+pub struct ChecklistOptions {
+    /// Show this Markdown runbook as a checklist; `kdrill runbook` plays it headless.
+    #[arg(long, value_name = "FILE.md", conflicts_with = "script")]
+    runbook: Option<PathBuf>,
+    #[command(flatten)]
+    selection: Selection,
+}
+
+impl ChecklistOptions {
+    /// Reads the runbook, if there is one; `output` must not replace it. Errors have been printed.
+    pub fn open(
+        &self,
+        has_terminal: bool,
+        output: Option<&Path>,
+    ) -> Result<Option<Checklist>, Exit> {
+        let Some(path) = &self.runbook else {
+            return Ok(None);
+        };
+        if !has_terminal {
+            return Err(usage(
+                "error: --runbook needs a terminal\n\n\
+                 `kdrill runbook FILE.md SCENARIO` plays a runbook without one",
+            ));
+        }
+        protect_inputs(output, [path])?;
+        let runbook = self.selection.open(path).map_err(usage)?;
+        Ok(Some(Checklist::new(runbook)))
+    }
+}
+
+fn usage(problem: impl AsRef<str>) -> Exit {
+    print_error(problem.as_ref());
+    Exit::Usage
+}
+
+impl RunbookOptions {
+    /// Plays the runbook and writes the report.
+    pub fn run(&self) -> Exit {
+        self.report().unwrap_or_else(|exit| exit)
+    }
+
+    fn report(&self) -> Result<Exit, Exit> {
+        let runbook = self.selection.open(&self.file).map_err(usage)?;
+        let commands = runbook.commands().count();
+        if commands == 0 {
+            return Err(usage(format!(
+                "error: {} has no commands\n\nput them in a code block marked `sh`, or after `$ `",
+                escaped(&self.file.display().to_string())
+            )));
+        }
+        let scenario = self.load(commands).map_err(usage)?;
+        let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
+        let destination = open_output(self.output.as_deref(), inputs)?;
+        let report = play::play(&runbook, scenario, self, &interrupt_flag())?;
+        let text = match self.format {
+            Format::Text => render::text(&report, self.verbose),
+            Format::Json => format!("{:#}\n", serde_json::to_value(&report).unwrap_or_default()),
+            Format::Junit => render::junit(&report),
+        };
+        destination.write(&text).map_err(|error| {
+            print_error(&format!("error: {error}"));
+            Exit::Unwritten
+        })?;
+        Ok(report.exit())
+    }
+
+    /// The scenario, long enough for every command unless its end is the incident's deadline.
+    fn load(&self, commands: usize) -> Result<Loaded, String> {
+        let mut overrides = Overrides {
+            seed: self.seed,
+            vary: self.seed,
+            set: [self.own.set.clone(), self.monitor.overrides()].concat(),
+            until: None,
+        };
+        let mut source = select::one(&self.scenario)?;
+        if let Some(on) = &self.own.on {
+            source = own_cluster::apply(&source, on, self.seed, &overrides.set)?;
+        }
+        let open = |overrides: &Overrides| {
+            let paint = paint_for(&std::io::stderr());
+            scenario::open(source.clone(), overrides).map_err(|it| it.render(paint))
+        };
+        let scenario = open(&overrides)?;
+        let plan = scenario.plan.as_ref();
+        if plan.is_some_and(|it| !it.victory.is_empty() && it.deadline.is_none()) {
+            return Ok(scenario);
+        }
+        let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
+        let start = self.at.unwrap_or_default().max(scenario.config.duration);
+        overrides.until = Some((start.min(DURATION_MAX) + pauses + WAITS).min(DURATION_MAX));
+        open(&overrides)
+    }
+}

@@ -1,0 +1,341 @@
+//! Plays a runbook's commands in order, and judges each line and the incident.
+
+use std::ops::Range;
+use std::sync::atomic::AtomicBool;
+
+use serde::Serialize;
+
+use super::RunbookOptions;
+use crate::command::CommandProblem;
+use crate::command::tools::outdated;
+use crate::os::Exit;
+use crate::os::progress::ProgressLine;
+use crate::rehearsal::Verdict;
+use crate::rehearsal::grade::needless_disruptions;
+use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment};
+use crate::scenario::Loaded;
+use crate::session::{Memory, Session};
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Time between the commands of one step, unless the pause is shorter.
+pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
+/// A scenario without pages is played this long after its last fault, when the controller has
+/// fenced a dead broker.
+const SETTLING: SimSpan = SimSpan::from_seconds(15);
+/// After the last command, a resolved incident has this long to meet its goals again.
+const RECOVERY: SimSpan = SimSpan::from_seconds(120);
+const STRIDE: SimSpan = SimSpan::from_seconds(1);
+/// Bytes of one command's output that the report keeps.
+const OUTPUT_MAX: usize = 16 << 10;
+/// What a problem says if kdrill, not the line, is at fault.
+const UNSUPPORTED: [&str; 4] = [
+    "unknown command",
+    "not supported",
+    "unsupported",
+    "not simulated",
+];
+
+#[derive(Serialize)]
+pub(super) struct Report {
+    format: u32,
+    pub(super) runbook: String,
+    pub(super) scenario: String,
+    pub(super) title: String,
+    pub(super) seed: u64,
+    pub(super) mode: String,
+    pub(super) is_strict: bool,
+    pub(super) start_seconds: f64,
+    /// The alert that had fired first when the runbook began.
+    pub(super) page: Option<String>,
+    pub(super) lines: Vec<Line>,
+    /// `None` if the scenario has no victory conditions.
+    pub(super) incident: Option<Incident>,
+    exit_code: u8,
+}
+
+#[derive(Serialize)]
+pub(super) struct Line {
+    pub(super) line: usize,
+    /// The nearest heading above it.
+    pub(super) section: Option<String>,
+    pub(super) command: String,
+    pub(super) status: Status,
+    pub(super) at_seconds: Option<f64>,
+    pub(super) message: Option<String>,
+    pub(super) output: String,
+    pub(super) is_needless_disruption: bool,
+    /// Its indices among the actions of the attempt.
+    #[serde(skip)]
+    actions: Range<usize>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, strum::VariantArray)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Status {
+    Worked,
+    Failed,
+    Outdated,
+    Unsupported,
+    NeedsValue,
+    Skipped,
+    NotReached,
+}
+
+#[derive(Serialize)]
+pub(super) struct Incident {
+    pub(super) is_resolved: bool,
+    pub(super) text: String,
+    /// When all goals began to hold.
+    resolved_seconds: Option<f64>,
+    deadline_seconds: f64,
+    pub(super) unmet_goals: Vec<String>,
+}
+
+impl Report {
+    pub(super) fn is_failure(&self, line: &Line) -> bool {
+        matches!(line.status, Status::Failed | Status::Outdated)
+            || self.is_strict && (line.status == Status::Unsupported || line.is_needless_disruption)
+    }
+
+    pub(super) fn exit(&self) -> Exit {
+        let has = |status| self.lines.iter().any(|it| it.status == status);
+        let is_unresolved = self.incident.as_ref().is_some_and(|it| !it.is_resolved);
+        if is_unresolved || self.lines.iter().any(|it| self.is_failure(it)) {
+            Exit::Failed
+        } else if has(Status::NeedsValue) || has(Status::NotReached) || !has(Status::Worked) {
+            Exit::Inconclusive
+        } else {
+            Exit::Held
+        }
+    }
+}
+
+struct Player<'a> {
+    session: Session,
+    progress: ProgressLine,
+    interrupted: &'a AtomicBool,
+}
+
+pub(super) fn play(
+    runbook: &Runbook,
+    scenario: Loaded,
+    options: &RunbookOptions,
+    interrupted: &AtomicBool,
+) -> Result<Report, Exit> {
+    let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
+    let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    session.set_mode(options.mode);
+    if let Some(folder) = runbook.folder() {
+        session.allow_folder(folder);
+    }
+    let mut player = Player {
+        progress: ProgressLine::new(&session.scenario().name, session.end()),
+        session,
+        interrupted,
+    };
+    match options.at {
+        Some(at) => player.wait(at)?,
+        None if player.is_judged() => {
+            player.wait_for(SimTime::NEVER, |it| it.called_at().is_some())?;
+        }
+        None => player.wait(last_fault.unwrap_or(SimTime::ZERO).since(SimTime::ZERO) + SETTLING)?,
+    }
+    let (start, page) = (player.session.now(), page(&player.session));
+    let mut lines = player.play_all(runbook, options.pause)?;
+    let incident = player.is_judged().then(|| player.judge()).transpose()?;
+    let rehearsal = player.session.rehearsal().filter(|_| incident.is_some());
+    let needless = rehearsal.map(|it| needless_disruptions(it, player.session.attempt()));
+    let needless = needless.unwrap_or_default();
+    for line in &mut lines {
+        line.is_needless_disruption = needless.iter().any(|it| line.actions.contains(it));
+    }
+    let scenario = player.session.scenario();
+    let mut report = Report {
+        format: 1,
+        runbook: runbook.path.display().to_string(),
+        scenario: scenario.name.clone(),
+        title: scenario.title.clone(),
+        seed: scenario.config.seed,
+        mode: format!("{:?}", options.mode).to_lowercase(),
+        is_strict: options.strict,
+        start_seconds: start.as_seconds(),
+        page,
+        lines,
+        incident,
+        exit_code: 0,
+    };
+    report.exit_code = report.exit().code();
+    Ok(report)
+}
+
+fn page(session: &Session) -> Option<String> {
+    let rehearsal = session.rehearsal()?;
+    let first = rehearsal.pages().first()?;
+    Some(rehearsal.plan().alerts[first.alert].name.clone())
+}
+
+fn unmet_goals(session: &Session) -> Vec<String> {
+    let Some(rehearsal) = session.rehearsal() else {
+        return Vec::new();
+    };
+    let goals = rehearsal.plan().victory.iter().enumerate();
+    let unmet = goals.filter(|(index, _)| !rehearsal.goal(*index).is_some_and(|it| it.is_reached));
+    unmet.map(|(_, goal)| goal.name.clone()).collect()
+}
+
+impl Player<'_> {
+    fn is_judged(&self) -> bool {
+        (self.session.rehearsal()).is_some_and(|it| !it.plan().victory.is_empty())
+    }
+
+    fn wait(&mut self, span: SimSpan) -> Result<(), Exit> {
+        let left = self.session.end().since(self.session.now());
+        self.wait_for(self.session.now() + span.min(left), |_| false)
+    }
+
+    fn wait_for(&mut self, latest: SimTime, is_met: impl Fn(&Session) -> bool) -> Result<(), Exit> {
+        let latest = latest.min(self.session.end());
+        let stride = self.session.scenario().config.sample.min(STRIDE);
+        while self.session.now() < latest && !is_met(&self.session) {
+            let next = (self.session.now() + stride).min(latest);
+            let reached = self.session.advance_to(next, u64::MAX).reached;
+            if !self.progress.continues(reached, self.interrupted) {
+                return Err(Exit::Interrupted);
+            }
+        }
+        Ok(())
+    }
+
+    fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Line>, Exit> {
+        let (mut lines, mut section, mut step) = (Vec::new(), None, None);
+        for entry in &runbook.entries {
+            if matches!(entry.kind, Kind::Heading(_)) {
+                section = Some(&entry.text);
+            }
+            let Some(command) = entry.command() else {
+                continue;
+            };
+            let mut line = unplayed(entry, command, section);
+            if line.status == Status::NotReached {
+                if !is_assignment(&command.input) {
+                    let is_same_step = step.replace(command.step) == Some(command.step);
+                    self.wait(if is_same_step {
+                        TYPING.min(pause)
+                    } else {
+                        pause
+                    })?;
+                }
+                if !self.session.is_over() {
+                    self.play_one(&command.input, &mut line);
+                }
+            }
+            lines.push(line);
+        }
+        Ok(lines)
+    }
+
+    fn play_one(&mut self, input: &str, line: &mut Line) {
+        line.at_seconds = Some(self.session.now().as_seconds());
+        let before = self.session.attempt().actions.len();
+        (line.status, line.message) = match self.session.command(input) {
+            Ok(output) => {
+                line.output = shortened(output);
+                let status = self.session.exit_status();
+                let note = (status != 0).then(|| format!("exit status {status}"));
+                (Status::Worked, note)
+            }
+            Err(problem) => {
+                let output = self.session.partial_output().unwrap_or_default();
+                line.output = shortened(output.to_owned());
+                explained(&problem)
+            }
+        };
+        line.actions = before..self.session.attempt().actions.len();
+    }
+
+    /// Waits for the verdict. Commands after a victory must leave its goals met.
+    fn judge(&mut self) -> Result<Incident, Exit> {
+        if matches!(self.session.verdict(), Verdict::Won { .. }) {
+            self.wait(SETTLING)?;
+            self.wait_for(self.session.now() + RECOVERY, |it| {
+                unmet_goals(it).is_empty()
+            })?;
+        }
+        self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
+        self.session.finish();
+        let session = &self.session;
+        let deadline = session
+            .rehearsal()
+            .map_or(session.end(), |it| it.deadline());
+        let unmet_goals = unmet_goals(session);
+        let (since, text) = match session.verdict() {
+            Verdict::Won { since, .. } if unmet_goals.is_empty() => (
+                Some(since),
+                format!("resolved at {since}; the deadline was {deadline}"),
+            ),
+            Verdict::Won { since, .. } => (
+                None,
+                format!("resolved at {since}, but broken again afterwards"),
+            ),
+            _ if unmet_goals.is_empty() => (
+                None,
+                format!("resolved only after the deadline of {deadline}"),
+            ),
+            _ => (None, format!("not resolved by the deadline of {deadline}")),
+        };
+        Ok(Incident {
+            is_resolved: since.is_some(),
+            text,
+            resolved_seconds: since.map(SimTime::as_seconds),
+            deadline_seconds: deadline.as_seconds(),
+            unmet_goals,
+        })
+    }
+}
+
+fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Line {
+    let flags = command.missing.iter().map(|name| {
+        let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
+        format!("--var {name}=VALUE")
+    });
+    let (status, message) = match (command.skip, flags.collect::<Vec<_>>().join(" ")) {
+        (Some(why), _) => (Status::Skipped, why.to_owned()),
+        (None, flags) if flags.is_empty() => (Status::NotReached, "the run was over".to_owned()),
+        (None, flags) => (Status::NeedsValue, format!("add {flags}")),
+    };
+    Line {
+        line: entry.line,
+        section: section.cloned(),
+        command: entry.text.clone(),
+        status,
+        at_seconds: None,
+        message: Some(message),
+        output: String::new(),
+        is_needless_disruption: false,
+        actions: 0..0,
+    }
+}
+
+fn explained(problem: &CommandProblem) -> (Status, Option<String>) {
+    let text = problem.to_string();
+    let is_misspelled =
+        text.starts_with("unknown command `kafka-") && text.contains("did you mean");
+    if let Some(text) = text.strip_prefix(outdated::PREFIX) {
+        (Status::Outdated, Some(text.to_owned()))
+    } else if !is_misspelled && UNSUPPORTED.iter().any(|it| problem.message.contains(it)) {
+        // The list of all commands is no help here.
+        let text = text.split("\nexpected ").next().unwrap_or_default();
+        (Status::Unsupported, Some(text.to_owned()))
+    } else {
+        (Status::Failed, Some(text))
+    }
+}
+
+fn shortened(mut output: String) -> String {
+    if output.len() > OUTPUT_MAX {
+        let end = (0..=OUTPUT_MAX).rfind(|it| output.is_char_boundary(*it));
+        output.truncate(end.unwrap_or(0));
+        output.push_str("\n[output truncated]");
+    }
+    output
+}

@@ -1,0 +1,155 @@
+//! The report of a played runbook as text and as JUnit XML.
+
+use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use strum::VariantArray;
+
+use super::play::{Incident, Line, Report, Status};
+use crate::text::strings::{append, escaped, escaped_lines};
+use crate::text::wrap;
+
+const COLUMNS: usize = 80;
+/// Columns before a command: its line number and its status.
+const MARGIN: usize = 20;
+const NEEDLESS: &str = "needless disruption: resolving the incident does not require it";
+
+const fn word(status: Status) -> &'static str {
+    match status {
+        Status::Worked => "worked",
+        Status::Failed => "failed",
+        Status::Outdated => "outdated",
+        Status::Unsupported => "unsupported",
+        Status::NeedsValue => "needs a value",
+        Status::Skipped => "skipped",
+        Status::NotReached => "not reached",
+    }
+}
+
+pub(super) fn text(report: &Report, shows_output: bool) -> String {
+    let start = match &report.page {
+        Some(alert) => format!("after the page {alert}"),
+        None => "without a page".to_owned(),
+    };
+    let mut text = String::new();
+    let head = format!(
+        "{} against {} ({}), seed {}, {} mode, from {:.0} s, {start}",
+        report.runbook,
+        report.scenario,
+        report.title,
+        report.seed,
+        report.mode,
+        report.start_seconds
+    );
+    paragraph(&mut text, 0, &head);
+    let mut section = None;
+    for line in &report.lines {
+        if section.replace(&line.section) != Some(&line.section) {
+            text.push('\n');
+            paragraph(&mut text, 0, line.section.as_deref().unwrap_or_default());
+        }
+        let status = word(line.status);
+        let mut margin = if report.is_failure(line) {
+            format!("{:4}  {}", line.line, status.to_uppercase())
+        } else {
+            format!("{:4}  {status}", line.line)
+        };
+        for part in line.command.lines() {
+            let margin = std::mem::take(&mut margin);
+            append(&mut text, format_args!("{margin:MARGIN$}{}\n", shown(part)));
+        }
+        for note in notes(line).iter().flat_map(|it| it.lines()) {
+            paragraph(&mut text, MARGIN + 2, note);
+        }
+        for part in line.output.lines().filter(|_| shows_output) {
+            append(&mut text, format_args!("      | {}\n", shown(part)));
+        }
+    }
+    let counts = Status::VARIANTS.iter().filter_map(|&status| {
+        let count = report.lines.iter().filter(|it| it.status == status).count();
+        (count > 0).then(|| format!("{count} {}", word(status)))
+    });
+    text.push('\n');
+    let counts = counts.collect::<Vec<_>>().join(", ");
+    paragraph(&mut text, 0, &format!("Commands: {counts}."));
+    let needless = report.lines.iter().filter(|it| it.is_needless_disruption);
+    let needless: Vec<_> = needless.map(|it| format!("line {}", it.line)).collect();
+    if !needless.is_empty() {
+        let lines = needless.join(", ");
+        paragraph(&mut text, 0, &format!("Needless disruptions: {lines}."));
+    }
+    let verdict = (report.incident.as_ref()).map_or_else(
+        || "not judged, because the scenario has no [[victory]]".to_owned(),
+        verdict,
+    );
+    paragraph(&mut text, 0, &format!("Incident: {verdict}."));
+    text
+}
+
+pub(super) fn junit(report: &Report) -> String {
+    let with = |mut status: TestCaseStatus, message: &str| {
+        status.set_message(escaped(&message.replace('\n', "; ")));
+        status
+    };
+    let failure = || TestCaseStatus::non_success(NonSuccessKind::Failure);
+    let name = escaped(&report.runbook);
+    let mut suite = TestSuite::new(format!("{name} against {}", escaped(&report.scenario)));
+    suite.add_test_cases(report.lines.iter().map(|line| {
+        let message = format!("{}: {}", word(line.status), notes(line).join("; "));
+        let status = match line.status {
+            _ if report.is_failure(line) => with(failure(), &message),
+            Status::Worked => TestCaseStatus::success(),
+            _ => with(TestCaseStatus::skipped(), &message),
+        };
+        let command = line.command.replace("\\\n", " ");
+        let command = command.split_whitespace().collect::<Vec<_>>().join(" ");
+        let mut case = TestCase::new(format!("line {}: {}", line.line, escaped(&command)), status);
+        let output: Vec<_> = line.output.lines().map(shown).collect();
+        case.set_classname(name.as_str())
+            .set_system_out(output.join("\n"));
+        case.extra.insert("file".into(), name.as_str().into());
+        case.extra
+            .insert("line".into(), line.line.to_string().into());
+        case
+    }));
+    suite.add_test_cases(report.incident.iter().map(|incident| {
+        let status = if incident.is_resolved {
+            TestCaseStatus::success()
+        } else {
+            with(failure(), &verdict(incident))
+        };
+        let mut case = TestCase::new("the incident is resolved", status);
+        case.set_classname(name.as_str());
+        case
+    }));
+    let mut all = quick_junit::Report::new("kdrill runbook");
+    all.add_test_suite(suite);
+    // The writer fails only on I/O, and there is none.
+    let xml = all.to_string().unwrap_or_default();
+    format!("{}\n", escaped_lines(&xml).trim_end())
+}
+
+fn notes(line: &Line) -> Vec<&str> {
+    let needless = line.is_needless_disruption.then_some(NEEDLESS);
+    line.message
+        .as_deref()
+        .into_iter()
+        .chain(needless)
+        .collect()
+}
+
+fn verdict(incident: &Incident) -> String {
+    if incident.unmet_goals.is_empty() {
+        return incident.text.clone();
+    }
+    let goals = incident.unmet_goals.join("; ");
+    format!("{}. Goals not met: {goals}", incident.text)
+}
+
+fn shown(line: &str) -> String {
+    escaped(line.replace('\t', "  ").trim_end())
+}
+
+fn paragraph(text: &mut String, indent: usize, words: &str) {
+    for line in wrap::wrapped(&shown(words), COLUMNS - indent).lines() {
+        append(text, format_args!("{:indent$}{line}\n", ""));
+    }
+}

@@ -1,0 +1,168 @@
+//! Runbooks in ordinary Markdown: their text in reading order, and the commands in it.
+
+mod code;
+mod markdown;
+mod placeholder;
+
+use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
+
+use crate::kafka::config::MASK;
+use crate::os::input::{self, FileKind};
+use crate::shell::secrets;
+use crate::text::strings::{escaped, nearest};
+
+pub(crate) use code::is_assignment;
+pub(crate) use placeholder::Variable;
+
+const ENTRIES_MAX: usize = 10_000;
+
+#[derive(Debug, PartialEq)]
+pub(crate) struct Runbook {
+    pub(crate) path: PathBuf,
+    pub(crate) entries: Vec<Entry>,
+    /// Variables that were given and that no command has.
+    pub(crate) unused: Vec<String>,
+}
+
+/// A heading, paragraph, list item, command, or one line of any other code.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Entry {
+    /// Its first line in the file, from 1.
+    pub(crate) line: usize,
+    /// The number of lists around it.
+    pub(crate) depth: usize,
+    /// What is shown. Secrets in code are masked.
+    pub(crate) text: String,
+    pub(crate) kind: Kind,
+}
+
+#[derive(Debug, Default, PartialEq)]
+pub(crate) enum Kind {
+    /// With its level.
+    Heading(usize),
+    #[default]
+    Text,
+    /// With its number in an ordered list.
+    Item(Option<u64>),
+    /// Sample output, or code in another language.
+    Listing,
+    Command(Command),
+}
+
+#[derive(Debug, PartialEq)]
+pub(crate) struct Command {
+    /// A complete shell input, possibly of several lines.
+    pub(crate) input: String,
+    /// The first line of its block or paragraph, which is one step.
+    pub(crate) step: usize,
+    /// The names of its placeholders that have no value.
+    pub(crate) missing: Vec<String>,
+    /// Why it must not be played.
+    pub(crate) skip: Option<&'static str>,
+}
+
+impl Entry {
+    pub(crate) const fn command(&self) -> Option<&Command> {
+        match &self.kind {
+            Kind::Command(command) => Some(command),
+            _ => None,
+        }
+    }
+}
+
+impl Command {
+    /// Whether a typed line is this command, apart from paths, quotes, addresses and placeholders.
+    pub(crate) fn is_like(&self, typed: &str) -> bool {
+        const ANY: &str = "\0";
+        let own = code::words(&placeholder::replaced(&self.input, ANY));
+        let typed = code::words(typed);
+        own.len() == typed.len() && (own.iter().zip(&typed)).all(|(a, b)| a == b || a.contains(ANY))
+    }
+}
+
+impl Runbook {
+    /// Reads the file, or only the sections whose heading contains one of `sections`. The error is
+    /// ready to print.
+    pub(crate) fn open(
+        path: &Path,
+        variables: &[Variable],
+        sections: &[String],
+    ) -> Result<Self, String> {
+        let text =
+            input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
+        let problem = |text: String| escaped(&format!("error: {}: {text}", path.display()));
+        let mut entries = select(markdown::read(&text), sections).map_err(problem)?;
+        if entries.is_empty() {
+            return Err(problem("it has no text".to_owned()));
+        }
+        if entries.len() > ENTRIES_MAX {
+            return Err(problem(format!(
+                "too many paragraphs and lines of code (limit: {ENTRIES_MAX}); use --section"
+            )));
+        }
+        let mut is_used = vec![false; variables.len()];
+        for entry in &mut entries {
+            match &mut entry.kind {
+                Kind::Command(command) => {
+                    (command.input, command.missing) =
+                        placeholder::fill(&command.input, variables, &mut is_used);
+                    entry.text = masked(&command.input);
+                }
+                Kind::Listing => entry.text = masked(&entry.text),
+                Kind::Heading(_) | Kind::Text | Kind::Item(_) => {}
+            }
+        }
+        let unused = variables.iter().zip(is_used).filter(|(_, it)| !it);
+        Ok(Self {
+            path: path.to_owned(),
+            entries,
+            unused: unused.map(|(it, _)| it.name.clone()).collect(),
+        })
+    }
+
+    /// Where the files that its commands name are.
+    pub(crate) fn folder(&self) -> Option<&Path> {
+        let folder = self.path.parent().filter(|it| !it.as_os_str().is_empty());
+        (!input::is_inherited(&self.path)).then(|| folder.unwrap_or(Path::new(".")))
+    }
+
+    pub(crate) fn commands(&self) -> impl Iterator<Item = (&Entry, &Command)> {
+        (self.entries.iter()).filter_map(|it| Some((it, it.command()?)))
+    }
+}
+
+/// Code without its secrets, including the password in `curl -u NAME:PASSWORD`.
+fn masked(text: &str) -> String {
+    static LOGIN: LazyLock<Regex> =
+        LazyLock::new(|| code::pattern(r"(\s(?:-u|--user)[ =]?[^\s:]+:)\S+"));
+    let hide = |found: &Captures<'_>| format!("{}{MASK}", &found[1]);
+    secrets::scrub(&LOGIN.replace_all(text, hide))
+}
+
+/// The entries under the wanted headings, with their subsections.
+fn select(mut entries: Vec<Entry>, sections: &[String]) -> Result<Vec<Entry>, String> {
+    let has = |entry: &Entry, wanted: &String| {
+        matches!(entry.kind, Kind::Heading(_))
+            && entry.text.to_lowercase().contains(&wanted.to_lowercase())
+    };
+    let is_absent = |wanted: &&String| !entries.iter().any(|it| has(it, wanted));
+    if let Some(wanted) = sections.iter().find(is_absent) {
+        let headings = (entries.iter()).filter(|it| matches!(it.kind, Kind::Heading(_)));
+        let hint = nearest(wanted, headings.map(|it| it.text.as_str()))
+            .map_or_else(String::new, |it| format!("; did you mean `{it}`?"));
+        return Err(format!("no heading contains `{wanted}`{hint}"));
+    }
+    let mut inside = None;
+    entries.retain(|entry| {
+        if let Kind::Heading(level) = entry.kind
+            && inside.is_none_or(|outer| level <= outer)
+        {
+            inside = sections.iter().any(|it| has(entry, it)).then_some(level);
+        }
+        sections.is_empty() || inside.is_some()
+    });
+    Ok(entries)
+}
