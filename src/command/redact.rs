@@ -41,6 +41,13 @@ pub(crate) fn spans(line: &str) -> Vec<Range<usize>> {
 
 fn starts_secret(before: &str, separator: char, after: &str) -> bool {
     let before = match separator {
+        // The user and password of a URL.
+        '/' if before.ends_with(":/") => {
+            return after
+                .split([' ', '/'])
+                .next()
+                .is_some_and(|it| it.contains('@'));
+        }
         '=' | ':' => before.trim_end_matches([' ', '"', '\'']),
         ' ' if before.ends_with("sshpass -p") => return true,
         ' ' if (before.ends_with(" -u") || before.ends_with(" --user"))

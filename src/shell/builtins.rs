@@ -18,7 +18,7 @@ const OFFERED: &str = "alias cat df docker du echo export iostat journalctl kube
 const ABSENT: &str = "ansible apt aws az confluent curl dig dmesg free gcloud helm iptables \
     jcmd jmap jstack jstat keytool lsof mkfs mount nano nc netstat nslookup openssl ping python \
     python3 reboot rpk sar shutdown ss tc tcpdump telnet terraform top traceroute ulimit uptime vi \
-    vim vmstat wget yum zkCli.sh zookeeper-shell zookeeper-shell.sh";
+    vim vmstat wget yum zkCli.sh";
 const NUMBERS_MAX: i64 = 10_000;
 
 /// The adapter's commands that start with `line`, if that is one word.

@@ -34,7 +34,7 @@ fn abbreviates(flag: &str, list: &str) -> bool {
 }
 
 pub(super) fn is_tool(name: &str) -> bool {
-    name.starts_with("kafka-") || is_in(name, "kcat kafkacat")
+    name.starts_with("kafka-") || name.starts_with("zookeeper-") || is_in(name, "kcat kafkacat")
 }
 
 /// A line that splits into these words.
@@ -129,7 +129,7 @@ impl Machine<'_> {
     }
 
     fn tool_words(&mut self, name: &str, arguments: &[String]) -> Result<Vec<String>, Stop> {
-        let is_kcat = !name.starts_with("kafka-");
+        let is_kcat = is_in(name, "kcat kafkacat");
         let has_address_list = is_kcat || name.contains("console") || name.contains("run-class");
         let mut words = vec![name.to_owned()];
         let mut arguments = arguments.iter();

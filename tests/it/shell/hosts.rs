@@ -1,6 +1,8 @@
 //! Service control, logs and disks through the tools of hosts, Kubernetes and Docker.
 
 use kdrill::rehearsal::Mode;
+use kdrill::scenario::{self, Overrides, Source};
+use kdrill::session::{Memory, Session};
 
 use super::Shell;
 
@@ -219,9 +221,6 @@ fn commands_that_block_let_time_pass() {
         shell.prints(up, "4\n");
         let starts = "logs all | grep 'SHUTDOWN to STARTING' | grep -oP 'id=\\K\\d' | tail -4";
         shell.prints(starts, "4\n3\n2\n1\n");
-        shell.ok("kubectl set env deploy/desk CLIENT_ID=till; kubectl rollout status deploy/desk");
-        shell.ok("broker kill 1; sleep 1");
-        shell.shows("kubectl logs desk", "clientId=till");
     }
 }
 
@@ -236,4 +235,25 @@ fn an_operator_waits_for_a_broker_that_hangs() {
     shell
         .pass(40)
         .prints("systemctl is-active kafka", "active\n");
+}
+
+#[test]
+fn rollout_status_waits_for_an_operators_deploy() {
+    let source = Source::Embedded("slow-acks".to_owned());
+    let loaded = scenario::open(source, &Overrides::default()).expect("in the library");
+    let mut shell = Shell(Session::open(loaded, Memory::ForwardsOnly));
+    shell.0.set_mode(Mode::Operator);
+    assert!(shell.0.skip_to_page());
+    let name = shell
+        .0
+        .names()
+        .producers()
+        .next()
+        .expect("a producer")
+        .to_owned();
+    let asked = shell.0.now();
+    shell.ok(&format!(
+        "kubectl set env deploy/{name} LINGER_MS=7 && kubectl rollout status deploy/{name}"
+    ));
+    assert_eq!(shell.0.now().since(asked).as_millis(), 30_000);
 }

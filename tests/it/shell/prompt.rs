@@ -55,6 +55,7 @@ fn only_secret_variables_are_starred() {
         .shows("BS=kafka-1:9092")
         .shows("PASSWORD=*******")
         .shows("{n+=1}");
+    pasted("curl https://me:hunter2@host").lacks("hunter2");
 }
 
 #[test]
