@@ -119,7 +119,9 @@ impl Deploy {
         if producer.loads.is_empty() {
             return Err(format!("`{}` has no generated load", producer.name));
         }
-        let can_churn = matches!(&producer.loads[..], [it] if it.threads == 1 && it.replay.is_none())
+        let can_churn = producer.loads.len() == 1
+            && producer.loads[0].threads == 1
+            && producer.loads[0].replay.is_none()
             && producer.script.is_empty()
             && producer.client.transactional_id().is_none();
         if changes.records_per_client.is_some_and(|it| it > 0) && !can_churn {
