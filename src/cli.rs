@@ -7,6 +7,7 @@ mod rehearse;
 mod screen;
 mod shot;
 mod swarm;
+mod sweep;
 
 use std::path::PathBuf;
 
@@ -17,6 +18,7 @@ use crate::app::swarm::exemptions_help;
 use crate::command::units;
 use crate::sim::time::SimSpan;
 
+pub use crate::app::batch::shard::{Shard, ShardOptions};
 pub use crate::app::headless::options::{OutputArgs, RunOptions};
 
 pub use crate::app::import_options::{ClientName, LintOptions, NewOptions};
@@ -52,6 +54,9 @@ pub fn command() -> clap::Command {
     RunOptions::augment_args(Cli::command())
         .subcommand(metrics)
         .subcommand(AlertsOptions::augment_args(clap::Command::new("alerts")))
+        .subcommand(sweep::sweep())
+        .subcommand(sweep::merge())
+        .mut_subcommand("swarm", ShardOptions::augment_args)
         .mut_subcommand("rehearse", |it| it.arg(rehearse::mode()))
         .subcommand(RunbookOptions::augment_args(clap::Command::new("runbook")))
         .mut_subcommand("rehearse", MonitorOptions::augment_args)

@@ -7,7 +7,7 @@ pub mod ansi;
 mod glyph;
 mod palette;
 pub(crate) mod raster;
-mod svg;
+pub(crate) mod svg;
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -17,7 +17,7 @@ mod fuzz;
 mod generate;
 mod invariant;
 mod plan;
-mod progress;
+mod recorded;
 mod rng;
 mod shrink;
 mod sources;
@@ -39,6 +39,8 @@ pub use fuzz::{Request, run};
 pub use generate::draw;
 pub use invariant::{Broken, Invariant};
 pub use plan::{Episode, HEALED_MS, Part, Piece, Plan, Step};
+pub(crate) use recorded::merge;
+pub use recorded::run_with;
 pub use shrink::{RUNS_MAX, Shrunk, shrink};
 
 /// The result of checking one run.

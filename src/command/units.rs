@@ -316,7 +316,7 @@ fn whole(amount: u128, quantity: Quantity) -> Result<u64, QuantityError> {
 }
 
 /// `number × factor` in decimal, rounded down; `None` where it does not fit.
-fn scaled(number: &str, factor: u128) -> Option<u128> {
+pub(crate) fn scaled(number: &str, factor: u128) -> Option<u128> {
     /// Finer digits are below every unit's resolution.
     const DECIMALS_MAX: usize = 15;
     let (whole, part) = number.split_once('.').unwrap_or((number, ""));

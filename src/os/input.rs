@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use encoding_rs::{UTF_16BE, UTF_16LE};
@@ -39,17 +40,54 @@ impl FileKind {
 /// An inherited pipe can be read only once, but `diff` and `--until` load a scenario twice.
 static PIPES: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
 
+/// The number of [`Frozen`] guards, and the files that were read under them.
+static FREEZES: AtomicUsize = AtomicUsize::new(0);
+static FROZEN: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+
+/// While it lives, a scenario's files are read only once, so an edit cannot affect later loads.
+#[derive(Debug)]
+pub(crate) struct Frozen(());
+
+pub(crate) fn freeze() -> Frozen {
+    FREEZES.fetch_add(1, Ordering::SeqCst);
+    Frozen(())
+}
+
+impl Drop for Frozen {
+    fn drop(&mut self) {
+        if FREEZES.fetch_sub(1, Ordering::SeqCst) == 1 {
+            FROZEN
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner)
+                .clear();
+        }
+    }
+}
+
+/// Adds the contents of a scenario's files to a checksum. Their paths and line ends do not count.
+pub(crate) fn hash(files: &[PathBuf], hasher: &mut crc32fast::Hasher) {
+    for file in files {
+        hasher.update(read(file, FileKind::Data).unwrap_or_default().as_bytes());
+        hasher.update(&[0]);
+    }
+}
+
 /// Reads a whole text file, or standard input for `-`. Lines end with `\n`.
 pub(crate) fn read(path: &Path, kind: FileKind) -> io::Result<String> {
-    if !is_inherited(path) {
+    let is_of_scenario = !matches!(kind, FileKind::Script | FileKind::State);
+    let cache = if is_inherited(path) {
+        &PIPES
+    } else if is_of_scenario && FREEZES.load(Ordering::SeqCst) > 0 {
+        &FROZEN
+    } else {
         return read_once(path, kind);
-    }
-    let mut pipes = PIPES.lock().unwrap_or_else(PoisonError::into_inner);
-    let text = match pipes.get(path) {
-        Some(text) => text.clone(),
-        None => read_once(path, kind)?,
     };
-    pipes.insert(path.to_owned(), text.clone());
+    let mut texts = cache.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(text) = texts.get(path) {
+        return Ok(text.clone());
+    }
+    let text = read_once(path, kind)?;
+    texts.insert(path.to_owned(), text.clone());
     Ok(text)
 }
 
@@ -68,13 +106,18 @@ fn read_once(path: &Path, kind: FileKind) -> io::Result<String> {
 
 /// Opens a stream without its byte order mark. UTF-16 becomes UTF-8; other bytes pass unchanged.
 pub(crate) fn open(path: &Path) -> io::Result<Box<dyn Read>> {
-    let mut source: Box<dyn Read> = if path == Path::new("-") {
+    let source: Box<dyn Read> = if path == Path::new("-") {
         Box::new(io::stdin())
     } else if path.is_dir() {
         return Err(io::Error::new(ErrorKind::IsADirectory, "it is a folder"));
     } else {
         Box::new(File::open(path)?)
     };
+    decoded(source)
+}
+
+/// [`open`] for a stream that is already open.
+pub(crate) fn decoded(mut source: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
     let mut head = Vec::new();
     source.by_ref().take(4).read_to_end(&mut head)?;
     let without_bom = match head[..] {

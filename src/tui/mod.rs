@@ -17,6 +17,7 @@ pub mod cue;
 pub mod draw;
 mod fork;
 pub mod glyph;
+pub(crate) mod heat_map;
 mod input;
 pub mod key;
 pub mod keymap;

@@ -62,6 +62,7 @@ mod stage;
 mod static_members;
 mod support;
 mod swarm;
+mod sweep;
 #[cfg(unix)]
 mod terminal;
 mod trace;

@@ -91,7 +91,8 @@ impl Sandbox {
         command
             .args(shell_words::split(line).expect("balanced quotes"))
             .current_dir(&self.0)
-            .env("XDG_CONFIG_HOME", self.0.path());
+            .env("XDG_CONFIG_HOME", self.0.path())
+            .env("XDG_STATE_HOME", self.0.path());
         command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

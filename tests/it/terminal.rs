@@ -420,3 +420,20 @@ fn the_colors_flag_wins_over_no_color() {
     pty.signal("-TERM");
     pty.assert_given_back(128 + 15);
 }
+
+#[test]
+fn a_cell_of_the_heat_map_opens_on_the_dashboard_which_returns_to_the_map() {
+    let scenario = crate::sandbox::fixtures("sweep").join("outage.toml");
+    let vary = "producer.app.config.buffer.memory=32KiB,1MiB";
+    let mut pty = Pty::run(&["sweep", scenario.to_str().unwrap(), "--vary", vary]);
+    pty.wait_for("100%");
+    pty.press(b"j\r");
+    pty.wait_for_dashboard();
+    // The selected cell's buffer, not the scenario's 32 MiB.
+    pty.press(b":query kafka_producer_producer_metrics_buffer_total_bytes\r");
+    pty.wait_for("1048576");
+    pty.press(b"\x03");
+    pty.wait_for("buffer.memory=1MiB");
+    pty.press(b"q");
+    pty.assert_given_back(0);
+}

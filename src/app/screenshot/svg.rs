@@ -37,7 +37,7 @@ impl Ink {
 }
 
 /// The picture.
-pub(super) fn render(buffer: &Buffer, title: &str, background: Background) -> String {
+pub(crate) fn render(buffer: &Buffer, title: &str, background: Background) -> String {
     let area = buffer.area;
     let width = u32::from(area.width) * CELL_WIDTH + 2 * MARGIN;
     let height = u32::from(area.height) * CELL_HEIGHT + 2 * MARGIN;

@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 
+use serde::{Deserialize, Serialize};
 use strum::{Display, EnumIter, IntoEnumIterator};
 
 /// A reason to waive a violation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, EnumIter)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Display, EnumIter, Serialize, Deserialize,
+)]
+#[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum Exemption {
     NotDurable,
@@ -90,7 +94,7 @@ pub(crate) fn exemptions_help() -> String {
 }
 
 /// For each exemption, the number of items that were checked and the number that were exempted.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Coverage(BTreeMap<Exemption, (u64, u64)>);
 
 impl Coverage {
@@ -120,7 +124,10 @@ impl Coverage {
     pub(super) fn merge(&mut self, other: &Self) {
         for (exemption, (checked, exempted)) in &other.0 {
             let sum = self.0.entry(*exemption).or_default();
-            *sum = (sum.0 + checked, sum.1 + exempted);
+            *sum = (
+                sum.0.saturating_add(*checked),
+                sum.1.saturating_add(*exempted),
+            );
         }
     }
 }

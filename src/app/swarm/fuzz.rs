@@ -2,15 +2,13 @@
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc;
-use std::thread;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::check::DUPLICATES_KEY;
 use super::exemption::Coverage;
-use super::progress::Progress;
 use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
+use crate::app::batch::pool::Pool;
+use crate::app::batch::progress::Progress;
 use crate::app::catalog;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
@@ -41,42 +39,60 @@ pub struct Request {
 pub fn run(request: &Request) -> Exit {
     let interrupted = interrupt_flag();
     if request.scenarios.is_empty() {
-        fuzz(request, &interrupted)
+        let found = run_all(request, &interrupted);
+        report(found, request.seed, request.output.as_deref(), &interrupted)
     } else {
         check_files(request, &interrupted)
     }
 }
 
-/// Totals of the runs so far.
+/// Totals of the runs so far. They do not depend on the order of the runs.
 #[derive(Debug, Default)]
-struct Totals {
-    runs: u64,
+pub(super) struct Totals {
+    pub(super) runs: u64,
     records: u64,
-    coverage: Coverage,
-    outcomes: Vec<(&'static str, u64)>,
+    pub(super) coverage: Coverage,
+    outcomes: Vec<(String, u64)>,
     /// Failing seeds and their violations.
-    failures: Vec<(u64, Vec<Broken>)>,
+    pub(super) failures: Vec<(u64, Vec<Broken>)>,
 }
 
 impl Totals {
-    fn add(&mut self, seed: u64, verdict: Verdict) {
+    /// Adds one run's counts.
+    pub(super) fn count(
+        &mut self,
+        records: u64,
+        outcomes: impl Iterator<Item = (String, u64)>,
+        coverage: &Coverage,
+    ) {
         self.runs += 1;
-        self.records += verdict.records;
-        for (what, count) in verdict.fates {
+        self.records = self.records.saturating_add(records);
+        self.coverage.merge(coverage);
+        for (what, count) in outcomes {
             match self.outcomes.iter_mut().find(|(known, _)| *known == what) {
-                Some((_, sum)) => *sum += count,
+                Some((_, sum)) => *sum = sum.saturating_add(count),
                 None => self.outcomes.push((what, count)),
             }
         }
-        if !verdict.broken.is_empty() {
-            self.failures.push((seed, verdict.broken));
+    }
+
+    /// Adds one run's violations, if it has any.
+    pub(super) fn judge(&mut self, seed: u64, broken: Vec<Broken>) {
+        if !broken.is_empty() {
+            self.failures.push((seed, broken));
         }
     }
 }
 
-fn fuzz(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
-    let found = run_all(request, interrupted);
-    let mut text = summary(request, &found);
+/// Prints the summary, and each failure with its minimized scenario.
+pub(super) fn report(
+    mut found: Totals,
+    first_seed: u64,
+    output: Option<&Path>,
+    interrupted: &AtomicBool,
+) -> Exit {
+    found.failures.sort_by_key(|(seed, _)| *seed);
+    let mut text = summary(first_seed, &found);
     let mut exit = Exit::Held;
     for (index, (seed, broken)) in found.failures.iter().enumerate() {
         exit = exit.merge(Exit::Failed);
@@ -88,7 +104,7 @@ fn fuzz(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
             continue;
         }
         exit = exit.merge(report_failure(
-            request,
+            output,
             &mut text,
             (*seed, broken.as_slice(), first),
         ));
@@ -100,44 +116,25 @@ fn fuzz(request: &Request, interrupted: &Arc<AtomicBool>) -> Exit {
 }
 
 /// Runs all seeds on a pool of worker threads.
-fn run_all(request: &Request, interrupted: &Arc<AtomicBool>) -> Totals {
+fn run_all(request: &Request, interrupted: &AtomicBool) -> Totals {
     let mut found = Totals::default();
     let mut progress = Progress::new(request.runs);
-    let next = Arc::new(AtomicU64::new(0));
-    let (sender, receiver) = mpsc::channel();
-    let workers: Vec<_> = (0..request.jobs.max(1))
-        .map(|_| {
-            let (next, interrupted, sender) =
-                (Arc::clone(&next), Arc::clone(interrupted), sender.clone());
-            let (runs, first) = (request.runs, request.seed);
-            thread::spawn(move || {
-                loop {
-                    let index = next.fetch_add(1, Ordering::Relaxed);
-                    if index >= runs || interrupted.load(Ordering::Relaxed) {
-                        return;
-                    }
-                    let seed = first.wrapping_add(index);
-                    if sender.send((seed, run_plan(&draw(seed)))).is_err() {
-                        return;
-                    }
-                }
-            })
-        })
-        .collect();
-    drop(sender);
-    for (seed, (verdict, coverage)) in receiver {
-        found.coverage.merge(&coverage);
+    let pool = Pool {
+        jobs: request.jobs,
+        stop: interrupted,
+    };
+    let seeds = (0..request.runs).map(|index| request.seed.wrapping_add(index));
+    let judge = |seed| (seed, run_plan(&draw(seed)));
+    pool.run(seeds, judge, |(seed, (verdict, coverage))| {
         if let Some(first) = verdict.broken.first() {
             progress.print(&format!("seed {seed}: {}", one_line(first)));
         }
-        found.add(seed, verdict);
+        let outcomes = verdict.fates.iter();
+        let outcomes = outcomes.map(|&(what, count)| (what.to_owned(), count));
+        found.count(verdict.records, outcomes, &coverage);
+        found.judge(seed, verdict.broken);
         progress.show(found.runs, found.failures.len());
-    }
-    for worker in workers {
-        // A worker that panicked lost one run, which the count of runs shows.
-        let _ended = worker.join();
-    }
-    found.failures.sort_by_key(|(seed, _)| *seed);
+    });
     found
 }
 
@@ -146,17 +143,16 @@ fn one_line(broken: &Broken) -> String {
     text.lines().next().unwrap_or_default().to_owned()
 }
 
-fn summary(request: &Request, found: &Totals) -> String {
-    let last = request.seed.wrapping_add(found.runs.saturating_sub(1));
+fn summary(first_seed: u64, found: &Totals) -> String {
+    let last = first_seed.wrapping_add(found.runs.saturating_sub(1));
     let mut text = format!(
-        "{} runs, seeds {} to {last}: {} records, {} failures\n",
+        "{} runs, seeds {first_seed} to {last}: {} records, {} failures\n",
         found.runs,
-        request.seed,
         found.records,
         found.failures.len(),
     );
     for (what, count) in &found.outcomes {
-        let what = if *what == DUPLICATES_KEY {
+        let what = if what == DUPLICATES_KEY {
             "duplicates"
         } else {
             what
@@ -169,7 +165,7 @@ fn summary(request: &Request, found: &Totals) -> String {
 
 /// Reports a failure: its violations, replay command and minimized scenario.
 fn report_failure(
-    request: &Request,
+    output: Option<&Path>,
     text: &mut String,
     failure: (u64, &[Broken], &Broken),
 ) -> Exit {
@@ -189,7 +185,7 @@ fn report_failure(
         shrunk.runs,
     );
     let file = file_of(&shrunk);
-    let Some(folder) = &request.output else {
+    let Some(folder) = output else {
         let _written = writeln!(text, "\n{file}");
         return Exit::Held;
     };
@@ -244,6 +240,19 @@ const fn expectation(invariant: Invariant) -> &'static str {
     }
 }
 
+/// Appends the verdict on an existing scenario.
+pub(super) fn report_file(text: &mut String, name: &str, broken: &[Broken]) -> Exit {
+    let (verdict, exit) = match broken {
+        [] => ("holds", Exit::Held),
+        _ => ("BROKEN", Exit::Failed),
+    };
+    let _written = writeln!(text, "{name}: {verdict}");
+    for broken in broken {
+        let _written = writeln!(text, "  {broken}");
+    }
+    exit
+}
+
 /// Checks existing scenarios.
 fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
     let mut exit = Exit::Held;
@@ -267,12 +276,7 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
                 let (Verdict { broken, .. }, coverage) =
                     super::judge_run(scenario.setup(), super::Ending::Open);
                 total.merge(&coverage);
-                let verdict = if broken.is_empty() { "holds" } else { "BROKEN" };
-                let _written = writeln!(text, "{name}: {verdict}");
-                for broken in &broken {
-                    exit = exit.merge(Exit::Failed);
-                    let _written = writeln!(text, "  {broken}");
-                }
+                exit = exit.merge(report_file(&mut text, &name, &broken));
             }
             Err(problems) => {
                 print_error(&problems.render(paint_for(&std::io::stderr())));

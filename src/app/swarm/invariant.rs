@@ -3,7 +3,7 @@
 use std::fmt;
 
 /// A guarantee of Kafka or of the simulator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
 #[cfg_attr(test, derive(strum::EnumIter))]
 pub enum Invariant {
     /// Every record has at most one delivery result.

@@ -7,6 +7,7 @@ mod record;
 mod rehearse;
 mod screen;
 mod shot;
+mod sweep;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -44,6 +45,9 @@ fn main() -> ExitCode {
         Some(("shot", options)) => code(shot::run(options)),
         Some(("record", options)) => code(record::run(options)),
         Some(("alerts", options)) => kdrill::alerts::run(&parsed(options)).into(),
+        Some(("sweep", options)) => code(sweep::run(options)),
+        Some(("merge", options)) => code(sweep::merge(options)),
+        Some(("swarm", options)) => swarm(parsed(options), &parsed(options)),
         Some(("rehearse", options)) => rehearse::run(
             &parsed(options),
             &parsed(options),
@@ -82,9 +86,9 @@ fn dispatch(cli: Cli) -> ExitCode {
             | Action::New(_)
             | Action::Lint(_)
             | Action::Shot(_)
+            | Action::Swarm(_)
             | Action::Record(_),
         ) => unreachable!("run by main"),
-        Some(Action::Swarm(args)) => swarm(args),
         Some(Action::Schema) => catalog::print(&kdrill::scenario::schema()).into(),
         Some(Action::Config { action }) => code(config::configure(action)),
         Some(Action::Completions { shell }) => man::completions(shell).into(),
@@ -191,7 +195,7 @@ fn keys(args: KeysArgs, format: Option<&str>) -> ExitCode {
 }
 
 /// Random runs, and what must hold in all of them.
-fn swarm(args: SwarmArgs) -> ExitCode {
+fn swarm(args: SwarmArgs, options: &kdrill::cli::ShardOptions) -> ExitCode {
     let jobs = args.jobs.map_or_else(
         || std::thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get),
         usize::from,
@@ -203,5 +207,5 @@ fn swarm(args: SwarmArgs) -> ExitCode {
         jobs,
         output: args.output,
     };
-    swarm::run(&request).into()
+    swarm::run_with(&request, options).into()
 }

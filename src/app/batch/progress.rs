@@ -1,8 +1,10 @@
-//! Progress of a fuzz run: a bar on a terminal, occasional lines otherwise.
+//! Progress of many runs: a bar on a terminal, occasional lines otherwise.
 
 use indicatif::ProgressBar;
 use std::io::IsTerminal;
+use std::path::Path;
 
+use super::journal;
 use crate::os::print_error;
 use crate::os::progress::bar;
 
@@ -10,14 +12,14 @@ use crate::os::progress::bar;
 const LINES_MAX: u64 = 20;
 
 /// The progress display.
-pub(super) struct Progress {
+pub(crate) struct Progress {
     runs: u64,
     bar: Option<ProgressBar>,
 }
 
 impl Progress {
     /// Starts at zero of `runs`.
-    pub(super) fn new(runs: u64) -> Self {
+    pub(crate) fn new(runs: u64) -> Self {
         let is_terminal = std::io::stderr().is_terminal();
         Self {
             runs,
@@ -25,8 +27,20 @@ impl Progress {
         }
     }
 
+    /// Starts at the `done` runs that `file` already has, and says so.
+    pub(crate) fn resuming(runs: u64, done: u64, file: &Path) -> Self {
+        let mut progress = Self::new(runs);
+        if done > 0 {
+            let file = journal::shown(file);
+            print_error(&format!("resuming: {done} runs are already in {file}"));
+            progress.bar = progress.bar.map(|bar| bar.with_position(done));
+            progress.bar.iter().for_each(ProgressBar::reset_eta);
+        }
+        progress
+    }
+
     /// Updates the counts of finished and failed runs.
-    pub(super) fn show(&mut self, done: u64, failures: usize) {
+    pub(crate) fn show(&mut self, done: u64, failures: usize) {
         let failed = match failures {
             0 => String::new(),
             1 => ", 1 failure".to_owned(),
@@ -44,7 +58,7 @@ impl Progress {
     }
 
     /// Prints a line above the bar.
-    pub(super) fn print(&mut self, text: &str) {
+    pub(crate) fn print(&mut self, text: &str) {
         match &self.bar {
             Some(bar) => bar.println(text),
             None => print_error(text),

@@ -1,0 +1,291 @@
+//! The results file: JSON lines, a header and then one line per finished run.
+//!
+//! Invariants: one process appends at a time; a line is written with one call, so a kill can tear
+//! only the last one; nothing but such a torn line is ever removed, and only from a file whose
+//! header matches.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, BufRead, BufReader, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::refuse;
+use super::shard::Shard;
+use crate::os::{Exit, input, print_error};
+use crate::text::strings::escaped;
+
+const LINE_BYTES_MAX: u64 = 8 << 20;
+/// The characters of a plan's value that a message shows.
+const SHOWN_CHARS_MAX: usize = 200;
+
+/// The command that wrote a results file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, strum::Display)]
+#[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
+pub(crate) enum Kind {
+    Sweep,
+    Swarm,
+}
+
+/// The first line.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Header {
+    pub(crate) kdrill: Kind,
+    version: String,
+    shard: String,
+    /// Everything that decides the runs. It is the same in all shards.
+    plan: Value,
+}
+
+impl Header {
+    pub(crate) fn new(kdrill: Kind, shard: Shard, plan: &impl Serialize) -> Self {
+        Self {
+            kdrill,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            shard: shard.to_string(),
+            plan: serde_json::to_value(plan).unwrap_or_default(),
+        }
+    }
+
+    /// Why runs under the two headers cannot be combined, apart from their shards.
+    pub(crate) fn mismatch(&self, other: &Self) -> Option<String> {
+        if self.kdrill != other.kdrill {
+            return Some(format!("it is a {}, not a {}", self.kdrill, other.kdrill));
+        }
+        let shown = |value: &Value| -> String {
+            let text = escaped(&value.to_string());
+            text.chars().take(SHOWN_CHARS_MAX).collect()
+        };
+        let keys = other.plan.as_object().into_iter().flat_map(Map::keys);
+        let mut differences: Vec<_> = keys
+            .map(|key| (key.as_str(), &self.plan[key], &other.plan[key]))
+            .filter(|(_, own, other)| own != other)
+            .map(|(key, own, other)| (key == "inputs", escaped(key), shown(own), shown(other)))
+            .collect();
+        // The checksum explains least, so it comes last.
+        differences.sort();
+        differences.first().map(|difference| match difference {
+            (true, ..) => "the scenario's files differ".to_owned(),
+            (false, key, own, other) => format!("its `{key}` is {own}, not {other}"),
+        })
+    }
+
+    /// A short name for these runs.
+    pub(crate) fn checksum(&self) -> u32 {
+        crc32fast::hash(line(self).as_bytes())
+    }
+}
+
+/// A value as one line of a results file.
+pub(crate) fn line(value: &impl Serialize) -> String {
+    serde_json::to_string(value).unwrap_or_default() + "\n"
+}
+
+/// Reads a results file line by line. Errors are complete messages.
+pub(crate) struct Reader {
+    pub(crate) name: String,
+    pub(crate) header: Header,
+    pub(crate) shard: Shard,
+    input: BufReader<Box<dyn Read>>,
+}
+
+impl Reader {
+    pub(crate) fn open(path: &Path) -> Result<Self, String> {
+        Self::new(path, input::open(path))
+    }
+
+    fn new(path: &Path, input: io::Result<Box<dyn Read>>) -> Result<Self, String> {
+        let unreadable = |error| input::unreadable(path, &error);
+        let name = shown(path);
+        let mut input = BufReader::new(input.map_err(unreadable)?);
+        let first = read_line(&mut input).map_err(unreadable)?;
+        let foreign = |why: &str| format!("error: {name} is not a results file: {why}");
+        if first.is_empty() {
+            return Err(foreign("it is empty"));
+        }
+        let header: Header = serde_json::from_slice(&first).map_err(|_no_header| {
+            foreign("its first line is not the header that --results writes")
+        })?;
+        let own = env!("CARGO_PKG_VERSION");
+        if header.version != own {
+            let version = escaped(&header.version);
+            return Err(format!(
+                "error: {name} was written by kdrill {version}, whose runs may differ from {own}"
+            ));
+        }
+        let shard = header.shard.parse().map_err(|why: String| foreign(&why))?;
+        Ok(Self {
+            name,
+            header,
+            shard,
+            input,
+        })
+    }
+
+    pub(crate) fn plan<P: DeserializeOwned>(&self) -> Result<P, String> {
+        P::deserialize(&self.header.plan)
+            .map_err(|error| self.damaged(1, &without_position(&error)))
+    }
+
+    /// Passes each run to `add`, which may reject it. Returns whether the last line is torn.
+    pub(crate) fn runs<R: DeserializeOwned>(
+        mut self,
+        mut add: impl FnMut(R) -> Result<(), String>,
+    ) -> Result<bool, String> {
+        let mut number = 1;
+        loop {
+            number += 1;
+            let line = read_line(&mut self.input);
+            let line = line.map_err(|error| self.damaged(number, &error.to_string()))?;
+            if line.is_empty() {
+                return Ok(false);
+            }
+            if line.trim_ascii().is_empty() {
+                continue;
+            }
+            match serde_json::from_slice(&line) {
+                Ok(run) => add(run).map_err(|why| self.damaged(number, &why))?,
+                Err(_) if !line.ends_with(b"\n") => return Ok(true),
+                Err(error) => return Err(self.damaged(number, &without_position(&error))),
+            }
+        }
+    }
+
+    fn damaged(&self, line: u64, why: &str) -> String {
+        let hint = match line {
+            1 => "delete the file to start over",
+            _ => "delete that line, then resume with the command that wrote the file",
+        };
+        format!(
+            "error: {}, line {line}: {}\n\n{hint}",
+            self.name,
+            escaped(why)
+        )
+    }
+}
+
+fn without_position(error: &serde_json::Error) -> String {
+    let text = error.to_string();
+    let (text, _) = text.split_once(" at line ").unwrap_or((&text, ""));
+    format!("invalid entry: {text}")
+}
+
+fn read_line(input: &mut impl BufRead) -> io::Result<Vec<u8>> {
+    let mut line = Vec::new();
+    input.take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
+    if line.len() as u64 == LINE_BYTES_MAX {
+        let why = format!("a line is longer than {} MiB", LINE_BYTES_MAX >> 20);
+        return Err(io::Error::new(ErrorKind::InvalidData, why));
+    }
+    Ok(line)
+}
+
+pub(crate) fn shown(path: &Path) -> String {
+    escaped(&path.display().to_string())
+}
+
+/// A results file that this process has locked for appending.
+#[derive(Debug)]
+pub(crate) struct Journal {
+    file: File,
+    path: PathBuf,
+}
+
+impl Journal {
+    /// Opens or creates the file, and locks it until it is dropped.
+    pub(crate) fn lock(path: &Path) -> io::Result<Self> {
+        if path == Path::new("-") || (path.exists() && !path.is_file()) {
+            return Err(io::Error::other("results need a regular file"));
+        }
+        let mut options = OpenOptions::new();
+        options.read(true).write(true).create(true).truncate(false);
+        let file = options.open(path)?;
+        // Without locks on this file system, the next reader still finds repeated runs.
+        if let Err(fs4::TryLockError::WouldBlock) = fs4::FileExt::try_lock(&file) {
+            let why = "another kdrill process is writing to it";
+            return Err(io::Error::new(ErrorKind::WouldBlock, why));
+        }
+        let path = path.to_owned();
+        Ok(Self { file, path })
+    }
+
+    /// [`Journal::lock`] with its error printed.
+    pub(crate) fn open(path: &Path) -> Result<Self, Exit> {
+        Self::lock(path).map_err(|error| unwritten(path, &error))
+    }
+
+    pub(crate) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Passes the recorded runs to `add`, and prepares the file for more. Prints its errors.
+    pub(crate) fn resume<R: DeserializeOwned>(
+        &mut self,
+        header: &Header,
+        add: impl FnMut(R) -> Result<(), String>,
+    ) -> Result<(), Exit> {
+        let (path, first) = (self.path.clone(), line(header));
+        let failed = |error| unwritten(&path, &error);
+        let start = self.read_from(0, first.len() as u64).map_err(failed)?;
+        if start.len() < first.len() && first.as_bytes().starts_with(&start) {
+            // A new file, or one whose process was killed while it wrote the header.
+            let written = self.file.write_all(&first.as_bytes()[start.len()..]);
+            return written.map_err(failed);
+        }
+        self.file.rewind().map_err(failed)?;
+        let input = self.file.try_clone().map_err(failed)?;
+        let reader = Reader::new(&path, input::decoded(Box::new(input))).map_err(refuse)?;
+        let shard = (reader.shard.to_string() != header.shard)
+            .then(|| format!("it is shard {}, not {}", reader.shard, header.shard));
+        let encoding = start
+            .contains(&0)
+            .then(|| "it is no longer UTF-8".to_owned());
+        if let Some(why) = reader.header.mismatch(header).or(shard).or(encoding) {
+            return Err(refuse(format!(
+                "error: cannot resume from {}: {why}\n\n\
+                 name another file with --results, or delete this one to start over",
+                reader.name
+            )));
+        }
+        let is_torn = reader.runs(add).map_err(refuse)?;
+        self.end_last_line(is_torn).map_err(failed)
+    }
+
+    fn read_from(&mut self, offset: u64, bytes_max: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        self.file.seek(SeekFrom::Start(offset))?;
+        (&self.file).take(bytes_max).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    }
+
+    /// Drops a torn last line, or ends a complete one that lacks its line feed.
+    fn end_last_line(&mut self, is_torn: bool) -> io::Result<()> {
+        let window = if is_torn { LINE_BYTES_MAX } else { 1 };
+        let offset = self.file.metadata()?.len().saturating_sub(window);
+        let tail = self.read_from(offset, window)?;
+        match memchr::memrchr(b'\n', &tail) {
+            Some(at) if is_torn => self.file.set_len(offset + at as u64 + 1)?,
+            Some(_) => {}
+            None => self.file.write_all(b"\n")?,
+        }
+        self.file.seek(SeekFrom::End(0)).map(drop)
+    }
+
+    pub(crate) fn append(&mut self, run: &impl Serialize) -> io::Result<()> {
+        self.file.write_all(line(run).as_bytes())
+    }
+
+    /// Waits until the runs are on disk.
+    pub(crate) fn sync(&self) -> io::Result<()> {
+        self.file.sync_data()
+    }
+}
+
+/// Prints why a results file cannot be written.
+pub(crate) fn unwritten(path: &Path, error: &io::Error) -> Exit {
+    print_error(&format!("error: could not write {}: {error}", shown(path)));
+    Exit::Unwritten
+}

@@ -1,0 +1,244 @@
+//! A swarm with a results file: shards, resuming and merging.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde::{Deserialize, Serialize};
+use strum::VariantArray;
+
+use super::exemption::Coverage;
+use super::fuzz::{self, Totals};
+use super::{Broken, Ending, Invariant, Request, Verdict, draw, judge_run, run_plan};
+use crate::app::batch::journal::{self, Header, Journal, Kind};
+use crate::app::batch::pool::Pool;
+use crate::app::batch::progress::Progress;
+use crate::app::batch::refuse;
+use crate::app::batch::shard::{Shard, ShardOptions};
+use crate::app::catalog;
+use crate::app::merge::Shards;
+use crate::os::progress::interrupt_flag;
+use crate::os::{Exit, input, paint_for, print_error};
+use crate::scenario::{Overrides, Source, open, select};
+use crate::text::strings::{append, escaped, escaped_lines};
+
+/// What decides the runs.
+#[derive(Debug, Serialize, Deserialize)]
+struct Spec {
+    runs: u64,
+    seed: u64,
+    /// The scenarios to check; empty if they are generated.
+    scenarios: Vec<String>,
+    /// A checksum of their files.
+    inputs: u32,
+}
+
+/// One line of the results file.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Record {
+    /// From 0.
+    run: u64,
+    records: u64,
+    outcomes: Vec<(String, u64)>,
+    exemptions: Coverage,
+    /// Each violated invariant with its description.
+    violations: Vec<(String, String)>,
+}
+
+impl Record {
+    fn new(run: u64, (verdict, exemptions): (Verdict, Coverage)) -> Self {
+        let violation = |it: Broken| (it.invariant.name().to_owned(), it.text);
+        let outcomes = verdict.fates.into_iter();
+        Self {
+            run,
+            records: verdict.records,
+            outcomes: outcomes
+                .map(|(what, count)| (what.to_owned(), count))
+                .collect(),
+            exemptions,
+            violations: verdict.broken.into_iter().map(violation).collect(),
+        }
+    }
+}
+
+/// The runs that have finished.
+struct Finished<'a> {
+    spec: &'a Spec,
+    runs: BTreeSet<u64>,
+    totals: Totals,
+}
+
+impl<'a> Finished<'a> {
+    fn new(spec: &'a Spec) -> Self {
+        let (runs, totals) = Default::default();
+        Self { spec, runs, totals }
+    }
+
+    fn add(&mut self, record: Record, shard: Shard) -> Result<(), String> {
+        if record.run >= self.spec.runs || !shard.has(record.run) {
+            return Err(format!("run {} is not part of shard {shard}", record.run));
+        }
+        if !self.runs.insert(record.run) {
+            return Err(format!("run {} is repeated", record.run));
+        }
+        let broken = record.violations.into_iter().map(|(name, text)| {
+            let known = Invariant::VARIANTS.iter().find(|it| it.name() == name);
+            let invariant = *known.ok_or_else(|| format!("unknown invariant `{name}`"))?;
+            let text = escaped_lines(&text);
+            Ok(Broken { invariant, text })
+        });
+        let broken = broken.collect::<Result<_, String>>()?;
+        let outcomes = record
+            .outcomes
+            .iter()
+            .map(|(what, count)| (escaped(what), *count));
+        self.totals
+            .count(record.records, outcomes, &record.exemptions);
+        self.totals
+            .judge(self.spec.seed.wrapping_add(record.run), broken);
+        Ok(())
+    }
+
+    /// Prints what a swarm without a results file prints.
+    fn report(self, output: Option<&Path>, interrupted: &AtomicBool) -> Exit {
+        if self.spec.scenarios.is_empty() {
+            return fuzz::report(self.totals, self.spec.seed, output, interrupted);
+        }
+        let failures: BTreeMap<_, _> = self.totals.failures.into_iter().collect();
+        let (mut text, mut exit) = (String::new(), Exit::Held);
+        for (run, name) in (0..).zip(&self.spec.scenarios) {
+            let broken = failures.get(&run).map_or(&[][..], Vec::as_slice);
+            exit = exit.merge(fuzz::report_file(&mut text, &escaped(name), broken));
+        }
+        exit = exit.merge(catalog::print(&text));
+        print_error(&self.totals.coverage.to_string());
+        exit
+    }
+
+    /// Prints the size and the failures of one shard.
+    fn report_shard(mut self, shard: Shard, file: &Path) -> Exit {
+        self.totals.failures.sort_by_key(|(seed, _)| *seed);
+        let (runs, failures) = (self.totals.runs, &self.totals.failures);
+        let (file, failed) = (journal::shown(file), failures.len());
+        let mut text = format!("shard {shard}: {runs} runs, {failed} failures, in {file}\n");
+        for (seed, broken) in failures {
+            let scenario = usize::try_from(*seed)
+                .ok()
+                .and_then(|it| self.spec.scenarios.get(it));
+            let name = scenario.map_or_else(|| format!("seed {seed}"), |it| escaped(it));
+            for broken in broken {
+                append(&mut text, format_args!("{name}: {broken}\n"));
+            }
+        }
+        let exit = if failed == 0 {
+            Exit::Held
+        } else {
+            Exit::Failed
+        };
+        exit.merge(catalog::print(&text))
+    }
+}
+
+/// [`super::run`] with a results file or a shard, if `options` name one.
+pub fn run_with(request: &Request, options: &ShardOptions) -> Exit {
+    match options.file("swarm") {
+        Some(file) => record(request, options.shard, &file).unwrap_or_else(|exit| exit),
+        None => super::run(request),
+    }
+}
+
+fn record(request: &Request, part: Option<Shard>, file: &Path) -> Result<Exit, Exit> {
+    let _frozen = input::freeze();
+    let (spec, sources) = specify(request).map_err(refuse)?;
+    let shard = part.unwrap_or(Shard::WHOLE);
+    let mut finished = Finished::new(&spec);
+    let mut journal = Journal::open(file)?;
+    let header = Header::new(Kind::Swarm, shard, &spec);
+    journal.resume(&header, |record| finished.add(record, shard))?;
+    let total = shard.share_of(spec.runs);
+    let mut progress = Progress::resuming(total, finished.totals.runs, file);
+    let (resumed, stop) = (finished.runs.clone(), interrupt_flag());
+    let runs = (0..total).map(|nth| nth * shard.count + shard.index - 1);
+    let judge = |run: u64| match usize::try_from(run).ok().and_then(|it| sources.get(it)) {
+        None => Record::new(run, run_plan(&draw(spec.seed.wrapping_add(run)))),
+        Some(source) => Record::new(run, judge_source(source)),
+    };
+    let (pool, mut written) = (
+        Pool {
+            jobs: request.jobs,
+            stop: &stop,
+        },
+        Ok(()),
+    );
+    pool.run(runs.filter(|it| !resumed.contains(it)), judge, |record| {
+        if written.is_ok() {
+            written = journal.append(&record);
+            let _new = finished.add(record, shard);
+            progress.show(finished.totals.runs, finished.totals.failures.len());
+        }
+        stop.fetch_or(written.is_err(), Ordering::Relaxed);
+    });
+    drop(progress);
+    let synced = written.and_then(|()| journal.sync());
+    synced.map_err(|error| journal::unwritten(file, &error))?;
+    if finished.totals.runs < total {
+        let (done, file) = (finished.totals.runs, journal::shown(file));
+        print_error(&format!(
+            "stopped after {done} of {total} runs; the same command resumes from {file}"
+        ));
+        return Err(Exit::Interrupted);
+    }
+    Ok(match part {
+        Some(shard) => finished.report_shard(shard, file),
+        None => finished.report(request.output.as_deref(), &stop),
+    })
+}
+
+fn judge_source(source: &Source) -> (Verdict, Coverage) {
+    match open(source.clone(), &Overrides::default()) {
+        Ok(scenario) => judge_run(scenario.setup(), Ending::Open),
+        Err(problems) => super::failed(Broken {
+            invariant: Invariant::Loads,
+            text: problems.to_string(),
+        }),
+    }
+}
+
+/// The runs of a request, and the scenarios that it names, all of which must be valid.
+fn specify(request: &Request) -> Result<(Spec, Vec<Source>), String> {
+    let sources = select::select(&request.scenarios).into_iter();
+    let sources = sources
+        .collect::<Result<Vec<_>, _>>()
+        .map_err(|it| it.to_string())?;
+    let mut inputs = crc32fast::Hasher::new();
+    for source in &sources {
+        let scenario = open(source.clone(), &Overrides::default())
+            .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+        inputs.update(scenario.text.as_bytes());
+        input::hash(scenario.files(), &mut inputs);
+    }
+    let (runs, seed) = match sources.len() {
+        0 => (request.runs, request.seed),
+        files => (files as u64, 0),
+    };
+    let spec = Spec {
+        runs,
+        seed,
+        scenarios: sources.iter().map(select::shown).collect(),
+        inputs: inputs.finalize(),
+    };
+    Ok((spec, sources))
+}
+
+/// Reports the shards as one swarm. Failures are minimized now, not by the shards.
+pub(crate) fn merge(shards: &Shards<'_>, output: Option<&Path>) -> Result<Exit, Exit> {
+    let spec: Spec = shards.first.plan().map_err(refuse)?;
+    let mut finished = Finished::new(&spec);
+    shards.read(|reader| {
+        let (shard, before) = (reader.shard, finished.totals.runs);
+        reader.runs(|record| finished.add(record, shard))?;
+        Ok(finished.totals.runs - before == shard.share_of(spec.runs))
+    })?;
+    Ok(finished.report(output, &interrupt_flag()))
+}

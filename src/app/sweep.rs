@@ -1,0 +1,333 @@
+//! `kdrill sweep`: runs a scenario over a grid of settings and seeds, or searches for a boundary.
+//!
+//! A `Plan` lists the runs, the `Runner` performs those that `Results` lacks, and every report is a
+//! function of the plan and the results alone. Jobs, interruptions and shards cannot change it.
+
+mod cell;
+mod map;
+mod plan;
+mod range;
+mod report;
+mod results;
+mod runner;
+mod search;
+mod subject;
+
+use std::io::{self, BufWriter, Write};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use clap::{Args, ValueEnum};
+
+use super::batch::journal::{self, Header, Journal, Kind};
+use super::batch::pool::{self, Pool};
+use super::batch::progress::Progress;
+use super::batch::refuse;
+use super::batch::shard::{Shard, ShardOptions};
+use super::catalog;
+use super::merge::{MergeOptions, Shards};
+use crate::os::output::Destination;
+use crate::os::progress::interrupt_flag;
+use crate::os::{Exit, open_output, print_error, protect_inputs};
+use crate::scenario::Loaded;
+use crate::tui::heat_map::{self, Choice, Cursor};
+use crate::tui::settings::Settings;
+
+use plan::Plan;
+use report::Report;
+use results::Results;
+use runner::Runner;
+use subject::Subject;
+
+/// Options of `kdrill sweep`.
+#[derive(Clone, Debug, Args)]
+#[non_exhaustive]
+pub struct SweepOptions {
+    /// Scenario file or library name.
+    #[arg(value_name = "SCENARIO")]
+    pub scenario: PathBuf,
+    /// Try these values of a setting, such as producer.trips.config.linger.ms=0,5,20; repeat it for
+    /// a grid.
+    #[arg(long, value_name = "PATH=VALUES")]
+    pub vary: Vec<String>,
+    /// Find the value at which the expectations start or stop holding, in each cell; add :STEP for
+    /// a coarser result.
+    #[arg(long, value_name = "PATH=LOW..HIGH")]
+    pub find: Option<String>,
+    /// Number of seeds per cell.
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
+    pub seeds: u32,
+    /// The first seed; the scenario's by default.
+    #[arg(long, value_name = "N")]
+    pub seed: Option<u64>,
+    /// Override a value in every cell.
+    #[arg(long, value_name = "PATH=VALUE")]
+    pub set: Vec<String>,
+    /// Report a metric's final value, or with :min, :max or :mean that of the whole run; * is a
+    /// wildcard.
+    #[arg(long = "metric", value_name = "PATH")]
+    pub metrics: Vec<String>,
+    /// Number of parallel runs; one per core by default.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub jobs: Option<u16>,
+    /// The results file and the shard.
+    #[command(flatten)]
+    pub shards: ShardOptions,
+    /// Print the report instead of showing the heat map.
+    #[arg(long)]
+    pub headless: bool,
+    /// Report format; by default the extension of --output, or text. Implies --headless.
+    #[arg(long, value_name = "FORMAT", value_enum, conflicts_with = "shard")]
+    pub format: Option<SweepFormat>,
+    /// Write the report to FILE atomically; implies --headless.
+    #[arg(short, long, value_name = "FILE")]
+    pub output: Option<PathBuf>,
+}
+
+impl SweepOptions {
+    /// Whether the options ask for a report or a shard, or leave no grid to show.
+    pub fn is_headless(&self) -> bool {
+        let wants_report = self.headless || self.format.is_some() || self.output.is_some();
+        wants_report || self.shards.shard.is_some() || self.vary.is_empty()
+    }
+}
+
+/// A format of a sweep's report.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
+pub enum SweepFormat {
+    /// A table.
+    Text,
+    /// One row per cell.
+    Csv,
+    /// JSON.
+    Json,
+    /// Heat maps of the expectations and of each metric.
+    Svg,
+}
+
+/// Where a report goes, opened before the runs so that a mistake costs none.
+struct Output<'a> {
+    destination: Destination,
+    format: SweepFormat,
+    settings: &'a Settings,
+    /// Whether the report shows its warnings to whoever runs the command.
+    shows_warnings: bool,
+}
+
+impl<'a> Output<'a> {
+    fn open(
+        plan: &Plan,
+        (format, file): (Option<SweepFormat>, Option<&Path>),
+        settings: &'a Settings,
+    ) -> Result<Self, Exit> {
+        let by_extension = || SweepFormat::from_str(file?.extension()?.to_str()?, true).ok();
+        let format = format.or_else(by_extension).unwrap_or(SweepFormat::Text);
+        if format == SweepFormat::Svg {
+            map::check_picture(plan).map_err(refuse)?;
+        }
+        Ok(Self {
+            destination: open_output(file, [])?,
+            format,
+            settings,
+            shows_warnings: format == SweepFormat::Text && file.is_none(),
+        })
+    }
+
+    fn write(self, plan: &Plan, results: &Results) -> Result<Exit, Exit> {
+        let report = Report { plan, results };
+        write_to(self.destination, |out| match self.format {
+            SweepFormat::Text => report.text(out),
+            SweepFormat::Csv => report.csv(out),
+            SweepFormat::Json => report.json(out),
+            SweepFormat::Svg => out.write_all(map::picture(report, self.settings).as_bytes()),
+        })?;
+        if !self.shows_warnings {
+            report.warnings().for_each(|it| print_error(&it));
+        }
+        Ok(report.exit())
+    }
+}
+
+fn write_to(
+    destination: Destination,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> Result<(), Exit> {
+    let mut stream = destination.stream();
+    let mut out = BufWriter::new(&mut stream);
+    let written = write(&mut out).and_then(|()| out.flush());
+    drop(out);
+    written
+        .map_err(|error| format!("could not write the output: {error}"))
+        .and_then(|()| stream.commit().map_err(|error| error.to_string()))
+        .map_err(|problem| {
+            print_error(&format!("error: {problem}"));
+            Exit::Unwritten
+        })
+}
+
+/// A sweep with its files open.
+struct Started<'a> {
+    options: &'a SweepOptions,
+    runner: Runner,
+    journal: Option<Journal>,
+    output: Output<'a>,
+}
+
+impl<'a> Started<'a> {
+    fn new(options: &'a SweepOptions, settings: &'a Settings) -> Result<Self, Exit> {
+        let subject = Subject::new(options).map_err(refuse)?;
+        let file = options.output.as_deref();
+        protect_inputs(file, subject.base.files())?;
+        let output = Output::open(&subject.plan, (options.format, file), settings)?;
+        let runner = Runner::new(subject, options.shards.shard);
+        let journal = runner.resume(options)?;
+        protect_inputs(file, &journal.as_ref().map(|it| it.path().to_owned()))?;
+        Ok(Self {
+            options,
+            runner,
+            journal,
+            output,
+        })
+    }
+
+    /// Writes the report, if all runs have finished.
+    fn finish(self, recorded: io::Result<()>) -> Result<Exit, Exit> {
+        let (runner, shards) = (&self.runner, &self.options.shards);
+        let file = self
+            .journal
+            .as_ref()
+            .map(|it| it.path().to_owned())
+            .unwrap_or_default();
+        recorded.map_err(|error| journal::unwritten(&file, &error))?;
+        if !runner.is_complete() {
+            return Err(runner.stopped(self.journal.as_ref()));
+        }
+        if let Some(shard) = shards.shard {
+            let (runs, file) = (runner.results().runs, journal::shown(&file));
+            return Ok(catalog::print(&format!(
+                "shard {shard}: {runs} runs in {file}\n"
+            )));
+        }
+        let exit = self.output.write(&runner.subject.plan, &runner.results())?;
+        if shards.results.is_none() && self.journal.is_some() {
+            // The default file exists only for resuming.
+            let _removed = std::fs::remove_file(file);
+        }
+        Ok(exit)
+    }
+}
+
+/// Runs the sweep behind a progress bar, and writes its report. `settings` style an SVG.
+pub fn run(options: &SweepOptions, settings: &Settings) -> Exit {
+    let run = |mut sweep: Started<'_>| {
+        let (runner, stop) = (&sweep.runner, interrupt_flag());
+        let file = sweep.journal.as_ref().map_or(Path::new(""), Journal::path);
+        let (total, done) = (
+            runner.subject.plan.runs(runner.shard),
+            runner.results().runs,
+        );
+        let mut progress = Progress::resuming(total, done, file);
+        let pool = Pool {
+            jobs: pool::jobs(options.jobs),
+            stop: &stop,
+        };
+        let recorded = runner.run(pool, sweep.journal.as_mut(), |done| progress.show(done, 0));
+        drop(progress);
+        sweep.finish(recorded)
+    };
+    Started::new(options, settings)
+        .and_then(run)
+        .unwrap_or_else(|exit| exit)
+}
+
+/// Shows a scenario on the dashboard until the user quits.
+pub type Dashboard<'a> = &'a dyn Fn(Loaded) -> Result<crate::tui::Exit, Exit>;
+
+/// Runs the sweep under a live heat map, then prints its report. Returns the exit code.
+pub fn show(
+    options: &SweepOptions,
+    settings: &Settings,
+    dashboard: Dashboard<'_>,
+) -> Result<u8, Exit> {
+    let mut sweep = Started::new(options, settings)?;
+    let (runner, journal) = (&sweep.runner, sweep.journal.as_mut());
+    let stop = AtomicBool::new(false);
+    let pool = Pool {
+        jobs: pool::jobs(options.jobs),
+        stop: &stop,
+    };
+    let (left, recorded) = std::thread::scope(|scope| {
+        let worker = scope.spawn(move || runner.run(pool, journal, |_| {}));
+        let live = map::Live::new(runner, &stop);
+        let left = browse(&live, settings, dashboard);
+        stop.store(true, Ordering::Relaxed);
+        let recorded = worker.join();
+        (
+            left,
+            recorded.unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+        )
+    });
+    let exit = sweep.finish(recorded).unwrap_or_else(|exit| exit);
+    Ok(match left? {
+        crate::tui::Exit::Quit => exit.code(),
+        signal @ crate::tui::Exit::Signal(_) => signal.code(),
+    })
+}
+
+/// Alternates between the heat map and the dashboard.
+fn browse(
+    live: &map::Live<'_>,
+    settings: &Settings,
+    dashboard: Dashboard<'_>,
+) -> Result<crate::tui::Exit, Exit> {
+    let mut cursor = Cursor::default();
+    loop {
+        let choice = heat_map::show(live, &mut cursor, &settings.looks())
+            .map_err(|error| refuse(format!("error: cannot use the terminal: {error}")))?;
+        let exit = match choice {
+            Choice::Leave(exit) => return Ok(exit),
+            Choice::Open => live.scenario(cursor).map(dashboard).transpose()?,
+        };
+        if let Some(signal @ crate::tui::Exit::Signal(_)) = exit {
+            return Ok(signal);
+        }
+    }
+}
+
+/// Reports the shards as one sweep.
+pub(crate) fn merge(
+    shards: &Shards<'_>,
+    options: &MergeOptions,
+    settings: &Settings,
+) -> Result<Exit, Exit> {
+    let plan = shards.first.plan().and_then(Plan::new).map_err(refuse)?;
+    let file = options.output.as_deref();
+    let output = Output::open(&plan, (options.format, file), settings)?;
+    let mut results = Results::default();
+    shards.read(|reader| {
+        let (shard, before) = (reader.shard, results.runs);
+        reader.runs(|record| results.add(&plan, shard, record))?;
+        Ok(runner::is_complete(
+            &plan,
+            &results,
+            (shard, results.runs - before),
+        ))
+    })?;
+    if let Some(merged) = &options.results {
+        if merged.exists() {
+            return Err(refuse(format!(
+                "error: {} already exists",
+                journal::shown(merged)
+            )));
+        }
+        let header = Header::new(Kind::Sweep, Shard::WHOLE, &plan.spec);
+        write_to(open_output(Some(merged), [])?, |out| {
+            let records = results.records(&plan).map(|it| journal::line(&it));
+            let mut lines = std::iter::once(journal::line(&header)).chain(records);
+            lines.try_for_each(|line| out.write_all(line.as_bytes()))
+        })?;
+        protect_inputs(file, [merged])?;
+    }
+    output.write(&plan, &results)
+}

@@ -1,0 +1,212 @@
+//! One cell of the grid as every report describes it.
+
+use super::plan::{Find, Plan, Point};
+use super::results::{Outcome, Results, Spread, Summary};
+use super::search::{Finding, Search};
+use crate::text::number;
+use crate::text::strings::escaped;
+
+/// The stretches that a warning lists.
+const STRETCHES_MAX: usize = 6;
+
+pub(super) struct Cell<'a> {
+    plan: &'a Plan,
+    results: &'a Results,
+    /// With `--find`, the value that stands for the cell.
+    pub(super) point: Point,
+    pub(super) summary: Summary,
+    pub(super) search: Option<(&'a Find, Search)>,
+}
+
+impl<'a> Cell<'a> {
+    pub(super) fn new(plan: &'a Plan, results: &'a Results, cell: usize) -> Self {
+        let search = plan
+            .find
+            .as_ref()
+            .map(|it| (it, Search::new(&it.range, results, cell)));
+        let at = search.as_ref().map_or(0, |(_, it)| it.subject());
+        let point = Point { cell, at };
+        Self {
+            plan,
+            results,
+            point,
+            summary: results.summary(plan, point),
+            search,
+        }
+    }
+
+    /// The same cell at another value of `--find`.
+    pub(super) fn summary_at(&self, at: u64) -> Summary {
+        self.results.summary(self.plan, Point { at, ..self.point })
+    }
+
+    pub(super) fn finding(&self) -> Option<&Finding> {
+        self.search.as_ref().map(|(_, it)| &it.finding)
+    }
+
+    /// One word for CSV and JSON.
+    pub(super) fn status(&self) -> &'static str {
+        match self.finding() {
+            None => self.summary.status(self.plan),
+            Some(Finding::Needs(_)) => "searching",
+            Some(Finding::Boundary { holds, fails }) if fails < holds => "holds-from",
+            Some(Finding::Boundary { .. }) => "holds-up-to",
+            Some(Finding::Everywhere) => "holds-everywhere",
+            Some(Finding::Nowhere) if self.summary.invalid.is_some() => "invalid",
+            Some(Finding::Nowhere) => "holds-nowhere",
+        }
+    }
+
+    /// The labels of the cell's values.
+    pub(super) fn labels(&self) -> Vec<String> {
+        let values = self.plan.values(self.point.cell);
+        values.iter().map(|it| escaped(&it.label)).collect()
+    }
+
+    /// `buffer.memory=8MiB, acks=1`.
+    pub(super) fn name(&self) -> String {
+        let pairs = self.plan.axes.iter().zip(self.labels());
+        let pairs = pairs.map(|(axis, label)| format!("{}={label}", self.plan.heading(&axis.path)));
+        pairs.collect::<Vec<_>>().join(", ")
+    }
+
+    /// The seeds that held, such as `3/5 (60%)`, or what the search found.
+    pub(super) fn result(&self) -> String {
+        let Some((find, search)) = &self.search else {
+            let Summary { held, runs, .. } = self.summary;
+            return match self.summary.share(self.plan) {
+                Some(share) => format!("{held}/{runs} ({})", percent(share)),
+                None if self.summary.invalid.is_some() => "invalid".to_owned(),
+                None => "-".to_owned(),
+            };
+        };
+        let (word, at) = match search.finding {
+            Finding::Boundary { holds, fails } if fails < holds => ("from", holds),
+            Finding::Boundary { holds, .. } => ("up to", holds),
+            Finding::Everywhere => return "at every value tried".to_owned(),
+            Finding::Nowhere if self.summary.invalid.is_none() => {
+                return "at no value tried".to_owned();
+            }
+            Finding::Nowhere | Finding::Needs(_) => return self.status().to_owned(),
+        };
+        let text = find.range.value_at(at).text;
+        match find.range.rounded_at(at) {
+            Some(rounded) => format!("{word} {text} ({rounded})"),
+            None => format!("{word} {text}"),
+        }
+    }
+
+    /// The nearest value of `--find` that does not hold, or else the cell itself.
+    pub(super) fn failing_point(&self) -> Point {
+        match self.finding() {
+            Some(&Finding::Boundary { fails, .. }) => Point {
+                at: fails,
+                ..self.point
+            },
+            _ => self.point,
+        }
+    }
+
+    /// Why the expectations did not hold; with `--find`, at the failing point.
+    pub(super) fn note(&self) -> String {
+        let Some((find, _)) = &self.search else {
+            return self.summary.note();
+        };
+        let at = self.failing_point().at;
+        let (summary, value) = (self.summary_at(at), find.range.value_at(at).text);
+        let (note, runs) = (summary.note(), summary.runs);
+        match runs - summary.held {
+            0 => String::new(),
+            others if runs > 1 && summary.invalid.is_none() => {
+                format!("at {value}, {others} of {runs} seeds {note}")
+            }
+            _ => format!("at {value}, {note}"),
+        }
+    }
+
+    /// The warning for a search whose samples contradict a single boundary.
+    pub(super) fn warning(&self) -> Option<String> {
+        let (find, search) = self.search.as_ref().filter(|(_, it)| !it.is_monotonic())?;
+        let stretches = search
+            .stretches()
+            .into_iter()
+            .take(STRETCHES_MAX)
+            .map(|(at, holds)| {
+                let verb = if holds { "hold" } else { "fail" };
+                format!("{verb} at {}", find.range.value_at(at).text)
+            });
+        let place = match self.name() {
+            name if name.is_empty() => name,
+            name => format!(" with {name}"),
+        };
+        Some(format!(
+            "warning: results are not monotonic in {}{place}: the expectations {}; only the \
+             lowest boundary found is reported",
+            self.plan.heading(&find.path),
+            stretches.collect::<Vec<_>>().join(", "),
+        ))
+    }
+
+    /// Each value that the search tried, in order.
+    pub(super) fn samples(&self) -> Vec<(String, Outcome, u32)> {
+        let of = |(find, search): &(&Find, Search)| {
+            let sample = |(&at, &outcome): (&u64, &Outcome)| {
+                (
+                    find.range.value_at(at).text,
+                    outcome,
+                    self.summary_at(at).held,
+                )
+            };
+            search.samples.iter().map(sample).collect::<Vec<_>>()
+        };
+        self.search.as_ref().map(of).unwrap_or_default()
+    }
+}
+
+/// Only all seeds make 100%, and only none 0%.
+pub(super) fn percent(share: f64) -> String {
+    let rounded = (share * 100.0).round();
+    let is_partial = 0.0 < share && share < 1.0;
+    format!(
+        "{}%",
+        if is_partial {
+            rounded.clamp(1.0, 99.0)
+        } else {
+            rounded
+        }
+    )
+}
+
+/// A metric's value, to about four digits but with all those before the point.
+pub(super) fn amount(value: f64) -> String {
+    let size = value.abs();
+    if size >= 1_000.0 {
+        let sign = if value < 0.0 { "-" } else { "" };
+        return format!("{sign}{}", number::count(size.round() as u64));
+    }
+    let decimals = match size {
+        100.0.. => 1,
+        1.0.. => 2,
+        0.001.. => 4,
+        _ => 6,
+    };
+    let text = format!("{value:.decimals$}");
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
+/// `median (min..max)`, or only the value if the seeds agree.
+pub(super) fn spread(spread: Option<Spread>) -> String {
+    match spread.map(|it| [it.median, it.min, it.max].map(amount)) {
+        None => "-".to_owned(),
+        Some([median, min, max]) if min == max => median,
+        Some([median, min, max]) => format!("{median} ({min}..{max})"),
+    }
+}
+
+/// A metric's path with its unit.
+pub(super) fn metric_heading((path, unit): &(String, String)) -> String {
+    match unit.as_str() {
+        "" | "records" => escaped(path),
+        _ => escaped(&format!("{path} [{unit}]")),
+    }
+}

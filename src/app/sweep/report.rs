@@ -1,0 +1,243 @@
+//! A finished sweep as text, CSV or JSON. Each is written cell by cell.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+
+use serde_json::{Value, json};
+use unicode_width::UnicodeWidthStr;
+
+use super::cell::{self, Cell};
+use super::plan::Plan;
+use super::results::Results;
+use super::search::Finding;
+use crate::insight::events::message::count;
+use crate::os::Exit;
+use crate::text::strings::{csv_cell, escaped};
+
+/// The version of the JSON report.
+const FORMAT: u32 = 1;
+
+#[derive(Clone, Copy)]
+pub(super) struct Report<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) results: &'a Results,
+}
+
+impl<'a> Report<'a> {
+    pub(super) fn cell(self, index: usize) -> Cell<'a> {
+        Cell::new(self.plan, self.results, index)
+    }
+
+    fn cells(self) -> impl Iterator<Item = Cell<'a>> {
+        (0..self.plan.cells()).map(move |index| self.cell(index))
+    }
+
+    fn searched_cells(self) -> impl Iterator<Item = Cell<'a>> {
+        self.cells().take_while(|it| it.search.is_some())
+    }
+
+    pub(super) fn warnings(self) -> impl Iterator<Item = String> {
+        self.searched_cells().filter_map(|it| it.warning())
+    }
+
+    /// Failing cells are results, not errors. Only a search can fail.
+    pub(super) fn exit(self) -> Exit {
+        let is_fruitless =
+            |it: Cell<'_>| it.finding() == Some(&Finding::Nowhere) && it.summary.invalid.is_none();
+        if self.cells().all(|it| it.summary.invalid.is_some()) {
+            Exit::Usage
+        } else if self.searched_cells().any(is_fruitless) {
+            Exit::Failed
+        } else {
+            Exit::Held
+        }
+    }
+
+    /// `24 cells, 5 seeds from 7, 120 runs`.
+    pub(super) fn size(self) -> String {
+        let cells = count(self.plan.cells() as u64, "cell");
+        let runs = count(self.results.runs, "run");
+        format!("{cells}, {}, {runs}", self.plan.seeds_label())
+    }
+
+    pub(super) fn text(self, out: &mut dyn Write) -> io::Result<()> {
+        let (plan, spec) = (self.plan, &self.plan.spec);
+        writeln!(out, "{}: {}", escaped(&spec.scenario), escaped(&spec.title))?;
+        let flags = [
+            ("set", &spec.set[..]),
+            ("vary", &spec.vary[..]),
+            ("find", spec.find.as_slice()),
+        ];
+        for (flag, values) in flags {
+            for value in values {
+                writeln!(out, "  {flag} {}", escaped(value))?;
+            }
+        }
+        let has_ranges = spec.seeds > 1 && !spec.metrics.is_empty();
+        let ranges = if has_ranges {
+            "; metrics are median (min..max)"
+        } else {
+            ""
+        };
+        writeln!(out, "  {}{ranges}\n", self.size())?;
+        let mut headings: Vec<_> = plan.axes.iter().map(|it| plan.heading(&it.path)).collect();
+        headings.push(match &plan.find {
+            Some(find) => format!("holds for {}", plan.heading(&find.path)),
+            None => "held".to_owned(),
+        });
+        headings.extend(spec.metrics.iter().map(cell::metric_heading));
+        let mut widths: Vec<_> = headings.iter().map(|it| it.width()).collect();
+        for cell in self.cells() {
+            for (width, text) in widths.iter_mut().zip(text_row(&cell)) {
+                *width = text.width().max(*width);
+            }
+        }
+        let rows = self.cells().map(|it| (text_row(&it), it.note()));
+        for (row, note) in std::iter::once((headings, String::new())).chain(rows) {
+            let pad = |(text, width): (String, &usize)| {
+                let blanks = " ".repeat(width + 2 - text.width());
+                text + &blanks
+            };
+            let line: String = row.into_iter().zip(&widths).map(pad).collect();
+            writeln!(out, "{}", (line + &note).trim_end())?;
+        }
+        self.warnings().try_for_each(|it| writeln!(out, "\n{it}"))
+    }
+
+    pub(super) fn csv(self, out: &mut dyn Write) -> io::Result<()> {
+        let plan = self.plan;
+        let mut columns: Vec<_> = plan.axes.iter().map(|it| it.path.clone()).collect();
+        columns.push("status".to_owned());
+        columns.extend(match &plan.find {
+            Some(find) => [find.path.as_str(), "fails_at", "monotonic"].map(str::to_owned),
+            None => ["held", "seeds", "share"].map(str::to_owned),
+        });
+        for (path, _) in &plan.spec.metrics {
+            columns.extend(["median", "min", "max"].map(|it| format!("{path} {it}")));
+        }
+        columns.push("note".to_owned());
+        let mut writer = csv::Writer::from_writer(out);
+        for row in std::iter::once(columns).chain(self.cells().map(|it| self.csv_row(&it))) {
+            writer.write_record(row.iter().map(|it| csv_cell(it)))?;
+        }
+        writer.flush()
+    }
+
+    fn csv_row(self, cell: &Cell<'_>) -> Vec<String> {
+        let number = |value: Option<f64>| value.map(|it| it.to_string()).unwrap_or_default();
+        let values = self.plan.values(cell.point.cell);
+        let mut row: Vec<_> = values.iter().map(|it| it.text.clone()).collect();
+        row.push(cell.status().to_owned());
+        let (summary, share) = (&cell.summary, cell.summary.share(self.plan));
+        row.extend(if let Some((_, search)) = &cell.search {
+            let [holds, fails] = boundary(cell).unwrap_or_default();
+            [holds, fails, search.is_monotonic().to_string()]
+        } else {
+            let held = share.map(|_| summary.held.into());
+            [number(held), summary.runs.to_string(), number(share)]
+        });
+        for spread in &summary.metrics {
+            let values = spread.map_or([None; 3], |it| [it.median, it.min, it.max].map(Some));
+            row.extend(values.map(number));
+        }
+        row.push(cell.note());
+        row
+    }
+
+    /// One object, with each cell on a line of its own.
+    pub(super) fn json(self, out: &mut dyn Write) -> io::Result<()> {
+        let (plan, spec) = (self.plan, &self.plan.spec);
+        let axes = plan.axes.iter().map(|axis| {
+            let values: Vec<_> = axis.values.iter().map(|it| typed(&it.text)).collect();
+            json!({ "path": axis.path, "values": values })
+        });
+        let metrics = spec
+            .metrics
+            .iter()
+            .map(|(path, unit)| json!({ "path": path, "unit": unit }));
+        let find = plan.find.as_ref().map(|find| {
+            let [low, high] = [0, find.range.last()].map(|at| typed(&find.range.value_at(at).text));
+            json!({ "path": find.path, "low": low, "high": high })
+        });
+        let fields = [
+            ("format", json!(FORMAT)),
+            ("version", json!(env!("CARGO_PKG_VERSION"))),
+            ("scenario", json!(spec.scenario)),
+            ("title", json!(spec.title)),
+            ("set", json!(spec.set)),
+            ("seed", json!(spec.seed)),
+            ("seeds", json!(spec.seeds)),
+            ("runs", json!(self.results.runs)),
+            ("axes", axes.collect()),
+            ("find", json!(find)),
+            ("metrics", metrics.collect()),
+        ];
+        writeln!(out, "{{")?;
+        for (name, value) in fields {
+            writeln!(out, "  \"{name}\": {value},")?;
+        }
+        write!(out, "  \"cells\": [")?;
+        for cell in self.cells() {
+            let comma = if cell.point.cell == 0 { "" } else { "," };
+            write!(out, "{comma}\n    {}", self.json_cell(&cell))?;
+        }
+        writeln!(out, "\n  ]\n}}")
+    }
+
+    fn json_cell(self, cell: &Cell<'_>) -> Value {
+        let (plan, summary) = (self.plan, &cell.summary);
+        let values = plan.axes.iter().zip(plan.values(cell.point.cell));
+        let values: BTreeMap<_, _> = values
+            .map(|(axis, it)| (&axis.path, typed(&it.text)))
+            .collect();
+        let paths = plan.spec.metrics.iter().map(|(path, _)| path);
+        let metrics: BTreeMap<_, _> = paths.zip(&summary.metrics).collect();
+        let failing = cell.summary_at(cell.failing_point().at);
+        let failures = failing.failures.iter();
+        let failures = failures.map(|(name, seeds)| json!({ "expectation": name, "seeds": seeds }));
+        let share = summary.share(plan);
+        let mut object = json!({
+            "values": values,
+            "status": cell.status(),
+            "held": share.map(|_| summary.held),
+            "share": share,
+            "failures": failures.collect::<Value>(),
+            "invalid": failing.invalid,
+            "metrics": metrics,
+        });
+        if let Some((_, search)) = &cell.search {
+            let boundary = boundary(cell).map(|it| it.map(|text| typed(&text)));
+            let samples = cell.samples().into_iter().map(|(value, outcome, held)| {
+                json!({ "value": typed(&value), "outcome": outcome, "held": held })
+            });
+            object["boundary"] = json!(boundary.as_ref().map(|[holds, _]| holds));
+            object["fails_at"] = json!(boundary.as_ref().map(|[_, fails]| fails));
+            object["monotonic"] = json!(search.is_monotonic());
+            object["samples"] = samples.collect();
+        }
+        object
+    }
+}
+
+fn text_row(cell: &Cell<'_>) -> Vec<String> {
+    let mut row = cell.labels();
+    row.push(cell.result());
+    row.extend(cell.summary.metrics.iter().copied().map(cell::spread));
+    row
+}
+
+/// The neighbouring values that hold and fail, as `--set` takes them.
+fn boundary(cell: &Cell<'_>) -> Option<[String; 2]> {
+    let (find, search) = cell.search.as_ref()?;
+    let Finding::Boundary { holds, fails } = search.finding else {
+        return None;
+    };
+    Some([holds, fails].map(|at| find.range.value_at(at).text))
+}
+
+/// A number if that loses nothing, and otherwise a string.
+fn typed(text: &str) -> Value {
+    let number = serde_json::from_str::<serde_json::Number>(text).ok();
+    let exact = number.filter(|it| it.to_string().as_str() == text);
+    exact.map_or_else(|| text.into(), Value::Number)
+}

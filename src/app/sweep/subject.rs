@@ -1,0 +1,307 @@
+//! The scenario of a sweep: checks the options against it, and performs one run.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::SweepOptions;
+use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
+use super::range::part;
+use super::results::{Outcome, Record, Verdict};
+use crate::insight::judge;
+use crate::insight::metrics::{MetricId, path, pattern};
+use crate::os::{input, paint_for, print_error};
+use crate::report::Measured;
+use crate::scenario::secrets::redact_override;
+use crate::scenario::{self, Loaded, Overrides, Problem, Problems, Source, select};
+use crate::session::{Memory, Session};
+use crate::sim::Progress;
+use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
+
+/// A run looks at the stop flag after this many events, or this much simulated time.
+const EVENTS_PER_SLICE: u64 = 100_000;
+const SLICE: SimSpan = SimSpan::from_seconds(10);
+/// The cells that are loaded at most to find a valid one before the sweep starts.
+const TRIED_CELLS_MAX: u64 = 64;
+
+pub(super) struct Subject {
+    pub(super) plan: Plan,
+    /// The scenario with `--set`, but nothing varied.
+    pub(super) base: Loaded,
+    source: Source,
+    _frozen: input::Frozen,
+}
+
+impl Subject {
+    /// The error is a complete message.
+    pub(super) fn new(options: &SweepOptions) -> Result<Self, String> {
+        let plan = Plan::new(Spec {
+            vary: options.vary.clone(),
+            find: options.find.clone(),
+            seeds: options.seeds,
+            ..Spec::default()
+        })?;
+        let frozen = input::freeze();
+        let overrides = Overrides {
+            seed: options.seed,
+            set: options.set.clone(),
+            ..Overrides::default()
+        };
+        let base = select::open_one(&options.scenario, &overrides)?;
+        let mut subject = Self {
+            plan,
+            source: base.origin.source.clone(),
+            base,
+            _frozen: frozen,
+        };
+        subject.plan.spec.seed = subject.base.config.seed;
+        let valid = subject.first_valid()?;
+        for note in &valid.notes {
+            print_error(&note.rendered);
+        }
+        subject.refuse_secrets()?;
+        let spec = Spec {
+            scenario: subject.base.name.clone(),
+            title: subject.base.title.clone(),
+            inputs: subject.checksum(),
+            set: options.set.iter().map(|it| redact_override(it)).collect(),
+            metrics: subject.expand_metrics(&options.metrics, &valid)?,
+            has_expectations: !valid.specs.is_empty(),
+            ..subject.plan.spec.clone()
+        };
+        if !spec.has_expectations && (spec.find.is_some() || spec.metrics.is_empty()) {
+            let or = if spec.find.is_some() {
+                ""
+            } else {
+                ", or give --metric"
+            };
+            return Err(format!(
+                "error: the scenario has no expectations\n\nadd an [[expect]] table{or}"
+            ));
+        }
+        subject.plan.spec = spec;
+        Ok(subject)
+    }
+
+    /// Loads the scenario of one run.
+    pub(super) fn open(&self, (point, nth): Run) -> Result<Loaded, Problems> {
+        self.open_with(self.plan.overrides(point), self.plan.seed(nth))
+    }
+
+    fn open_with(&self, set: Vec<String>, seed: u64) -> Result<Loaded, Problems> {
+        let mut overrides = self.base.origin.overrides.clone();
+        overrides.set.extend(set);
+        overrides.seed = Some(seed);
+        scenario::open(self.source.clone(), &overrides)
+    }
+
+    /// Points across the whole grid, each of which is loaded on demand.
+    fn spread(&self) -> impl Iterator<Item = Result<Loaded, Problems>> {
+        let cells = self.plan.cells() as u64;
+        let tried = cells.min(TRIED_CELLS_MAX);
+        let positions = match &self.plan.find {
+            Some(find) => (0..=8).rev().map(|nth| find.range.sample(nth, 8)).collect(),
+            None => vec![0],
+        };
+        (0..tried).flat_map(move |nth| {
+            let cell = part(cells - 1, nth, (tried - 1).max(1)) as usize;
+            let positions = positions.clone().into_iter();
+            positions.map(move |at| self.open((Point { cell, at }, 0)))
+        })
+    }
+
+    /// A valid cell. If there is none, the mistake is most likely in a path.
+    fn first_valid(&self) -> Result<Loaded, String> {
+        let mut rejections = Vec::new();
+        for loaded in self.spread() {
+            match loaded {
+                Ok(loaded) => return Ok(loaded),
+                Err(problems) => rejections.push(problems),
+            }
+        }
+        let is_exhaustive = self.plan.cells() as u64 <= TRIED_CELLS_MAX;
+        let is_about_path = |it: &Problems| {
+            let openings = ["unknown ", "invalid path", "the scenario has no"];
+            let is_about_path = |title: &str| openings.iter().any(|it| title.starts_with(it));
+            it.iter().any(|it| is_about_path(it.title()))
+        };
+        match rejections.first() {
+            Some(first) if is_exhaustive || rejections.iter().all(is_about_path) => Err(format!(
+                "{}\nerror: no cell of the sweep is valid",
+                first.render(paint_for(&std::io::stderr()))
+            )),
+            _ => Ok(self.base.clone()),
+        }
+    }
+
+    /// Varied values appear in every report. This also catches a mistyped Kafka property, which
+    /// would make all cells equal.
+    fn refuse_secrets(&self) -> Result<(), String> {
+        let found = self
+            .plan
+            .find
+            .iter()
+            .map(|it| (&it.path, it.range.value_at(0).text));
+        let varied = self.plan.axes.iter().flat_map(|axis| {
+            axis.values
+                .iter()
+                .map(move |it| (&axis.path, it.text.clone()))
+        });
+        for (path, value) in varied.chain(found) {
+            let set = format!("{path}={value}");
+            if redact_override(&set) != set {
+                return Err(format!(
+                    "error: cannot vary {}: the property is unknown, or its values may be secret",
+                    escaped(path)
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Covers `--set`, the scenario's files, and the files that varied values name.
+    fn checksum(&self) -> u32 {
+        let mut hasher = crc32fast::Hasher::new();
+        hasher.update(self.base.origin.overrides.set.join("\n").as_bytes());
+        hasher.update(self.base.text.as_bytes());
+        input::hash(self.base.files(), &mut hasher);
+        for axis in &self.plan.axes {
+            // Amounts start with a digit and have no extension, unlike `2024.csv`.
+            let may_name_file = |text: &&String| {
+                let extension = text.rsplit_once('.').map_or("0", |(_, it)| it);
+                ![text.as_str(), extension]
+                    .iter()
+                    .all(|it| it.starts_with(char::is_numeric))
+            };
+            for text in axis.values.iter().map(|it| &it.text).filter(may_name_file) {
+                let loaded = self.open_with(vec![format!("{}={text}", axis.path)], 0);
+                let mut files = loaded.map_or_else(|it| it.files(), |it| it.files().to_vec());
+                files.retain(|it| !self.base.files().contains(it));
+                input::hash(&files, &mut hasher);
+            }
+        }
+        hasher.finalize()
+    }
+
+    /// The path and unit of each metric. A metric need not exist in every cell.
+    fn expand_metrics(
+        &self,
+        wanted: &[String],
+        valid: &Loaded,
+    ) -> Result<Vec<(String, String)>, String> {
+        let mut all = Vec::new();
+        for text in wanted {
+            let (written, reduction) = split_reduction(text);
+            let expand = |loaded: &Loaded| {
+                let describe = |it: MetricId| {
+                    let unit = it.definition().unit.symbol().to_owned();
+                    (format!("{}{reduction}", it.path(&loaded.config)), unit)
+                };
+                let metrics = pattern::expand(written, &loaded.config);
+                metrics.map(|it| it.into_iter().map(describe).collect::<Vec<_>>())
+            };
+            let elsewhere = || self.spread().flatten().find_map(|it| expand(&it).ok());
+            let metrics = expand(valid).or_else(|problem| elsewhere().ok_or(problem));
+            for metric in metrics.map_err(|it| unknown_metric(text, it))? {
+                if !all.contains(&metric) {
+                    all.push(metric);
+                }
+            }
+        }
+        if all.len() > METRICS_MAX {
+            let count = all.len();
+            return Err(format!(
+                "error: --metric selects {count} metrics; the limit is {METRICS_MAX}"
+            ));
+        }
+        Ok(all)
+    }
+
+    /// Performs one run; `None` if it was stopped.
+    pub(super) fn run(&self, run: Run, stop: &AtomicBool) -> Option<Record> {
+        let invalid = |why: String| {
+            let metrics = vec![f64::NAN; self.plan.spec.metrics.len()];
+            Some(((Outcome::Invalid, vec![why]), metrics))
+        };
+        let simulate = || match self.open(run) {
+            Ok(scenario) => self.simulate(scenario, stop),
+            Err(problems) => invalid(problems.iter().next().map_or("", Problem::title).to_owned()),
+        };
+        let (verdict, metrics) = catch_unwind(AssertUnwindSafe(simulate))
+            .unwrap_or_else(|_printed| invalid("the simulator panicked".to_owned()))?;
+        Some(Record::new(&self.plan, run, verdict, &metrics))
+    }
+
+    fn simulate(&self, scenario: Loaded, stop: &AtomicBool) -> Option<(Verdict, Vec<f64>)> {
+        let config = Arc::clone(&scenario.config);
+        let mut session = Session::open(scenario, Memory::ForwardsOnly);
+        let mut tracked = Vec::new();
+        for (text, _) in &self.plan.spec.metrics {
+            let (written, reduction) = split_reduction(text);
+            let metric = path::resolve(written, &config).ok();
+            tracked.push(metric.and_then(|it| Some((session.track(it).ok()?, reduction))));
+        }
+        while session
+            .advance_to(session.now() + SLICE, EVENTS_PER_SLICE)
+            .progress
+            != Progress::Ended
+        {
+            if stop.load(Ordering::Relaxed) {
+                return None;
+            }
+        }
+        session.finish();
+        let sampler = session.insight().sampler();
+        let metrics = tracked.into_iter().map(|tracked| {
+            let value = tracked.and_then(|(id, reduction)| {
+                let samples = sampler.series(id).total();
+                match reduction {
+                    ":min" => Some(samples.min),
+                    ":max" => Some(samples.max),
+                    ":mean" => samples.mean(),
+                    _ => sampler.value(id),
+                }
+            });
+            // Adding zero turns -0 into 0.
+            Measured::new(value).get().map_or(f64::NAN, |it| it + 0.0)
+        });
+        Some((verdict(&session), metrics.collect()))
+    }
+}
+
+fn verdict(session: &Session) -> Verdict {
+    let judgements = session.insight().judgements().iter();
+    let open: Vec<_> = judgements
+        .filter(|it| it.outcome != judge::Outcome::Held)
+        .collect();
+    let outcome = if open.is_empty() {
+        Outcome::Held
+    } else if open.iter().any(|it| it.outcome == judge::Outcome::Failed) {
+        Outcome::Failed
+    } else {
+        Outcome::Inconclusive
+    };
+    let mut names: Vec<_> = open.iter().map(|it| escaped(&it.name)).collect();
+    names.dedup();
+    (outcome, names)
+}
+
+/// Splits `PATH:max` before the colon.
+fn split_reduction(text: &str) -> (&str, &str) {
+    let mut reductions = [":last", ":min", ":max", ":mean"].into_iter();
+    let split = reductions.find_map(|it| Some((text.strip_suffix(it)?, it)));
+    split.unwrap_or((text, ""))
+}
+
+fn unknown_metric(text: &str, problem: path::PathProblem) -> String {
+    let hint = match problem.nearest {
+        _ if split_reduction(text).0.contains(':') => {
+            "a metric may end in :last, :min, :max or :mean".to_owned()
+        }
+        Some(near) => format!("did you mean `{}`?", escaped(&near)),
+        None => "`kdrill metrics SCENARIO` lists the available metrics".to_owned(),
+    };
+    let (text, message) = (escaped(text), escaped(&problem.message));
+    format!("error: --metric {text}: {message}\n\n{hint}")
+}
