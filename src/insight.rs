@@ -17,6 +17,7 @@ pub mod ledger;
 pub(crate) mod metrics;
 pub(crate) mod monitor;
 pub mod names;
+pub(crate) mod overview;
 pub mod placing;
 pub(crate) mod record_trace;
 pub mod skew;
@@ -101,6 +102,7 @@ pub struct Insight {
     /// Of the last sample.
     views: Views,
     monitor: monitor::Monitor,
+    overview: Option<overview::Overview>,
 }
 
 impl Insight {
@@ -148,6 +150,7 @@ impl Insight {
             errors: vec![BTreeMap::new(); producers],
             views: Views::default(),
             monitor: monitor::Monitor::new(&Arc::default(), config.start_epoch_ms),
+            overview: None,
         }
     }
 
@@ -224,6 +227,7 @@ impl Insight {
             self.check_up(simulation);
         }
         self.sample_monitor(simulation);
+        self.sample_overview(simulation);
         self.judge.sample(&self.sampler, now);
     }
 

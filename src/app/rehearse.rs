@@ -144,6 +144,32 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
     }
 }
 
+/// Opens the session of an interactive rehearsal: in operator mode, at its first page.
+///
+/// Without a `mode`, a scenario that operator mode cannot play is practised, with a note.
+pub fn begin(scenario: &Loaded, mode: Option<Mode>) -> Result<Session, String> {
+    let open = || Session::open(scenario.clone(), Memory::Snapshots);
+    let obstacle = match (mode, &scenario.playbook.simulator_only) {
+        (Some(Mode::Practice), _) => return Ok(open()),
+        (None, Some(_)) => "its solution uses a command that no operator has",
+        _ => {
+            let mut session = open();
+            if session.go_on_call() {
+                return Ok(session);
+            }
+            "none of its alerts fires"
+        }
+    };
+    let name = escaped(&scenario.name);
+    if mode.is_some() {
+        return Err(format!(
+            "error: `{name}` cannot start at a page: {obstacle}"
+        ));
+    }
+    print_error(&format!("note: `{name}` runs in practice mode: {obstacle}"));
+    Ok(open())
+}
+
 /// Prints a debrief, and writes it to a file where one is named.
 pub fn publish(debrief: &Debrief, file: Option<Destination>, format: Format) -> Exit {
     write(&debrief.markdown(), &debrief.json(), file, format)

@@ -18,6 +18,7 @@ pub const REFERENCE: &[(&str, &str)] = &[
         "goto TIME|+TIME|-TIME|start|end",
         "Seek to an absolute or relative time",
     ),
+    ("wait DURATION", "Let simulated time pass"),
     (
         "save [FILE]",
         "Save the run and its commands as a reproducible scenario",

@@ -19,6 +19,8 @@ pub(crate) use target::Target;
 
 /// Prometheus' own series for each target.
 pub(crate) const UP: &str = "up";
+/// The start of the names of series that only a simulator can report.
+pub(crate) const SIMULATOR_PREFIX: &str = "kdrill_";
 
 const PROFILES: [(&str, Profile); 6] = [
     ("kdrill", Profile::Kdrill),

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Insight;
+use super::exposition::Naming;
 use super::ledger::Tally;
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
@@ -289,8 +290,17 @@ impl Insight {
         simulation: &Simulation,
         wanted: &dyn Fn(&str) -> bool,
     ) -> Vec<(Labels, f64)> {
+        self.scrape_as(&self.monitor.setup.naming, simulation, wanted)
+    }
+
+    /// [`Insight::scrape`] with other names than the scenario's.
+    pub(super) fn scrape_as(
+        &self,
+        naming: &Naming,
+        simulation: &Simulation,
+        wanted: &dyn Fn(&str) -> bool,
+    ) -> Vec<(Labels, f64)> {
         let mut series = Vec::new();
-        let naming = &self.monitor.setup.naming;
         naming.scrape(self, simulation, wanted, &mut |name, labels, value| {
             let labels = labels.iter().copied().chain([("__name__", name)]);
             series.push((Labels::new(labels), value));

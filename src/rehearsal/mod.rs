@@ -341,11 +341,6 @@ impl Rehearsal {
         &self.plan
     }
 
-    /// What is rehearsed beyond the plan.
-    pub(crate) fn playbook(&self) -> &Playbook {
-        &self.playbook
-    }
-
     /// When the operator was called: at the first page, or when an incident without alerts begins.
     pub(crate) fn called_at(&self) -> Option<SimTime> {
         let has_begun = self.plan.alerts.is_empty() && self.plan.begins <= self.now;

@@ -19,12 +19,12 @@ impl Session {
 
     /// Whether the scenario has captions.
     pub fn is_narrated(&self) -> bool {
-        !self.narration().is_empty()
+        !self.narration().is_empty() && !self.is_on_call()
     }
 
     /// The captions that have fired up to now, with their times, oldest first.
     pub fn captions(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
-        self.narrator.fired()
+        self.narrator.fired().filter(|_| !self.is_on_call())
     }
 
     /// The latest caption.

@@ -6,7 +6,7 @@ use crate::rehearsal::attempt::{Attempt, Performed};
 use crate::rehearsal::meaning::{Effect, Meaning, is_part};
 use crate::rehearsal::operator::{self, BROKER_START, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
 use crate::rehearsal::typed::{DEEDS_MAX, DeedKind};
-use crate::rehearsal::{Mode, Verdict};
+use crate::rehearsal::{Loss, Mode, Verdict};
 use crate::sim::extension::Action;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
@@ -26,6 +26,20 @@ impl Session {
     /// The mode of the rehearsal.
     pub fn mode(&self) -> Mode {
         self.attempt.mode
+    }
+
+    /// Starts operator mode for a person: records the overview, and runs until the first page.
+    /// `false` if the run ends without one.
+    pub fn go_on_call(&mut self) -> bool {
+        self.set_mode(Mode::Operator);
+        self.insight.start_overview();
+        self.restart_snapshots();
+        self.skip_to_page()
+    }
+
+    /// Whether operator mode still hides what only a simulator knows.
+    pub(crate) fn is_on_call(&self) -> bool {
+        self.mode() == Mode::Operator && !self.attempt.is_revealed
     }
 
     pub(crate) const fn attempt(&self) -> &Attempt {
@@ -215,17 +229,23 @@ impl Session {
 
     /// Whether the debrief waits for the operator to name the cause.
     pub(crate) fn awaits_diagnosis(&self) -> bool {
-        let attempt = &self.attempt;
-        attempt.mode == Mode::Operator
+        let has_given_up = matches!(
+            self.verdict(),
+            Verdict::Lost {
+                how: Loss::GaveUp,
+                ..
+            }
+        );
+        self.is_on_call()
             && self.verdict() != Verdict::UnderWay
+            && !has_given_up
             && !self.scenario.playbook.diagnoses.is_empty()
-            && attempt.diagnosis.is_none()
-            && !attempt.is_revealed
+            && self.attempt.diagnosis.is_none()
     }
 
     /// Refuses what an operator cannot do, and records the refusal.
     pub(super) fn check_real(&mut self, action: &Action, line: &str) -> Result<(), CommandProblem> {
-        if self.mode() == Mode::Practice {
+        if !self.is_on_call() {
             return Ok(());
         }
         if operator::delay(&command::render_action(action, &self.names)).is_none() {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::{Memory, Session};
 use crate::command::CommandProblem;
+use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
 use crate::promql::{Labels, Query, Store, Value};
 use crate::sim::time::{SimSpan, SimTime};
@@ -48,7 +49,13 @@ impl Session {
                 setup.naming.profile
             ));
         }
-        let names = setup.inputs(&query);
+        let mut names = setup.inputs(&query);
+        if self.is_on_call() {
+            if expr.contains(SIMULATOR_PREFIX) {
+                return Err(format!("no real exporter has `{SIMULATOR_PREFIX}*` series"));
+            }
+            names.retain(|name| !name.starts_with(SIMULATOR_PREFIX));
+        }
         let since = self.scrape_history(&names);
         let (monitor, now) = (self.insight.monitor(), self.now());
         let (at_ms, mut store) = (monitor.timestamp(now), monitor.store().clone());
@@ -101,6 +108,7 @@ impl Session {
             .setup()
             .naming
             .metric_names()
+            .filter(|name| !(self.is_on_call() && name.starts_with(SIMULATOR_PREFIX)))
             .map(str::to_owned)
     }
 }

@@ -5,6 +5,7 @@
 
 use crate::insight::monitor::and_more;
 use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::meaning::Effect;
 use crate::rehearsal::plan::{AlertRule, Predicate};
 use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
 use crate::rehearsal::{AlertState, Rehearsal, Verdict, grade};
@@ -26,6 +27,25 @@ impl Session {
         let mut firings = self.insight.monitor().firings().rev();
         let firing = firings.find(|it| it.rule == id && it.at <= at);
         firing.map_or_else(String::new, |it| and_more(&it.alerts[0].1, it.alerts.len()))
+    }
+
+    /// Whether the operator may read a step. On call, a forbidden action would give the cause away.
+    pub(crate) fn shows_step(&self, index: usize) -> bool {
+        let terms = self.scenario.playbook.steps.get(index);
+        !self.is_on_call() || terms.is_none_or(|it| it.forbidden.is_empty())
+    }
+
+    /// When commands changed the run. On call, what another team did is not among them.
+    pub(crate) fn change_times(&self) -> Vec<SimTime> {
+        if !self.is_on_call() {
+            return self.journal.iter().map(|it| it.at).collect();
+        }
+        let changes = self
+            .attempt
+            .actions
+            .iter()
+            .filter(|it| it.meaning.effect == Effect::Change);
+        changes.map(|it| it.at).collect()
     }
 
     /// What the person did, in order; after going back, also what lies ahead.
@@ -61,9 +81,10 @@ impl Session {
         let (Verdict::Won { at, .. } | Verdict::Lost { at, .. }) = self.verdict() else {
             return None;
         };
-        let mut then = self.clone();
-        then.rewind_to(at);
-        then.attempt.is_unscored = self.attempt.is_unscored;
+        let mut then = self.copy_near(at).unwrap_or_else(|| self.clone());
+        if then.now() <= at {
+            let _reached = then.advance_to(at, u64::MAX);
+        }
         Some(then)
     }
 

@@ -46,6 +46,14 @@ impl Session {
         true
     }
 
+    /// A copy of the run at an earlier time, for a replay that the operator does not see.
+    pub(crate) fn copy_near(&self, at: SimTime) -> Option<Self> {
+        let mut copy = self.clone();
+        let is_reachable = copy.approach(at);
+        copy.attempt.is_unscored = self.attempt.is_unscored;
+        is_reachable.then_some(copy)
+    }
+
     /// Goes back to the last moment before this one at which anything was said: a fact, or a batch
     /// on its way. To the start where there is none.
     pub fn step_back(&mut self) {

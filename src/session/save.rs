@@ -52,6 +52,10 @@ impl Session {
             Some(path) => with_extension(path),
             None => PathBuf::from(format!("{}{ADDED}.toml", stem(&self.scenario.name))),
         };
+        if self.is_on_call() {
+            let why = "a saved run contains the cause; save it after the debrief";
+            return Err(SaveError::Unwritten(wanted, io::Error::other(why)));
+        }
         let names = (1..=NAMES_MAX).map(|number| numbered(&wanted, number));
         for path in names.filter(|path| path.symlink_metadata().is_err()) {
             let unwritten = |cause| SaveError::Unwritten(path.clone(), cause);

@@ -189,6 +189,12 @@ impl Snapshots {
 }
 
 impl Session {
+    /// Replaces the snapshots with one of the present, which must be the start of the run.
+    pub(super) fn restart_snapshots(&mut self) {
+        self.snapshots = Snapshots::new(self.snapshots.memory);
+        self.keep_snapshot();
+    }
+
     /// Keeps a copy of the run as it stands, if one is due.
     pub(super) fn keep_snapshot(&mut self) {
         if !self.snapshots.are_kept() {

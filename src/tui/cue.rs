@@ -112,7 +112,8 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
             add(Some(page.fired), What::Fired(rule), Id::Fired(place));
             add(page.resolved, What::Resolved(rule), Id::Resolved(place));
         }
-        for (place, rule) in plan.steps.iter().enumerate() {
+        let steps = plan.steps.iter().enumerate();
+        for (place, rule) in steps.filter(|it| scene.session.shows_step(it.0)) {
             add(
                 rehearsal.step(place).opened,
                 What::Step(rule),

@@ -165,6 +165,23 @@ pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Ve
     slots
 }
 
+/// The panes of operator mode: playbook and metrics above the logs.
+pub(crate) fn on_call(body: Rect, focus: Pane) -> Vec<Slot> {
+    let [upper, logs] = rows(body, share(body.height, 70));
+    let [playbook, metrics] = columns(upper, 44);
+    // A chart that the operator asked for takes the place of the metrics.
+    let beside = if focus == Pane::Wait {
+        focus
+    } else {
+        Pane::Fill
+    };
+    vec![
+        one(playbook, Pane::Expectations.alone()),
+        one(metrics, beside.alone()),
+        one(logs, Pane::Events.alone()),
+    ]
+}
+
 const fn one(outline: Rect, panes: &'static [Pane]) -> Slot {
     Slot { outline, panes }
 }

@@ -26,6 +26,7 @@ use crate::tui::run::{Patience, Run, next_step};
 use crate::tui::settings::{Switch, meant, words};
 use crate::tui::shell::{Exit, Options, Outcome};
 use crate::tui::theme::Charset;
+use crate::tui::view::View;
 use crate::tui::{draw, panel, text};
 
 use changes::Changes;
@@ -36,6 +37,8 @@ const STRIDE: SimSpan = SimSpan::from_seconds(10);
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
 /// Lines of a pane that leave no room for its chart.
 const ABOVE_CHART: u16 = 5;
+/// Room for the operator's metrics, without their history.
+const METRICS: Rect = Rect::new(0, 0, 28, 16);
 /// Cells that leave no room for a second table beside the first: it would be read into its rows.
 const ONE_TABLE: u16 = 100;
 /// What stands for the dashboard's keys.
@@ -126,13 +129,16 @@ impl Teller<'_> {
             self.apply(Msg::Close);
         }
         self.answer()?;
+        if self.run.model.is_on_call() {
+            self.news()?;
+        }
         if is_listened_to {
             writeln!(self.out, "{USAGE}")?;
             // A briefing is read before time begins.
             if self.run.model.rehearsing == Rehearsing::UnderWay {
                 writeln!(
                     self.out,
-                    "Rehearsal commands: ack, hint, show playbook, give-up."
+                    "Rehearsal commands: ack, hint, show playbook, wait, escalate, diagnose, give-up."
                 )?;
                 if let Some(checklist) = self.run.model.checklist() {
                     writeln!(self.out, "{}.\n{}", checklist::USAGE, checklist.summary())?;
@@ -152,9 +158,7 @@ impl Teller<'_> {
             self.run.horizon = look.min(target);
             self.apply(Msg::Frame(elapsed));
             if self.run.session.now() == look || !self.run.is_moving() {
-                for line in self.changes.take(&self.run.scene()) {
-                    writeln!(self.out, "{line}")?;
-                }
+                self.news()?;
                 self.answer()?;
                 self.renew_watch()?;
             }
@@ -163,6 +167,13 @@ impl Teller<'_> {
             }
         }
         Ok(())
+    }
+
+    fn news(&mut self) -> io::Result<()> {
+        let lines = self.changes.take(&self.run.scene());
+        lines
+            .iter()
+            .try_for_each(|line| writeln!(self.out, "{line}"))
     }
 
     /// Collects typed lines until they are a complete input.
@@ -284,8 +295,10 @@ impl Teller<'_> {
                     }
                     _ => None,
                 };
-                // Of what was skipped, only the current caption is printed.
-                if self.run.session.now() != before {
+                if self.run.model.is_on_call() {
+                    self.news()?;
+                } else if self.run.session.now() != before {
+                    // Of what was skipped, only the current caption is printed.
                     self.changes.take(&self.run.scene());
                     if let Some((at, caption)) = self.run.session.captions().next_back() {
                         writeln!(self.out, "{at} caption: {}", text::visible(&caption.say))?;
@@ -346,13 +359,20 @@ impl Teller<'_> {
 
     /// The title of every pane.
     fn status(&mut self) -> io::Result<()> {
+        if self.run.model.is_on_call() {
+            return self
+                .show(Pane::Expectations)
+                .and_then(|()| self.show(Pane::Fill));
+        }
         Pane::ALL.into_iter().try_for_each(|pane| self.title(pane))
     }
 
     fn title(&mut self, pane: Pane) -> io::Result<()> {
         let scene = self.run.scene();
         let value = panel::read(&scene, pane, PAGE).value(PAGE.width);
-        let producer = scene.producer().filter(|_| pane.is_of_one_producer());
+        let producer = scene
+            .producer()
+            .filter(|_| pane.is_of_one_producer() && !scene.model.is_on_call());
         let of = producer.map_or_else(String::new, |one| {
             format!(" of {}", scene.producer_words(one))
         });
@@ -368,6 +388,7 @@ impl Teller<'_> {
     fn show(&mut self, pane: Pane) -> io::Result<()> {
         self.title(pane)?;
         let area = match pane {
+            _ if self.run.scene().pane_view(pane) == View::Metrics => METRICS,
             Pane::Fill | Pane::Wait => Rect {
                 height: ABOVE_CHART,
                 ..PAGE

@@ -132,6 +132,7 @@ fn shown(model: &Model, body: Rect, (wants, idle): (Wants, Idle)) -> Vec<Slot> {
         model.detail,
         model.settings.layouts.rows(model.settings.preset),
     ) {
+        (Detail::Dashboard, _) if model.is_on_call() => layout::on_call(body, model.focus),
         (Detail::Dashboard, None) => overview::slots(body, wants, idle),
         (Detail::Dashboard, Some(rows)) => layout::preset(body, rows, model.focus, wants),
         (Detail::Expanded, _) => vec![Slot {

@@ -1,22 +1,74 @@
 //! A rehearsal on the screen: what its own keys and words do to the session.
 
-use crate::rehearsal::Verdict;
-use crate::rehearsal::debrief::Debrief;
+use std::time::Duration;
+
+use crate::rehearsal::operator::TEAMS;
+use crate::rehearsal::{Review, Verdict};
 use crate::session::Session;
-use crate::tui::model::{Model, Rehearsing, Sheet};
-use crate::tui::msg::{Msg, Trouble};
+use crate::sim::time::SimTime;
+use crate::tui::model::{Layer, Model, Notice, Rehearsing, Sheet};
+use crate::tui::msg::{Completion, Msg, Trouble};
 use crate::tui::pace::Motion;
 use crate::tui::pane::Pane;
 use crate::tui::run::Run;
+use crate::tui::update::update;
 use crate::tui::view::action::Action;
 
-/// Words of the prompt that are the screen's own in a rehearsal, with what they do.
-pub(super) const WORDS: [(&str, &str); 4] = [
+/// Words of the prompt that only a rehearsal has, with what they do.
+pub(super) const WORDS: [(&str, &str); 6] = [
     ("ack", "acknowledge the page"),
     ("briefing", "show the briefing or debrief"),
+    (
+        "diagnose",
+        "name the cause; without an argument, list the causes",
+    ),
+    (
+        "escalate",
+        "ask another team; without an argument, list the teams",
+    ),
     ("give-up", "give up and reveal the cause"),
     ("hint", "show the next hint (costs points)"),
 ];
+/// A debrief compares the attempt with other runs only if one takes less real time than this.
+const COMPARISON_TIME_MAX: Duration = Duration::from_secs(10);
+
+/// The part of a rehearsal that [`Model`] has no fields for.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Shift {
+    /// Follows [`Session::is_on_call`].
+    is_on_call: bool,
+    has_asked_for_diagnosis: bool,
+    /// The number of completed actions and replies that were announced.
+    announced: usize,
+    pub(super) review: Option<Review>,
+}
+
+impl Model {
+    /// Whether the screen shows only what an operator could see.
+    pub(crate) const fn is_on_call(&self) -> bool {
+        self.view().shift.is_on_call
+    }
+
+    /// The panes of operator mode, in the order of Tab.
+    pub(super) fn on_call_panes(&self) -> Option<Vec<Pane>> {
+        let chart = (!self.view().charted.is_empty()).then_some(Pane::Wait);
+        let panes = [Pane::Expectations, Pane::Fill].into_iter().chain(chart);
+        self.is_on_call()
+            .then(|| panes.chain([Pane::Events]).collect())
+    }
+}
+
+/// Follows the session's mode, and keeps the focus on the panes that it has.
+pub(super) fn follow(run: &mut Run) {
+    let model = &mut run.model;
+    model.view_mut().shift.is_on_call = run.session.is_on_call();
+    if model
+        .on_call_panes()
+        .is_some_and(|it| !it.contains(&model.focus))
+    {
+        model.focus_on(Pane::Fill);
+    }
+}
 
 /// A model for a run that is a rehearsal, if it is one.
 pub(super) fn prepare(model: &mut Model, session: &Session) {
@@ -24,6 +76,7 @@ pub(super) fn prepare(model: &mut Model, session: &Session) {
     if plan.is_some_and(|plan| !plan.victory.is_empty()) {
         model.rehearsing = Rehearsing::UnderWay;
         model.shared = Pane::Expectations;
+        model.view_mut().shift.is_on_call = session.is_on_call();
     }
 }
 
@@ -62,6 +115,9 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
         "hint" => Some(hint(&mut run.session)),
         "ack" => Some(acknowledge(&mut run.session)),
         "give-up" => {
+            if run.session.awaits_diagnosis() {
+                run.session.reveal();
+            }
             run.session.give_up();
             Some(Msg::Answered(Ok("given up".to_owned())))
         }
@@ -76,6 +132,21 @@ pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
         .iter()
         .filter(|(word, _)| session.rehearsal().is_some() && word.starts_with(line.trim_start()));
     words.map(|(word, _)| (*word).to_owned()).collect()
+}
+
+/// Completes the team after `escalate`, and the cause after `diagnose`.
+pub(super) fn complete_argument(session: &Session, line: &str) -> Option<Completion> {
+    let (verb, begun) = line.trim_start().split_once(' ')?;
+    let all = match verb {
+        "escalate" => TEAMS.to_vec(),
+        "diagnose" => session.causes().into_iter().map(|it| it.0).collect(),
+        _ => return None,
+    };
+    let words = all.into_iter().filter(|it| it.starts_with(begun));
+    Some(Completion {
+        start: line.len() - begun.len(),
+        words: words.map(str::to_owned).collect(),
+    })
 }
 
 /// Says that the firing alerts are seen.
@@ -96,16 +167,51 @@ pub(super) fn hint(session: &mut Session) -> Msg {
     }
 }
 
-/// Whether the rehearsal has just been won or lost.
-pub(super) fn decided(run: &Run) -> Option<Msg> {
-    let is_news =
-        run.model.rehearsing == Rehearsing::UnderWay && run.session.verdict() != Verdict::UnderWay;
-    is_news.then_some(Msg::Decided)
-}
-
-/// The debrief of the moment of the verdict, which a frame or a seek may have gone past.
-pub(super) fn debrief(session: &Session) -> Option<Debrief> {
-    session.at_verdict()?.debrief()
+/// Announces finished actions. After the verdict, asks for the diagnosis and shows the debrief.
+pub(super) fn conclude(run: &mut Run) {
+    let completions: Vec<_> = run.session.completions().collect();
+    let shift = &mut run.model.view_mut().shift;
+    let announced = std::mem::replace(&mut shift.announced, completions.len());
+    let news: Vec<_> = completions.iter().skip(announced).map(|it| it.1).collect();
+    if !news.is_empty() && run.model.notice.is_none() && run.model.layer == Layer::None {
+        run.model.notice = Some(Notice::Done(news.join("; ")));
+    }
+    let verdict = run.session.verdict();
+    if run.model.rehearsing != Rehearsing::UnderWay || verdict == Verdict::UnderWay {
+        run.model.view_mut().shift.has_asked_for_diagnosis = false;
+        return;
+    }
+    if run.session.awaits_diagnosis() {
+        if !std::mem::replace(
+            &mut run.model.view_mut().shift.has_asked_for_diagnosis,
+            true,
+        ) {
+            let result = match verdict {
+                Verdict::Won { .. } => "The service has recovered",
+                _ => "Time is up",
+            };
+            let causes = run.session.causes_table();
+            let _none = update(&mut run.model, Msg::StopSeek);
+            run.model.open(Sheet::Output(format!(
+                "{result}. What was the cause?\n{causes}"
+            )));
+            run.model.view_mut().sheet_title = Some("Diagnosis".to_owned());
+        }
+        return;
+    }
+    let review = run.session.at_verdict().and_then(|then| {
+        let is_quick = then.replay_time(then.end().since(SimTime::ZERO)) < COMPARISON_TIME_MAX;
+        if is_quick {
+            then.review()
+        } else {
+            then.quick_review()
+        }
+    });
+    run.model.debrief = review.as_ref().map(|it| it.debrief.clone());
+    run.model.view_mut().shift.review = review;
+    run.session.reveal();
+    follow(run);
+    let _none = update(&mut run.model, Msg::Decided);
 }
 
 /// What cannot be done, in words.

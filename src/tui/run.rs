@@ -19,7 +19,10 @@ use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
 use crate::os::progress::ProgressLine;
+use crate::rehearsal::operator::is_simulator_only;
+use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Scenario};
+use crate::session::operator::wait_time;
 use crate::session::{Memory, Session};
 use crate::shell;
 use crate::sim::Progress;
@@ -42,6 +45,8 @@ use crate::tui::view::action::Action;
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
 const SLICE_TIME: Duration = Duration::from_millis(40);
+/// Real time that `wait` may take before anything is drawn.
+const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
 const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 
 /// Loads a scenario by its name: the file that was named on the command line again, or one of the
@@ -108,6 +113,19 @@ impl Run {
         ask_for_series(&mut other);
         self.other = Some(other);
         self.model.fork = Some(Branch::A);
+    }
+
+    /// Whether the rehearsal has been won or lost.
+    pub fn is_decided(&self) -> bool {
+        self.model.debrief.is_some() || self.session.verdict() != Verdict::UnderWay
+    }
+
+    /// The review of the rehearsal, once the screen is left. An undecided one is given up.
+    pub fn review(&mut self) -> Option<Review> {
+        self.model.view_mut().shift.review.take().or_else(|| {
+            self.session.give_up();
+            self.session.at_verdict()?.review()
+        })
     }
 
     /// Whether simulated time passes by itself.
@@ -194,7 +212,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
         Effect::StepBack => step_back(run),
         Effect::Seek(target) => sought(run, target),
         Effect::Save => save(&run.session, None),
-        Effect::Fork => fork::split(run),
+        Effect::Fork => split(run),
         Effect::Flip => fork::flip(run),
         Effect::Command(line) => {
             left = Some(Effect::Remember(line.clone()));
@@ -228,10 +246,7 @@ fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
     if left.is_some() {
         run.begin_watch();
     }
-    if let Some(decided) = rehearsing::decided(run) {
-        run.model.debrief = rehearsing::debrief(&run.session);
-        let _none = update(&mut run.model, decided);
-    }
+    rehearsing::conclude(run);
     left
 }
 
@@ -247,6 +262,15 @@ fn typed(run: &mut Run, line: String) -> Msg {
         run.model.tick_command(&line, &outcome);
     }
     outcome
+}
+
+fn split(run: &mut Run) -> Msg {
+    if run.model.is_on_call() {
+        return rehearsing::failed(
+            "forking is only available in practice mode or after the debrief",
+        );
+    }
+    fork::split(run)
 }
 
 fn copy(run: &mut Run) -> Effect {
@@ -276,10 +300,17 @@ fn command(run: &mut Run, line: &str) -> Msg {
     {
         return Msg::Answered(Ok(run.logs_command(logs)));
     }
+    // A long wait shows its progress, as a seek does.
+    if let Some(Ok(span)) = wait_time(line)
+        && run.patience == Patience::Frame
+        && run.session.replay_time(span) > WAIT_AT_ONCE
+    {
+        return sought(run, Target::Moment(screen::Moment::Later(span)));
+    }
     match screen::parse(line).filter(|_| is_single) {
         Some(Ok(ScreenCommand::Goto(moment))) => sought(run, Target::Moment(moment)),
         Some(Ok(ScreenCommand::Save(file))) => save(&run.session, file.as_deref()),
-        Some(Ok(ScreenCommand::Fork)) => fork::split(run),
+        Some(Ok(ScreenCommand::Fork)) => split(run),
         Some(Ok(ScreenCommand::Help(words))) => Msg::HelpOn(words),
         Some(Ok(ScreenCommand::Drop(branch))) => fork::drop_branch(run, branch),
         Some(Err(problem)) => Msg::Answered(Err(trouble(problem))),
@@ -437,8 +468,11 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
 
 /// What the word at the end of `line` could become.
 fn complete(session: &Session, line: &str) -> Completion {
-    if let Some(paths) = view_command::complete(session.simulation().config(), line) {
+    if let Some(paths) = view_command::complete(session, line) {
         return paths;
+    }
+    if let Some(arguments) = rehearsing::complete_argument(session, line) {
+        return arguments;
     }
     if let Some(names) = view_command::complete_query(session, line) {
         return names;
@@ -449,7 +483,11 @@ fn complete(session: &Session, line: &str) -> Completion {
     let offers = command::complete(line, line.len(), session.names());
     let (begun, of_screen) = screen::complete(line);
     let start = offers.first().map(|offer| offer.replace.start);
-    let words = offers.into_iter().map(|offer| offer.text);
+    let is_real = |offer: &command::Completion| {
+        let line = format!("{}{}", &line[..offer.replace.start], offer.text);
+        !session.is_on_call() || !is_simulator_only(&line)
+    };
+    let words = offers.into_iter().filter(is_real).map(|offer| offer.text);
     Completion {
         start: start.unwrap_or(begun),
         words: words
@@ -469,6 +507,11 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
                 Session::open(Loaded::restore(scenario), Memory::Snapshots),
             );
             run.session.allow_folders_of(&before);
+            if before.mode() == Mode::Operator {
+                // The operator has seen this incident already.
+                let _is_paged = run.session.go_on_call();
+                run.session.unscore();
+            }
             run.other = None;
             run.open_checklist();
             ask_for_series(&mut run.session);

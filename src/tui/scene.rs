@@ -86,7 +86,7 @@ pub fn ask_for_series(session: &mut Session) {
 
 /// Whether what would tell the cause is hidden now.
 pub(crate) fn is_secret(model: &Model, session: &Session) -> bool {
-    session.scenario().is_blind()
+    (session.scenario().is_blind() || session.is_on_call())
         && matches!(
             model.rehearsing,
             Rehearsing::Briefing | Rehearsing::UnderWay
@@ -294,6 +294,9 @@ impl<'a> Scene<'a> {
     pub(crate) fn hides_row(&self, row: &Row<'_>) -> bool {
         match row.event {
             Event::Fact(fact) => self.hides(row.at, fact),
+            Event::Occurrence(it) if self.model.is_on_call() => {
+                !matches!(it, Occurrence::RuleProblem(..))
+            }
             Event::Occurrence(Occurrence::Symptom(symptom)) if symptom.kind.is_logged() => false,
             Event::Occurrence(
                 Occurrence::AlertFiring(..)
@@ -309,6 +312,7 @@ impl<'a> Scene<'a> {
     pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
         self.is_secret()
             && match fact {
+                _ if self.model.is_on_call() => true,
                 Fact::LinkChanged { .. } => true,
                 Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
                     let mut journal = self.session.journal().iter();

@@ -62,10 +62,10 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
     let harms = session
         .marks()
         .iter()
-        .filter(|mark| severity(&mark.fact) == Severity::Error);
+        .filter(|mark| severity(&mark.fact) == Severity::Error && !session.is_on_call());
     add(MarkKind::Harm, &mut harms.map(|mark| mark.at));
     if let Some(rehearsal) = session.rehearsal() {
-        let steps = 0..rehearsal.plan().steps.len();
+        let steps = (0..rehearsal.plan().steps.len()).filter(|it| session.shows_step(*it));
         add(
             MarkKind::Step,
             &mut steps.filter_map(|place| rehearsal.step(place).opened),
@@ -86,10 +86,7 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
                 .map(|(at, _)| *at),
         );
     }
-    add(
-        MarkKind::Fault,
-        &mut session.journal().iter().map(|entry| entry.at),
-    );
+    add(MarkKind::Fault, &mut session.change_times().into_iter());
     marks
 }
 
@@ -141,7 +138,7 @@ pub(super) fn slice(session: &mut Session, to: SimTime) -> Progress {
 
 /// What is said on arrival.
 pub fn words(session: &Session, at: SimTime) -> String {
-    let ahead = session.journal().iter().filter(|entry| at < entry.at);
+    let ahead = session.change_times().into_iter().filter(|it| at < *it);
     match ahead.count() {
         0 => format!("at {at}"),
         1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),

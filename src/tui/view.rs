@@ -29,6 +29,8 @@ pub(crate) enum View {
     Consumers,
     UnfoldedEvents,
     Logs,
+    /// The overview of operator mode.
+    Metrics,
     Producers,
     Runbook,
 }
@@ -47,6 +49,7 @@ pub(crate) struct ViewState {
     pub(crate) charted: Vec<MetricId>,
     pub(crate) logs: LogsView,
     pub(crate) checklist: Option<super::Checklist>,
+    pub(crate) shift: super::rehearsing::Shift,
     /// The selected row of the focused pane.
     pub(crate) selected: Option<RowKey>,
     /// The row on each line of the focused pane, as last measured.
@@ -99,7 +102,11 @@ impl Model {
     }
 
     pub(crate) fn is_reading_logs(&self) -> bool {
-        self.focus == Pane::Events && self.view().chosen[self.focus.index()] == Some(View::Logs)
+        self.focus == Pane::Events && self.shows_logs()
+    }
+
+    pub(crate) fn shows_logs(&self) -> bool {
+        self.is_on_call() || self.view().chosen[Pane::Events.index()] == Some(View::Logs)
     }
 
     /// Whether `Esc` has a selection to clear or a drill-down to leave.
@@ -136,7 +143,13 @@ impl Scene<'_> {
     pub(crate) fn views(&self, pane: Pane) -> &'static [View] {
         use View::{Chart, Consumers, HeatMap, Offsets, Producers, Standard, Topics};
         let config = self.config();
+        let is_on_call = self.model.is_on_call();
         match pane {
+            Pane::Events if is_on_call => &[View::Logs],
+            Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => &[Chart],
+            Pane::Expectations if is_on_call && self.model.checklist().is_some() => &[View::Runbook, Standard],
+            Pane::Expectations if is_on_call => &[Standard],
+            _ if is_on_call => &[View::Metrics],
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart],
             Pane::Partitions if self.rolls_up() => &[Topics, HeatMap, Standard],
             Pane::Partitions => &[Standard, HeatMap, Topics],
@@ -170,6 +183,7 @@ impl Scene<'_> {
             View::UnfoldedEvents => "Events, unfolded",
             View::Logs => "Logs",
             View::Runbook => "Runbook",
+            View::Metrics => "Metrics",
             View::Producers => "Producers",
         }
     }

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use kdrill::cli::{ChecklistOptions, DebriefFormatName, OwnClusterOptions, RehearseArgs};
 use kdrill::headless::attempts::{self, Attempt};
 use kdrill::headless::rehearse::{
-    Format, Request, open_rehearsal_with, own_cluster, publish, run_in,
+    Format, Request, begin, open_rehearsal_with, own_cluster, publish_review, run_in,
 };
 use kdrill::headless::{Exit, print_error, protect_inputs, select, wheel};
 use kdrill::rehearsal::Mode;
@@ -59,7 +59,7 @@ pub fn run(
     };
 
     if screen::has_terminal() && args.script.is_none() {
-        return on_screen(args, &source, seed, set, checklist);
+        return on_screen(args, &source, (seed, mode), set, checklist);
     }
     let request = Request {
         source,
@@ -109,7 +109,7 @@ fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
 fn on_screen(
     args: &RehearseArgs,
     source: &Source,
-    seed: Option<u64>,
+    (seed, mode): (Option<u64>, Option<Mode>),
     set: &[String],
     checklist: Option<Checklist>,
 ) -> ExitCode {
@@ -133,18 +133,24 @@ fn on_screen(
             return Exit::Unwritten.into();
         }
     };
-    let start = Start::Run(Box::new(screen::session(scenario)));
+    let start = match begin(&scenario, mode) {
+        Ok(session) => Start::Run(Box::new(session)),
+        Err(problem) => return crate::wrong_usage(problem).into(),
+    };
     let outcome = match screen::show_with(start, &args.screen, None, checklist) {
         Ok(outcome) => outcome,
         Err(exit) => return exit.into(),
     };
-    let Some(debrief) = outcome.run.and_then(|run| run.model.debrief) else {
-        print_error("the rehearsal was quit before it was won or lost");
+    let is_decided = (outcome.run.as_ref()).is_some_and(|run| run.is_decided());
+    let Some(review) = outcome.run.and_then(|mut run| run.review()) else {
         return outcome.exit.code().into();
     };
-    let exit = publish(&debrief, file, format(args));
-    remember(&debrief);
-    match (exit, debrief.verdict) {
+    let exit = publish_review(&review, file, format(args));
+    if is_decided && review.is_scored {
+        remember(&review.debrief);
+    }
+    match (exit, review.debrief.verdict) {
+        (Exit::Held, _) if !is_decided => outcome.exit.code().into(),
         (Exit::Held, "won") => Exit::Held.into(),
         (Exit::Held, _) => Exit::Failed.into(),
         (unwritten, _) => unwritten.into(),

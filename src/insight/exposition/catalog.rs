@@ -218,7 +218,7 @@ impl Profile {
 
     /// Who reports a metric. Nobody does if another metric has its name in this profile.
     pub(crate) fn role(self, scope: Scope, definition: &Definition) -> Option<Role> {
-        let is_own = definition.prometheus.starts_with("kdrill_");
+        let is_own = definition.prometheus.starts_with(super::SIMULATOR_PREFIX);
         Some(match (scope, definition.origin) {
             (_, Origin::Bean(..)) => Role::Server,
             (_, Origin::KafkaExporter(_)) => Role::KafkaExporter,

@@ -89,13 +89,17 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
             Motion::Paused => Line::from(Span::styled("paused", styles.tone.warn)),
             Motion::Seeking(to) => return seeking(scene, to),
         };
-        if scene.session.is_past() {
+        if scene.session.attempt().is_unscored && scene.model.is_on_call() {
+            state.push_span(Span::styled(", unscored", styles.tone.warn));
+        } else if scene.session.is_past() {
             state.push_span(Span::styled(", rewound", styles.tone.warn));
         }
         return state;
     }
     let mut spans = vec![Span::styled("ended", styles.text.strong)];
-    if let Some((worst, words)) = verdict(scene.session.insight().judgements()) {
+    if let Some((worst, words)) =
+        verdict(scene.session.insight().judgements()).filter(|_| !scene.model.is_on_call())
+    {
         let style = match worst {
             Outcome::Held => styles.tone.good,
             Outcome::Failed => styles.tone.bad,

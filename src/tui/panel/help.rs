@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use ratatui::text::{Line, Span};
 
 use crate::command::{self, screen};
+use crate::rehearsal::operator::is_simulator_only;
 use crate::tui::keymap::{Context, KEYMAP};
 use crate::tui::model::Model;
 use crate::tui::rehearsing;
@@ -63,6 +64,8 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
             .map(|&(what, help)| (what.to_owned(), help.to_owned()))
             .collect()
     };
+    let is_real = |(usage, _): &&Entry| !model.is_on_call() || !is_simulator_only(usage);
+    let commands = COMMANDS.iter().filter(is_real);
     let glyphs = model.theme.glyphs;
     let marks = [
         (glyphs.fault, "fault or other command"),
@@ -72,7 +75,7 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
     ];
     vec![
         keys(Context::Dashboard),
-        ("Commands", COMMANDS.clone()),
+        ("Commands", commands.cloned().collect()),
         ("Dashboard commands", owned(screen::REFERENCE)),
         ("Rehearsal commands", owned(&rehearsing::WORDS)),
         ("Timeline marks", owned(&marks)),

@@ -15,6 +15,7 @@ pub mod ledger;
 pub(super) mod logs;
 pub mod markers;
 pub mod metrics;
+mod overview;
 pub mod partitions;
 pub mod playbook;
 pub(super) mod producers;
@@ -76,6 +77,7 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
     match (scene.pane_view(pane), scene.content(pane)) {
         (View::Chart, _) => without_rows(MetricChart(scene)),
+        (View::Metrics, _) => without_rows(overview::OverviewPane::read(scene)),
         (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
         (View::Runbook, _) => with_rows(runbook::RunbookPane::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),

@@ -31,7 +31,18 @@ impl Playbook {
     pub fn read(scene: &Scene<'_>, area: Rect) -> Self {
         let mut lines = Vec::new();
         let mut value = Line::default();
-        if let Some(rehearsal) = scene.session.rehearsal() {
+        if let Some(rehearsal) = scene
+            .session
+            .rehearsal()
+            .filter(|_| scene.model.is_on_call())
+        {
+            // The goals are measured by the simulator, and their names tell the cause.
+            alerts(scene, rehearsal, area.width, &mut lines);
+            activity(scene, area.width, &mut lines);
+            steps(scene, rehearsal, area.width, &mut lines);
+            value = standing(scene, rehearsal);
+        } else if let Some(rehearsal) = scene.session.rehearsal() {
+            activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
             alerts(scene, rehearsal, area.width, &mut lines);
             if !rehearsal.plan().victory.is_empty() {
@@ -85,12 +96,52 @@ fn item(
     }
 }
 
+/// Actions that are still in progress, and the replies of other teams.
+fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
+    let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
+    if scene.session.awaits_diagnosis() {
+        let words = "Name the cause to see the debrief: diagnose CAUSE";
+        item(
+            (glyphs.alert, styles.tone.warn),
+            (words, styles.text.strong),
+            width,
+            lines,
+        );
+    }
+    let now = scene.now();
+    for action in scene
+        .session
+        .attempt()
+        .actions
+        .iter()
+        .filter(|it| it.at <= now)
+    {
+        let (mark, words) = match &action.completion {
+            Some((at, _)) if now < *at => (
+                (glyphs.pending, styles.tone.warn),
+                format!("in progress: {}", action.line),
+            ),
+            Some((_, reply)) if action.meaning.verb() == "escalate" => {
+                ((glyphs.dot, styles.text.accent), reply.clone())
+            }
+            _ => continue,
+        };
+        item(mark, (&words, styles.text.plain), width, lines);
+    }
+}
+
 /// What was told and asked for, the latest first; what is done is one dim line.
 fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     for (place, rule) in rehearsal.plan().steps.iter().enumerate().rev() {
         let state = rehearsal.step(place);
-        let Some(opened) = state.opened else {
+        let hints = scene.session.deeds().iter();
+        let mut hints = hints
+            .filter(|it| matches!(it.kind, DeedKind::Hint(id) if id.step == place))
+            .peekable();
+        // A hint can be about a step that still waits for an earlier one.
+        let opened = state.opened.or(hints.peek().map(|it| it.at));
+        let Some(opened) = opened.filter(|_| scene.session.shows_step(place)) else {
             continue;
         };
         let is_done = state.done.is_some();
@@ -104,11 +155,13 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
             words = format!("{words} ({:.0} s left)", left.as_seconds());
         }
         item(mark, (&words, plain), width, lines);
-        for deed in scene.session.deeds() {
-            if matches!(deed.kind, DeedKind::Hint(id) if id.step == place) {
-                let hint = (glyphs.dot, styles.text.dim);
-                item(hint, (&deed.line, styles.text.dim), width, lines);
-            }
+        for hint in hints {
+            item(
+                (glyphs.dot, styles.text.dim),
+                (&hint.line, styles.text.dim),
+                width,
+                lines,
+            );
         }
     }
 }

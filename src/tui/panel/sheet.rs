@@ -2,6 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
+use crate::rehearsal::Review;
 use crate::tui::model::Rehearsing;
 use crate::tui::msg::Msg;
 use crate::tui::preset::Preset;
@@ -37,12 +38,21 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         Msg::Preset(Preset::Rehearsal),
     ]
     .map(|action| scene.model.settings.keymap.key_of(&action));
-    say(&format!(
-        "Inspection is free; changes take simulated time. Press '{prompt}' to enter \
-         commands: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys \
-         and commands, {preset} shows the playbook, '{hint}' shows a hint, '{prompt}give-up' \
-         ends the rehearsal."
-    ));
+    if scene.model.is_on_call() {
+        say(&format!(
+            "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
+             query, deploy, escalate and wait. Restarts and deploys take time, and needless \
+             ones cost points. Name the cause with diagnose. '{help}' lists all commands and \
+             '{hint}' shows a hint. Rewinding makes the attempt unscored."
+        ));
+    } else {
+        say(&format!(
+            "Inspection is free; changes take simulated time. Press '{prompt}' to enter \
+             commands: kafka-topics.sh, kafka-configs.sh, broker, set. '{help}' lists all keys \
+             and commands, {preset} shows the playbook, '{hint}' shows a hint, '{prompt}give-up' \
+             ends the rehearsal."
+        ));
+    }
     if scene.model.rehearsing == Rehearsing::Briefing {
         lines.push(Line::default());
         let begin = Span::styled("Press Esc or Enter to start.", theme.styles.text.accent);
@@ -58,10 +68,12 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     };
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
-    let markdown = debrief.markdown();
+    let review = scene.model.view().shift.review.as_ref();
+    let markdown = review.map_or_else(|| debrief.markdown(), Review::markdown);
     let mut source = markdown.lines().peekable();
     while let Some(line) = source.next() {
-        let is_table_header = source.peek().is_some_and(|next| next.starts_with("|---"));
+        // The columns of the comparison are aligned, and need their headings.
+        let is_table_header = source.peek().is_some_and(|next| *next == "|---|---|");
         if is_table_header || line.starts_with("```") {
             continue;
         }
@@ -70,7 +82,10 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
             plain if plain.starts_with("|---") => continue,
             plain => (plain, styles.text.plain),
         };
-        let words = table_row(words).unwrap_or_else(|| words.to_owned());
+        let columns = || Some(words.strip_prefix('|')?.replace('|', " "));
+        let words = table_row(words)
+            .or_else(columns)
+            .unwrap_or_else(|| words.to_owned());
         lines.extend(wrapped(&words, width, style));
     }
     lines
@@ -79,7 +94,7 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 /// `| lost | 3 |` as a row of a table on a screen.
 fn table_row(line: &str) -> Option<String> {
     let inside = line.strip_prefix("| ")?.strip_suffix(" |")?;
-    let (what, count) = inside.split_once(" | ")?;
+    let (what, count) = inside.split_once(" | ").filter(|it| !it.1.contains('|'))?;
     Some(format!("{what:<36}{count:>12}"))
 }
 

@@ -1,7 +1,7 @@
 //! Trends: small charts in the room that a table leaves, of how its figures came to be.
 
 pub(crate) mod metric_chart;
-mod unit;
+pub(super) mod unit;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -59,7 +59,7 @@ struct Trend {
 /// Draws as many trends of a pane as fit into `area`; returns how many those are. Where charts
 /// would leave most of them out, each gets a line.
 pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u16 {
-    if area.height < 2 || area.width < WIDTH_MIN {
+    if area.height < 2 || area.width < WIDTH_MIN || scene.model.is_on_call() {
         return 0;
     }
     let mut trends = trends(scene, pane);
@@ -128,7 +128,7 @@ fn draw_all(
 }
 
 /// Places for up to so many trends: below each other rather than beside, since time needs width.
-fn places(area: Rect, wanted: u16) -> Vec<Rect> {
+pub(super) fn places(area: Rect, wanted: u16) -> Vec<Rect> {
     let rows_max = (area.height / HEIGHT_STACKED).max(1);
     let columns_max = (area.width + GAP) / (WIDTH_MIN + GAP);
     let columns_min = wanted.div_ceil(rows_max).clamp(1, columns_max);

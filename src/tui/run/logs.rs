@@ -59,7 +59,7 @@ impl Run {
     pub(super) fn hold_logs(&mut self) {
         let (now, index) = (self.session.now(), Pane::Events.index());
         let view = self.model.view();
-        let (held_at, is_shown) = (view.logs.held_at, view.chosen[index] == Some(View::Logs));
+        let (held_at, is_shown) = (view.logs.held_at, self.model.shows_logs());
         if is_shown && held_at.is_some_and(|at| now < at) {
             self.model.scroll[index] = 0;
         }

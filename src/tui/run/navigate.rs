@@ -11,6 +11,7 @@ use crate::tui::model::{Detail, Layer, Notice, Sheet};
 use crate::tui::msg::Msg;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{events, producers};
+use crate::tui::rehearsing;
 use crate::tui::settings::{meant, round};
 use crate::tui::view::View;
 use crate::tui::view::action::Action;
@@ -22,6 +23,9 @@ const SIDEWAYS_CELLS: u16 = 20;
 impl Run {
     /// Applies the scenario's `[view]`.
     pub(super) fn open_view(&mut self) {
+        if self.session.is_on_call() {
+            return self.model.focus_on(Pane::Expectations);
+        }
         let (view, config) = (self.session.view().clone(), &self.session.scenario().config);
         let opens_chart = !view.chart.is_empty() && !self.model.settings.has_chosen_preset();
         if let Some(preset) = view.preset.as_deref().and_then(meant) {
@@ -68,6 +72,7 @@ impl Run {
 
     /// Shows the producer under most pressure and the pane that the latest caption is about.
     pub(super) fn follow(&mut self) {
+        rehearsing::follow(self);
         self.hold_logs();
         if !self.model.is_pinned() {
             self.model.producer = self.session.insight().sampler().pressure().followed;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::{Patience, Run};
+use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::metrics::{MetricId, inventory, pattern};
 use crate::scenario::view::CHARTED_MAX;
 use crate::session::Session;
@@ -34,6 +35,12 @@ pub(super) fn run(run: &mut Run, line: &str) -> Option<Result<String, Trouble>> 
         "heatmap" => (Pane::Partitions, View::HeatMap, "records/s by partition"),
         _ => return None,
     };
+    if run.model.is_on_call() {
+        return Some(Err(trouble(
+            "hidden until the debrief",
+            "use `query` or Kafka's tools",
+        )));
+    }
     run.model.show(pane, view);
     run.model.detail = Detail::Expanded;
     match pane {
@@ -52,6 +59,10 @@ pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
         return Ok("chart closed".to_owned());
     }
     let metrics = resolve(paths, run.session.simulation().config())?;
+    if !metrics.iter().all(|it| is_visible(*it, &run.session)) {
+        let text = "no real exporter has one of these metrics";
+        return Err(trouble(text, "Tab completes those that an operator has"));
+    }
     for session in std::iter::once(&mut run.session).chain(&mut run.other) {
         if metrics.iter().any(|it| session.track(*it).is_err()) {
             return Err(trouble(
@@ -69,6 +80,10 @@ pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
         "sampling starts now; rewind to chart earlier values"
     };
     Ok(notice.to_owned())
+}
+
+fn is_visible(metric: MetricId, session: &Session) -> bool {
+    !session.is_on_call() || !metric.definition().prometheus.starts_with(SIMULATOR_PREFIX)
 }
 
 fn resolve(paths: &[&str], config: &Config) -> Result<Vec<MetricId>, Trouble> {
@@ -117,10 +132,9 @@ fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
     if deadline.is_some_and(|it| it < soonest) {
         return false;
     }
-    let mut copy = session.clone();
-    if !copy.approach(SimTime::ZERO) {
+    let Some(mut copy) = session.copy_near(SimTime::ZERO) else {
         return false;
-    }
+    };
     while seek::slice(&mut copy, session.now()) == Progress::BudgetSpent {
         if deadline.is_some_and(|it| it <= Instant::now()) {
             return false;
@@ -131,13 +145,16 @@ fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
 }
 
 /// Completes a metric path after `chart`, up to the first segment that is ambiguous.
-pub(super) fn complete(config: &Config, line: &str) -> Option<Completion> {
+pub(super) fn complete(session: &Session, line: &str) -> Option<Completion> {
+    let config = session.simulation().config();
     let begun = line
         .trim_start()
         .strip_prefix("chart ")?
         .rsplit(' ')
         .next()?;
-    let paths = inventory::select(config, |_| true).map(|it| it.path(config));
+    let paths = inventory::select(config, |_| true)
+        .filter(|it| is_visible(*it, session))
+        .map(|it| it.path(config));
     Some(complete_path(
         paths.chain(["off".to_owned()]),
         (line, begun),

@@ -78,7 +78,9 @@ pub(super) fn look_at(model: &mut Model, msg: &Msg) {
 }
 
 fn move_focus(model: &mut Model, places: isize) {
-    let panes = model.settings.layouts.panes(model.settings.preset);
+    let panes = model
+        .on_call_panes()
+        .unwrap_or_else(|| model.settings.layouts.panes(model.settings.preset));
     if let Some(pane) = round(&panes, &model.focus, places) {
         model.focus_on(*pane);
     }

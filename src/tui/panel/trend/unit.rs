@@ -4,7 +4,7 @@ use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
 use crate::tui::widget::chart::{bytes_top, nice_top};
 
-pub(super) fn label(unit: MetricUnit) -> fn(f64) -> String {
+pub(in crate::tui::panel) fn label(unit: MetricUnit) -> fn(f64) -> String {
     match unit {
         MetricUnit::Bytes => number::bytes_f64,
         MetricUnit::BytesPerSecond => number::byte_rate,
@@ -21,7 +21,7 @@ pub(super) fn label(unit: MetricUnit) -> fn(f64) -> String {
 }
 
 /// The top of an axis that reaches `peak`. Its half still has a label other than 0.
-pub(super) fn top(unit: MetricUnit, peak: f64) -> f64 {
+pub(in crate::tui::panel) fn top(unit: MetricUnit, peak: f64) -> f64 {
     match unit {
         MetricUnit::Bytes | MetricUnit::BytesPerSecond => bytes_top(peak),
         MetricUnit::Records | MetricUnit::Count => (nice_top(peak) / 2.0).ceil() * 2.0,

@@ -1,0 +1,177 @@
+//! The metrics pane of operator mode: a line for each signal, and charts where there is room.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use super::trend::{places, unit};
+use super::{Panel, list};
+use crate::insight::overview::{Overview, Signal};
+use crate::sim::time::SimSpan;
+use crate::tui::layout::below;
+use crate::tui::listing::Listing;
+use crate::tui::model::Extent;
+use crate::tui::pane::Pane;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::raster::DOTS_X;
+use crate::tui::widget::sparkline::Sparkline;
+
+const TITLE_CELLS: u16 = 16;
+const VALUE_CELLS: u16 = 11;
+const NAME_CELLS: u16 = 16;
+/// From this width on, a line names its largest series.
+const NAMED_WIDTH_MIN: u16 = 60;
+/// The least size of a chart with its heading.
+const CHART_MIN: (u16, u16) = (32, 6);
+
+#[derive(Debug)]
+pub(super) struct OverviewPane<'a> {
+    scene: &'a Scene<'a>,
+    signals: Vec<&'a Signal>,
+}
+
+impl<'a> OverviewPane<'a> {
+    pub(super) fn read(scene: &'a Scene<'a>) -> Self {
+        let overview = scene.session.insight().overview();
+        let signals = overview.into_iter().flat_map(Overview::signals).collect();
+        Self { scene, signals }
+    }
+
+    /// The signal over the window of the charts, and the top of its axis.
+    fn history(&self, signal: &Signal, columns: usize) -> (Vec<Option<f64>>, f64) {
+        let window = self.scene.window();
+        let step = window.to.since(window.from).as_nanos() / columns.max(1) as u64;
+        let times = (0..columns as u64).map(|it| window.from + SimSpan::from_nanos(it * step));
+        let values: Vec<_> = times
+            .map(|at| signal.at(at).filter(|_| at <= self.scene.now()))
+            .collect();
+        let peak = values.iter().flatten().fold(0.0, |a, b| f64::max(a, *b));
+        (values, unit::top(signal.unit, peak))
+    }
+
+    fn current(&self, signal: &Signal) -> String {
+        let value = signal.at(self.scene.now());
+        value.map_or_else(|| "no data".to_owned(), unit::label(signal.unit))
+    }
+
+    fn draw_line(&self, signal: &Signal, area: Rect, buffer: &mut Buffer) {
+        let theme = self.scene.theme();
+        text::put(
+            buffer,
+            area,
+            (0, 0),
+            signal.title,
+            theme.styles.text.heading,
+        );
+        let mut used = (TITLE_CELLS + VALUE_CELLS).min(area.width);
+        let words = Rect {
+            width: used,
+            ..area
+        };
+        text::put_right(
+            buffer,
+            words,
+            0,
+            &self.current(signal),
+            theme.styles.text.strong,
+        );
+        if area.width >= NAMED_WIDTH_MIN {
+            let name = text::visible(signal.largest.as_deref().unwrap_or_default());
+            let name = text::fit(&name, NAME_CELLS - 1, theme.glyphs.ellipsis);
+            text::put(buffer, area, (used + 1, 0), &name, theme.styles.text.dim);
+            used += NAME_CELLS;
+        }
+        let width = area.width.saturating_sub(used + 1);
+        let (values, top) = self.history(signal, width.into());
+        let line = Rect {
+            x: area.right() - width,
+            width,
+            ..area
+        };
+        Sparkline {
+            theme,
+            values: &values,
+            top,
+        }
+        .render(line, buffer);
+    }
+
+    fn draw_chart(&self, signal: &Signal, area: Rect, buffer: &mut Buffer) {
+        let (theme, label) = (self.scene.theme(), unit::label(signal.unit));
+        let end = text::put(
+            buffer,
+            area,
+            (0, 0),
+            signal.title,
+            theme.styles.text.heading,
+        );
+        text::put(
+            buffer,
+            area,
+            (end + 1, 0),
+            &self.current(signal),
+            theme.styles.text.strong,
+        );
+        let (area, top) = (below(area, 1), self.history(signal, area.width.into()).1);
+        let cells = plot_columns(area, Chart::label_width(top, label));
+        let (values, _) = self.history(signal, usize::from(cells) * DOTS_X);
+        let layers = [Layer {
+            samples: values.iter().map(|it| it.map(Sample::of)).collect(),
+            shape: Shape::Line,
+            style: theme.styles.chart.reading,
+        }];
+        let chart = Chart {
+            theme,
+            window: self.scene.window(),
+            top,
+            label,
+            layers: &layers,
+            thresholds: &[],
+            marks: &self.scene.marks,
+        };
+        chart.render(area, buffer);
+    }
+}
+
+impl Panel for OverviewPane<'_> {
+    fn value(&self, room: u16) -> Line<'static> {
+        let theme = self.scene.theme();
+        let words = text::fit("more with :query", room, theme.glyphs.ellipsis).into_owned();
+        Span::styled(words, theme.styles.text.dim).into()
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        list(self.signals.len(), area.height)
+    }
+
+    fn height(&self, area: Rect) -> u16 {
+        area.height
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let area = area.intersection(buffer.area);
+        let visible = self.scene.visible(Pane::Fill, &self.signals, area.height);
+        for (signal, row) in visible.iter().zip(area.rows()) {
+            self.draw_line(signal, row, buffer);
+        }
+        // Signals that were always zero need no chart.
+        let has_moved =
+            |it: &&&Signal| self.history(it, 200).0.iter().flatten().any(|it| *it > 0.0);
+        let charted: Vec<_> = self.signals.iter().filter(has_moved).collect();
+        let rest = below(area, visible.len() as u16 + 1);
+        let room = (rest.width / (CHART_MIN.0 + 3)) * (rest.height / CHART_MIN.1);
+        if room > 0 {
+            let places = places(rest, room.min(charted.len() as u16));
+            for (signal, place) in charted.iter().zip(places) {
+                self.draw_chart(signal, place, buffer);
+            }
+        }
+    }
+}
