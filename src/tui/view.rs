@@ -147,7 +147,9 @@ impl Scene<'_> {
         match pane {
             Pane::Events if is_on_call => &[View::Logs],
             Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => &[Chart],
-            Pane::Expectations if is_on_call && self.model.checklist().is_some() => &[View::Runbook, Standard],
+            Pane::Expectations if is_on_call && self.model.checklist().is_some() => {
+                &[View::Runbook, Standard]
+            }
             Pane::Expectations if is_on_call => &[Standard],
             _ if is_on_call => &[View::Metrics],
             Pane::Wait if !self.model.view().charted.is_empty() => &[Standard, Chart],

@@ -37,6 +37,7 @@ mod narration;
 mod old_versions;
 mod openmetrics;
 mod operator;
+mod operator_mode;
 mod own_cluster;
 mod plain;
 mod prometheus;

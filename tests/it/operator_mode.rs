@@ -1,0 +1,448 @@
+//! Operator mode: what it hides, what it refuses, how long actions take, and how it grades.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use crossterm::event::KeyCode;
+use kdrill::headless::rehearse::{begin, open_rehearsal, play};
+use kdrill::rehearsal::debrief::Debrief;
+use kdrill::rehearsal::script::{self, ScriptLine};
+use kdrill::rehearsal::{Mode, Verdict};
+use kdrill::scenario::{self, Loaded, Overrides, Source, library};
+use kdrill::session::{Memory, Session};
+use kdrill::sim::fact::BrokerState;
+use kdrill::sim::ids::BrokerIndex;
+use kdrill::sim::time::SimSpan;
+use kdrill::tui::Run;
+use kdrill::tui::model::Origin;
+use kdrill::tui::pace::Speed;
+use kdrill::tui::run::Patience;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::theme::{Charset, Colors};
+
+use crate::sandbox::Sandbox;
+use crate::stage::Stage;
+use crate::support::rejection;
+
+/// Broker 2 dies, and a firewall cuts a second application off, which no goal is about.
+const NIGHT: &str = r#"
+scenario = { format = 1, title = "Broker 2 has died", duration = "300s" }
+cluster = { brokers = 3 }
+topic = [{ name = "orders", partitions = 3, replication-factor = 3 }]
+producer = [
+    { name = "shop", load = [{ topic = "orders", rate = 5 }] },
+    { name = "audit", load = [{ topic = "orders", rate = 1 }] },
+]
+timeline = [{ at = "5s", do = "broker kill 2" }, { at = "6s", do = "link cut audit 3" }]
+prometheus = { scrape-interval = "5s", evaluation-interval = "5s" }
+
+[rehearsal]
+briefing = "You are on call."
+cause = "A power supply failed."
+diagnosis = "broker-down"
+solution = ["at page+1s kafka-topics.sh --describe", "at page+2s broker start 2"]
+
+[[alert]]
+name = "UnderReplicatedPartitions"
+expr = "sum(kafka_server_replicamanager_underreplicatedpartitions) > 0"
+for = "10s"
+
+[[escalation]]
+team = "network"
+delay = "15s"
+do = "link heal audit 3"
+reply = "We reverted a firewall rule."
+
+[[step]]
+name = "isr"
+say = "Describe the topic."
+require = "kafka-topics.sh --describe --topic orders"
+
+[[step]]
+after = "isr"
+say = "Restore the replicas."
+require = "broker start 2"
+
+[[step]]
+say = "Read the logs."
+require = "logs 2"
+optional = true
+
+[[step]]
+say = "Never lower the minimum ISR."
+forbid = "topic config orders min.insync.replicas=1"
+
+[[victory]]
+name = "broker 2 leads again"
+metric = "broker.1.UnderReplicatedPartitions"
+equals = 0
+for = "5s"
+"#;
+const DESCRIBE: &str = "at page+1s kafka-topics.sh --describe\n";
+const START: &str = "at page+2s broker start 2\n";
+const DIAGNOSE: &str = "at page+3s diagnose broker-down\n";
+
+fn loaded(text: &str) -> Loaded {
+    let (name, text) = ("night".to_owned(), text.to_owned());
+    scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap()
+}
+
+fn on_call() -> Session {
+    begin(&loaded(NIGHT), None).unwrap()
+}
+
+fn graded(scenario: &Loaded, lines: &[ScriptLine]) -> Debrief {
+    let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
+    session.set_mode(Mode::Operator);
+    play(&mut session, lines).unwrap();
+    session.debrief().unwrap()
+}
+
+/// The costs of a win at `NIGHT`, apart from time.
+#[track_caller]
+fn costs(lines: &[&str]) -> Vec<(u32, String)> {
+    let debrief = graded(&loaded(NIGHT), &script::parse(&lines.concat()).unwrap());
+    assert_eq!(debrief.verdict, "won", "{}", debrief.markdown());
+    let total: u32 = debrief.costs.iter().map(|it| it.points).sum();
+    assert_eq!(debrief.score, 100 - total);
+    let costs = debrief.costs.into_iter().map(|it| (it.points, it.what));
+    costs.filter(|it| !it.1.contains("from page")).collect()
+}
+
+fn stage(session: Session, size: (u16, u16)) -> Stage {
+    let settings = || Settings::new(Colors::True, Charset::Unicode);
+    let mut stage = Stage::of(crate::support::embedded("full-buffer"), size, settings());
+    stage.run = Run::new(session, settings(), Speed::REAL, Origin::CommandLine);
+    stage.run.patience = Patience::Whole;
+    stage.run.measure(stage.area);
+    stage
+}
+
+fn enter(stage: Stage, line: &str) -> Stage {
+    let stage = stage.press(&[KeyCode::Esc]).type_in(":").type_in(line);
+    stage.press(&[KeyCode::Enter])
+}
+
+fn incidents() -> Vec<String> {
+    let all = library::list().into_iter();
+    all.filter(|it| it.category == "incidents")
+        .map(|it| it.name)
+        .collect()
+}
+
+/// Asserts that `check` has no complaint about any incident, for the default seed and a drawn one.
+fn each_incident(check: impl Fn(&Loaded) -> Option<String>) {
+    let mut complaints = Vec::new();
+    for (name, seed) in incidents().iter().zip(1..) {
+        for seed in [None, Some(seed)] {
+            let scenario = open_rehearsal(&Source::Embedded(name.clone()), seed).unwrap();
+            complaints.extend(check(&scenario).map(|it| format!("{name} {seed:?}: {it}")));
+        }
+    }
+    assert!(complaints.is_empty(), "{}", complaints.join("\n"));
+}
+
+#[test]
+fn library_incidents_are_won_by_their_solutions() {
+    assert_eq!(incidents().len(), 20);
+    each_incident(|scenario| {
+        let debrief = graded(scenario, &scenario.plan.as_ref().unwrap().solution);
+        let is_clean = debrief.deeds.iter().all(|it| !it.line.starts_with("link "));
+        let summary = || {
+            format!(
+                "{} {:?} {:?}",
+                debrief.verdict_text, debrief.costs, debrief.goals
+            )
+        };
+        (debrief.verdict != "won" || debrief.score < 70 || !is_clean).then(summary)
+    });
+}
+
+#[test]
+fn library_incidents_are_lost_by_doing_nothing_and_by_their_traps() {
+    each_incident(|scenario| {
+        let trap = &scenario.plan.as_ref().unwrap().trap;
+        let verdicts = [&[][..], trap].map(|lines| graded(scenario, lines).verdict);
+        (trap.is_empty() || verdicts != ["lost"; 2]).then(|| format!("{verdicts:?}"))
+    });
+}
+
+#[test]
+fn library_incidents_give_restarting_everything_less_than_half_the_points() {
+    let lines = script::parse("at page+5s docker compose restart").unwrap();
+    each_incident(|scenario| {
+        let debrief = graded(scenario, &lines);
+        let restarts = debrief.deeds.iter().filter(|it| it.kind == "acted").count();
+        let brokers = scenario.config.brokers.len();
+        (debrief.score >= 50 || restarts <= brokers).then(|| format!("{:?}", debrief.costs))
+    });
+}
+
+#[test]
+fn library_incidents_are_paged_by_real_metrics_and_share_first_pages() {
+    let mut first_pages = Vec::new();
+    for name in incidents() {
+        let scenario = open_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
+        let plan = scenario.plan.as_ref().unwrap();
+        for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
+            let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
+            assert!(is_real || alert.contains("up{"), "{name}: {alert}");
+        }
+        assert!(plan.steps.len() >= 3, "{name}");
+        let session = begin(&scenario, None).unwrap();
+        assert_eq!(session.mode(), Mode::Operator, "{name}");
+        let page = session.rehearsal().unwrap().pages()[0];
+        first_pages.push(plan.alerts[page.alert].name.clone());
+    }
+    first_pages.sort();
+    let shared = first_pages
+        .chunk_by(|a, b| a == b)
+        .filter(|it| it.len() >= 3);
+    assert!(shared.count() >= 2, "{first_pages:?}");
+}
+
+#[test]
+fn the_run_starts_at_the_page_and_a_start_takes_twenty_seconds() {
+    let mut session = on_call();
+    let page = session.rehearsal().unwrap().pages()[0].fired;
+    assert_eq!(session.now(), page);
+    let is_running =
+        |it: &Session| it.simulation().broker(BrokerIndex(1)).state == BrokerState::Running;
+    assert!(
+        session
+            .command("ssh kafka-2 sudo systemctl start kafka")
+            .is_ok()
+    );
+    session.command("wait 19s").unwrap();
+    assert!(!is_running(&session));
+    assert!(session.command("wait 5m").unwrap().contains("finished"));
+    assert!(is_running(&session) && matches!(session.verdict(), Verdict::Won { .. }));
+    assert!(
+        session.now() < page + SimSpan::from_seconds(60),
+        "the wait ends at the verdict"
+    );
+}
+
+#[test]
+fn commands_that_no_operator_has_are_refused() {
+    let mut session = on_call();
+    let digest = session.digest();
+    for line in [
+        "link heal audit 3",
+        "disk heal 2",
+        "broker resume 2",
+        "rate shop 0",
+        "broker stop 1 --for 1s",
+        "broker kill 1 --lose-tail 5",
+        "follow key",
+        "sudo bash -c 'link heal audit 3'",
+        "query kdrill_ledger_records_sent",
+    ] {
+        assert!(session.command(line).is_err(), "{line}");
+    }
+    assert!(session.journal().is_empty() && session.digest() == digest);
+    let folder = tempfile::tempdir().unwrap();
+    assert!(session.save(Some(&folder.path().join("run.toml"))).is_err());
+    assert_eq!(folder.path().read_dir().unwrap().count(), 0);
+}
+
+#[test]
+fn acting_before_the_page_is_refused() {
+    let debrief = graded(
+        &loaded(NIGHT),
+        &script::parse("at 6s broker start 2").unwrap(),
+    );
+    assert_eq!(
+        (debrief.verdict, debrief.deeds[0].kind),
+        ("lost", "refused")
+    );
+}
+
+#[test]
+fn a_team_replies_after_its_delay() {
+    let mut session = on_call();
+    let asked =
+        ["network", "storage"].map(|it| session.command(&format!("escalate {it}")).unwrap());
+    assert_eq!(asked[0].replace("network", "storage"), asked[1]);
+    assert!(!session.command("wait 14s").unwrap().contains("firewall"));
+    assert!(session.command("wait 1s").unwrap().contains("firewall"));
+    assert!(
+        session
+            .command("wait 45s")
+            .unwrap()
+            .contains("found nothing")
+    );
+    assert!(
+        session
+            .command("escalate netwrok")
+            .unwrap_err()
+            .to_string()
+            .contains("netw")
+    );
+}
+
+#[test]
+fn steps_match_by_meaning() {
+    let describe = "at page+1s bin/kafka-topics.sh --describe --under-replicated | wc -l\n";
+    let restart = "at page+2s kubectl delete pod kafka-2\n";
+    assert_eq!(costs(&[describe, restart, DIAGNOSE]), []);
+}
+
+#[test]
+fn each_mistake_has_its_price() {
+    let only = |lines: &[&str], points, words: &str| {
+        let costs = costs(lines);
+        assert!(
+            matches!(&costs[..], [(it, what)] if *it == points && what.contains(words)),
+            "{costs:?}"
+        );
+    };
+    only(&[DESCRIBE, START], 30, "no diagnosis");
+    only(
+        &[DESCRIBE, START, "at page+9m diagnose disk full"],
+        30,
+        "wrong diagnosis: disk-full",
+    );
+    only(&[START, DIAGNOSE], 5, "skipped: Describe");
+    only(
+        &[START, DIAGNOSE, "at page+4s kafka-topics.sh --describe"],
+        5,
+        "out of order",
+    );
+    let with = |line, points, words| only(&[DESCRIBE, START, DIAGNOSE, line], points, words);
+    with(
+        "at page+4s producer restart shop",
+        15,
+        "needless disruption",
+    );
+    with("at page+4s escalate storage", 10, "needless escalation");
+    with(
+        "at page+4s kafka-configs.sh --alter --topic orders --add-config min.insync.replicas=1",
+        25,
+        "forbidden",
+    );
+    let harmless = "at page+4s topic config orders min.insync.replicas=2";
+    assert_eq!(costs(&[DESCRIBE, START, DIAGNOSE, harmless]), []);
+}
+
+#[test]
+fn rewinding_keeps_a_pending_action_and_makes_the_attempt_unscored() {
+    let mut session = on_call();
+    let page = session.now();
+    session.command("broker start 2").unwrap();
+    session.command("wait 10s").unwrap();
+    assert!(session.review().unwrap().is_scored);
+    session.rewind_to(page + SimSpan::from_seconds(5));
+    session
+        .command("topic config orders retention.ms=600000")
+        .unwrap();
+    session.command("wait 2m").unwrap();
+    let review = session.review().unwrap();
+    assert_eq!((review.debrief.verdict, review.debrief.score), ("won", 0));
+    assert!(!review.is_scored && review.markdown().contains("Unscored practice"));
+}
+
+#[test]
+fn no_pane_key_or_completion_reveals_the_cause() {
+    for size in [(80, 24), (120, 36)] {
+        let mut stage = stage(on_call(), size)
+            .shows("UnderReplicatedPartitions")
+            .shows("brokers down");
+        for key in "123456789wv".chars().chain("8v7v1v5w".chars()) {
+            stage = stage.press(&[KeyCode::Esc, KeyCode::Char(key)]);
+            for secret in [
+                "has died",
+                "killed",
+                "link",
+                "power",
+                "leads again",
+                "minimum ISR",
+            ] {
+                stage = stage.lacks(secret);
+            }
+        }
+        stage = enter(stage, "fork").shows("practice mode");
+        stage = enter(stage, "chart ledger.records-sent").shows("no real exporter");
+        stage = stage
+            .press(&[KeyCode::Esc])
+            .type_in(":disk ")
+            .press(&[KeyCode::Tab]);
+        stage.shows("resize").lacks("heal");
+    }
+}
+
+#[test]
+fn the_debrief_waits_for_the_diagnosis_and_compares_three_runs() {
+    let stage = enter(stage(on_call(), (120, 60)), "broker start 2").shows("in progress");
+    let stage = enter(stage, "wait 5m")
+        .shows("What was the cause?")
+        .lacks("has died");
+    let stage = enter(stage, "diagnose broker-down").shows("broker-down (correct)");
+    stage
+        .shows("has died")
+        .shows("doing nothing")
+        .shows("reference solution");
+}
+
+#[test]
+fn quitting_gives_a_debrief() {
+    let review = stage(on_call(), (80, 24)).run.review().unwrap();
+    assert!(review.debrief.verdict == "lost" && review.markdown().contains("power supply"));
+}
+
+#[test]
+fn a_script_is_practice_unless_a_mode_is_given() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write("night.toml", NIGHT);
+    sandbox.write(
+        "acts.txt",
+        ["at page+1s link heal audit 3\n", START].concat(),
+    );
+    let line = "rehearse night.toml --script acts.txt --format json";
+    let practice = sandbox.run(line, 0).json();
+    assert!(practice.get("mode").is_none() && practice["deeds"][0]["kind"] == "acted");
+    let operator = sandbox
+        .run(&format!("{line} --mode operator"), 0)
+        .has("was refused")
+        .json();
+    let mitigated = |it: &serde_json::Value| it["times"]["mitigate"].as_f64().unwrap();
+    // The broker starts 20 s later. Its catching up can differ by a heartbeat interval, 2 s.
+    assert!((mitigated(&operator) - mitigated(&practice) - 20.0).abs() <= 2.0);
+    let verdicts = operator["comparison"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| &it["verdict"]);
+    assert_eq!(verdicts.collect::<Vec<_>>(), ["won", "lost", "won"]);
+}
+
+#[test]
+fn a_rehearsal_that_an_operator_cannot_win_is_practised() {
+    let old = NIGHT.replace("at page+2s broker start 2", "at page+2s link heal audit 3");
+    assert_eq!(begin(&loaded(&old), None).unwrap().mode(), Mode::Practice);
+    let silent = loaded(&NIGHT.replace("> 0\"", "> 99\""));
+    assert!(
+        begin(&silent, Some(Mode::Operator))
+            .unwrap_err()
+            .contains("alerts")
+    );
+}
+
+#[test]
+fn mistakes_in_a_playbook_are_reported() {
+    for (from, to, words) in [
+        ("after = \"isr\"", "after = \"isp\"", "unknown step `isp`"),
+        ("team = \"network\"", "team = \"dba\"", "unknown team `dba`"),
+        (
+            "require = \"logs 2\"",
+            "require = \"logs 9\"",
+            "no process named `9`",
+        ),
+        (
+            "do = \"link heal audit 3\"",
+            "do = \"link heal nobody 3\"",
+            "nobody",
+        ),
+    ] {
+        assert!(rejection(&NIGHT.replace(from, to)).contains(words), "{to}");
+    }
+}
