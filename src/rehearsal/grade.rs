@@ -18,7 +18,7 @@ const ESCALATION: u32 = 10;
 /// For a step that was skipped or done out of order.
 const STEP: u32 = 5;
 
-/// Replaces the score of a debrief with the grade of the whole attempt.
+/// Completes a debrief with what only the attempt knows, and replaces its score with the grade.
 pub(crate) fn apply(debrief: &mut Debrief, rehearsal: &Rehearsal, attempt: &Attempt) {
     for line in debrief.deeds.iter_mut().filter(|it| it.kind == "viewed") {
         let is_it = |it: &&Performed| it.line == line.line;
@@ -32,6 +32,23 @@ pub(crate) fn apply(debrief: &mut Debrief, rehearsal: &Rehearsal, attempt: &Atte
             Some(Effect::Read) => "looked",
             None => line.kind,
         };
+    }
+    // A step with alternatives is listed by the one that was taken.
+    let required = steps(rehearsal).filter(|(rule, ..)| rule.require.is_some());
+    for (line, (_, terms, state)) in debrief.requirements.iter_mut().zip(required) {
+        let mut then = attempt
+            .actions
+            .iter()
+            .filter(|it| Some(it.at) == state.done);
+        let index = |it: &Performed| {
+            terms
+                .required
+                .iter()
+                .position(|of| of.is_met_by(&it.meaning))
+        };
+        if let Some((action, 1..)) = then.find_map(|it| Some((it, index(it)?))) {
+            line.what.clone_from(&action.line);
+        }
     }
     let (Verdict::Won { since, .. }, "won") = (rehearsal.verdict, debrief.verdict) else {
         return;

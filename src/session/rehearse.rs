@@ -4,11 +4,12 @@
 //! journal, until another command is given.
 
 use crate::insight::monitor::and_more;
-use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::debrief::{Debrief, Moment};
 use crate::rehearsal::meaning::Effect;
 use crate::rehearsal::plan::{AlertRule, Predicate};
 use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
 use crate::rehearsal::{AlertState, Rehearsal, Verdict, grade};
+use crate::sim::extension::Action;
 use crate::sim::time::SimTime;
 
 use super::Session;
@@ -73,6 +74,20 @@ impl Session {
             &self.simulation,
         );
         grade::apply(&mut debrief, rehearsal, &self.attempt);
+        // `Config::timeline` has only the released commands.
+        for (at, action) in self
+            .scenario
+            .setup
+            .timeline
+            .iter()
+            .filter(|it| it.0 <= self.now())
+        {
+            if let Action::Operation(operation) = action {
+                let (at, text) = (at.as_seconds(), operation.line.clone());
+                let index = debrief.faults.partition_point(|it| it.at <= at);
+                debrief.faults.insert(index, Moment { at, text });
+            }
+        }
         Some(debrief)
     }
 

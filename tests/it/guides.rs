@@ -49,6 +49,21 @@ fn only_its_solution_wins_the_example_rehearsal() {
 }
 
 #[test]
+fn the_team_example_gives_the_debrief_that_it_shows() {
+    let (page, sandbox) = (
+        "docs/team-example.md",
+        Sandbox::of("../../docs/team-example"),
+    );
+    run_commands(page, &sandbox);
+    let debrief = sandbox.read("debrief.md");
+    assert!(
+        debrief.starts_with(&code_blocks(page, "markdown")[0]),
+        "{debrief}"
+    );
+    assert!(debrief.contains("Alert BookingsUnderReplicated: fired"));
+}
+
+#[test]
 fn the_library_example_is_the_crate_doctest() {
     let doctest = include_str!("../../src/lib.rs");
     for line in code_blocks("docs/library.md", "rust")[0].lines() {
