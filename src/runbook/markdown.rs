@@ -297,7 +297,8 @@ impl Reader {
 }
 
 fn is_warning(text: &str) -> bool {
-    let from = (text.len().saturating_sub(LOOK_BACK)..).find(|it| text.is_char_boundary(*it));
+    let from =
+        (text.len().saturating_sub(LOOK_BACK)..=text.len()).find(|it| text.is_char_boundary(*it));
     WARNING.is_match(&text[from.unwrap_or(0)..])
 }
 

@@ -337,7 +337,8 @@ impl Session {
             let mut stopped = SimSpan::ZERO;
             if line.starts_with("broker start") && !is_down {
                 continue;
-            } else if !is_down && self.simulation.is_serving(broker) {
+            }
+            if !is_down && self.simulation.is_serving(broker) {
                 plan(stopped, "stop")?;
             } else if !is_down {
                 stopped = STOP_TIMEOUT;

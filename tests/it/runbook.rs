@@ -1,5 +1,7 @@
 //! `kdrill runbook`, and the checklist of `kdrill rehearse --runbook`.
 
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
 use clap::FromArgMatches;
 use crossterm::event::KeyCode;
 use kdrill::cli::ChecklistOptions;

@@ -10,6 +10,7 @@ use crate::command::CommandProblem;
 use crate::command::tools::outdated;
 use crate::os::Exit;
 use crate::os::progress::ProgressLine;
+use crate::rehearsal::Rehearsal;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::grade::needless_disruptions;
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment};
@@ -47,14 +48,14 @@ pub(super) struct Report {
     pub(super) start_seconds: f64,
     /// The alert that had fired first when the runbook began.
     pub(super) page: Option<String>,
-    pub(super) lines: Vec<Line>,
+    pub(super) lines: Vec<Played>,
     /// `None` if the scenario has no victory conditions.
     pub(super) incident: Option<Incident>,
     exit_code: u8,
 }
 
 #[derive(Serialize)]
-pub(super) struct Line {
+pub(super) struct Played {
     pub(super) line: usize,
     /// The nearest heading above it.
     pub(super) section: Option<String>,
@@ -92,7 +93,7 @@ pub(super) struct Incident {
 }
 
 impl Report {
-    pub(super) fn is_failure(&self, line: &Line) -> bool {
+    pub(super) fn is_failure(&self, line: &Played) -> bool {
         matches!(line.status, Status::Failed | Status::Outdated)
             || self.is_strict && (line.status == Status::Unsupported || line.is_needless_disruption)
     }
@@ -206,7 +207,7 @@ impl Player<'_> {
         Ok(())
     }
 
-    fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Line>, Exit> {
+    fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Played>, Exit> {
         let (mut lines, mut section, mut step) = (Vec::new(), None, None);
         for entry in &runbook.entries {
             if matches!(entry.kind, Kind::Heading(_)) {
@@ -234,7 +235,7 @@ impl Player<'_> {
         Ok(lines)
     }
 
-    fn play_one(&mut self, input: &str, line: &mut Line) {
+    fn play_one(&mut self, input: &str, line: &mut Played) {
         line.at_seconds = Some(self.session.now().as_seconds());
         let before = self.session.attempt().actions.len();
         (line.status, line.message) = match self.session.command(input) {
@@ -266,7 +267,7 @@ impl Player<'_> {
         let session = &self.session;
         let deadline = session
             .rehearsal()
-            .map_or(session.end(), |it| it.deadline());
+            .map_or(session.end(), Rehearsal::deadline);
         let unmet_goals = unmet_goals(session);
         let (since, text) = match session.verdict() {
             Verdict::Won { since, .. } if unmet_goals.is_empty() => (
@@ -293,7 +294,7 @@ impl Player<'_> {
     }
 }
 
-fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Line {
+fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
     let flags = command.missing.iter().map(|name| {
         let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
         format!("--var {name}=VALUE")
@@ -303,7 +304,7 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Line 
         (None, flags) if flags.is_empty() => (Status::NotReached, "the run was over".to_owned()),
         (None, flags) => (Status::NeedsValue, format!("add {flags}")),
     };
-    Line {
+    Played {
         line: entry.line,
         section: section.cloned(),
         command: entry.text.clone(),

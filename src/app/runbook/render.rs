@@ -3,7 +3,7 @@
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
-use super::play::{Incident, Line, Report, Status};
+use super::play::{Incident, Played, Report, Status};
 use crate::text::strings::{append, escaped, escaped_lines};
 use crate::text::wrap;
 
@@ -127,7 +127,7 @@ pub(super) fn junit(report: &Report) -> String {
     format!("{}\n", escaped_lines(&xml).trim_end())
 }
 
-fn notes(line: &Line) -> Vec<&str> {
+fn notes(line: &Played) -> Vec<&str> {
     let needless = line.is_needless_disruption.then_some(NEEDLESS);
     line.message
         .as_deref()

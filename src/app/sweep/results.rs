@@ -190,7 +190,9 @@ impl Results {
                 Outcome::Failed | Outcome::Inconclusive => {
                     summary.inconclusive += u32::from(*outcome == Outcome::Inconclusive);
                     summary.first_failure.get_or_insert(nth);
-                    why.iter().for_each(|name| summary.count_failure(name));
+                    for name in why {
+                        summary.count_failure(name);
+                    }
                 }
             }
             for (values, value) in values

@@ -17,12 +17,11 @@ pub(super) fn lower(world: &mut World<'_>, root: Fields<'_>, config: &Config) ->
         for node in table.items(key) {
             let pair = node.as_text().and_then(|it| it.split_once('='));
             let pair = pair.map(|(name, value)| (name.trim(), value.trim()));
-            match pair.filter(|(name, value)| is_valid(name, value)) {
-                Some((name, value)) => pairs.push((name.to_owned(), value.to_owned())),
-                None => {
-                    let problem = Problem::new(format!("invalid entry in `{key}`"));
-                    world.problem(problem.at(node.place, format!("expected {expected}")));
-                }
+            if let Some((name, value)) = pair.filter(|(name, value)| is_valid(name, value)) {
+                pairs.push((name.to_owned(), value.to_owned()));
+            } else {
+                let problem = Problem::new(format!("invalid entry in `{key}`"));
+                world.problem(problem.at(node.place, format!("expected {expected}")));
             }
         }
         pairs

@@ -95,7 +95,9 @@ impl Machine<'_> {
             ]),
         ];
         if !options.has("T") {
-            rows.iter_mut().for_each(|it| drop(it.remove(1)));
+            for row in &mut rows {
+                row.remove(1);
+            }
         }
         self.print(&table(&rows))
     }
