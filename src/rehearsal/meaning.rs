@@ -183,6 +183,11 @@ impl Meaning {
                 _ => {}
             }
         }
+        let is_dry_run = words.contains(&"--reset-offsets") && !words.contains(&"--execute");
+        if is_dry_run {
+            self.effect = Effect::Read;
+            return "kafka-consumer-groups --dry-run".to_owned();
+        }
         let mode = TOOL_MODES.iter().find(|mode| words.contains(mode));
         let tool = words[0].trim_end_matches(".sh");
         format!("{tool} {}", mode.unwrap_or(&""))

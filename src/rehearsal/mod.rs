@@ -500,7 +500,10 @@ impl Rehearsal {
                     AlertState::Resolved { since: now }
                 }
                 (_, Some(_)) if fires => {
-                    if self.pages.len() < PAGES_MAX {
+                    // A team's rule can fire all the time, as a watchdog does.
+                    let is_unrelated =
+                        watch.is_rule() && !plan.victory.is_empty() && now <= plan.begins;
+                    if self.pages.len() < PAGES_MAX && !is_unrelated {
                         self.pages.push(Page {
                             alert: place,
                             fired: now,

@@ -130,6 +130,11 @@ impl Watch {
         self.since = holds.then(|| self.since.unwrap_or(now));
     }
 
+    /// Whether it follows a Prometheus rule.
+    pub(super) fn is_rule(&self) -> bool {
+        matches!(*self.predicate, Predicate::Rule(_))
+    }
+
     pub(super) fn since(&self) -> Option<SimTime> {
         self.since
     }

@@ -258,6 +258,31 @@ fn acting_before_the_page_is_refused() {
 }
 
 #[test]
+fn a_rule_that_always_fires_is_no_page() {
+    let watchdog = format!("{NIGHT}[[alert]]\nname = \"Watchdog\"\nexpr = \"vector(1)\"\n");
+    let debrief = graded(&loaded(&watchdog), &[]);
+    assert_eq!((debrief.verdict, debrief.pages.len()), ("lost", 1));
+}
+
+#[test]
+fn a_dry_run_disrupts_nothing() {
+    let text = NIGHT.replace(
+        "prometheus =",
+        "consumer = [{ group = \"g\", topic = \"orders\" }]\nprometheus =",
+    );
+    let reset = "at page+4s consumer close g\nat page+6s kafka-consumer-groups.sh --group g \
+                 --reset-offsets --all-topics --to-latest";
+    let disruptions = ["--dry-run", "--execute"].map(|flag| {
+        let lines = script::parse(&format!("{START}{reset} {flag}")).unwrap();
+        let costs = graded(&loaded(&text), &lines).costs.into_iter();
+        costs
+            .filter(|it| it.what.contains("--reset-offsets"))
+            .count()
+    });
+    assert_eq!(disruptions, [0, 1]);
+}
+
+#[test]
 fn a_team_replies_after_its_delay() {
     let mut session = on_call();
     let asked =

@@ -239,6 +239,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     };
     let rules = rehearsal.plan().alerts.iter().enumerate();
     let mut firing: Vec<_> = rules
+        .filter(|(index, _)| rehearsal.pages().iter().any(|page| page.alert == *index))
         .filter_map(|(place, rule)| match rehearsal.alert(place) {
             AlertState::Firing { since } => Some((is_acknowledged(&rule.name, since), since, rule)),
             _ => None,
