@@ -273,6 +273,8 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
     KEYMAP.iter().filter(move |binding| {
         binding.context == context
             && !binding.footer.is_empty()
+            && !(matches!(binding.msg, Msg::Preset(_) | Msg::AskWhy)
+                && model.is_some_and(Model::is_on_call))
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))

@@ -18,6 +18,7 @@ use crate::tui::text;
 use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
+use crate::tui::zoom::TimeWindow;
 
 const TITLE_CELLS: u16 = 16;
 const VALUE_CELLS: u16 = 11;
@@ -40,9 +41,19 @@ impl<'a> OverviewPane<'a> {
         Self { scene, signals }
     }
 
+    /// The window of the charts, without the future.
+    fn window(&self) -> TimeWindow {
+        let window = self.scene.window();
+        let now = self.scene.now().max(window.from + SimSpan::from_seconds(1));
+        TimeWindow {
+            to: window.to.min(now),
+            ..window
+        }
+    }
+
     /// The signal over the window of the charts, and the top of its axis.
     fn history(&self, signal: &Signal, columns: usize) -> (Vec<Option<f64>>, f64) {
-        let window = self.scene.window();
+        let window = self.window();
         let step = window.to.since(window.from).as_nanos() / columns.max(1) as u64;
         let times = (0..columns as u64).map(|it| window.from + SimSpan::from_nanos(it * step));
         let values: Vec<_> = times
@@ -125,7 +136,7 @@ impl<'a> OverviewPane<'a> {
         }];
         let chart = Chart {
             theme,
-            window: self.scene.window(),
+            window: self.window(),
             top,
             label,
             layers: &layers,

@@ -170,7 +170,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     let mut rules: Vec<_> = rehearsal.plan().alerts.iter().enumerate().collect();
     let total = rules.len();
-    if total > ALERTS_LISTED_MAX {
+    if total > ALERTS_LISTED_MAX || scene.model.is_on_call() {
         rules.retain(|(place, _)| rehearsal.alert(*place) != AlertState::Inactive);
         rules.sort_by_key(|(place, _)| {
             !matches!(rehearsal.alert(*place), AlertState::Firing { .. })
