@@ -1,14 +1,12 @@
 //! The examples in the guides behave as documented.
 
-use std::sync::Arc;
-
 use kdrill::headless::rehearse::play;
-use kdrill::rehearsal::Verdict;
-use kdrill::session::Session;
+use kdrill::rehearsal::{Mode, Verdict};
+use kdrill::session::Memory;
 
 use crate::docs::{code_blocks, run_commands};
 use crate::sandbox::Sandbox;
-use crate::support::written;
+use crate::support::{open_text, written};
 
 /// Saves and runs each TOML block that starts with `# NAME.toml`, then runs the page's commands.
 #[test]
@@ -35,10 +33,11 @@ fn the_lint_and_diff_examples_work() {
 
 #[test]
 fn only_its_solution_wins_the_example_rehearsal() {
-    let scenario = written(&code_blocks("docs/game-masters.md", "toml")[0]);
-    let plan = scenario.plan.as_ref().unwrap();
+    let text = &code_blocks("docs/game-masters.md", "toml")[0];
+    let plan = written(text).plan.clone().unwrap();
     let wins = |script| {
-        let mut session = Session::new(Arc::clone(&scenario));
+        let mut session = open_text(text, Memory::ForwardsOnly);
+        session.set_mode(Mode::Operator);
         play(&mut session, script).unwrap();
         matches!(session.verdict(), Verdict::Won { .. })
     };

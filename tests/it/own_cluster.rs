@@ -80,7 +80,6 @@ fn incidents_apply_to_a_transactional_producer_or_say_why_not() {
             // Known limits: the trial rejects these on a single, quiet transactional producer.
             ("frozen-settlement", "fires no alert"),
             ("slow-receipts", "fires no alert"),
-            ("late-alarms", "without any action"),
             ("stuck-payroll", "does not restore service"),
         ],
     );
@@ -137,6 +136,8 @@ fn incidents_apply_with_racks_acls_and_a_naming_profile_or_say_why_not() {
             ("fighting-replicas", "a transactional producer"),
             ("frozen-settlement", "a transactional producer"),
             ("stuck-payroll", "a read_committed consumer group"),
+            // A known limit: the trial rejects it for this quiet producer.
+            ("double-orders", "without any action"),
         ],
     );
 }

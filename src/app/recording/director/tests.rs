@@ -163,7 +163,7 @@ fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
         to: Some(SimSpan::from_seconds(27)),
         ..request("")
     };
-    let step = "OrdersWait is firing. Find the broker that is delaying acknowledgements.";
+    let step = "OrdersWait fires. Find the broker that everybody waits for.";
     let markers: Vec<_> = takes(&mut director(&request))
         .into_iter()
         .flat_map(|take| take.markers)
