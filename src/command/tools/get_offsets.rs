@@ -168,10 +168,12 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
         let number = view.number;
         if view.leader.is_none() {
             let why = ErrorCode::LeaderNotAvailable.default_message();
-            let line = format_args!(
-                "Skip getting offsets for topic-partition {topic}-{number} due to error: {why}\n"
+            append(
+                &mut text,
+                format_args!(
+                    "Skip getting offsets for topic-partition {topic}-{number} due to error: {why}\n"
+                ),
             );
-            append(&mut text, line);
             continue;
         }
         let offset = match inquiry.time {
@@ -179,11 +181,13 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
             OffsetTime::Latest => Some(view.high_watermark),
             time if simulation.remembers_records(view.topic) => timed(time, partition, simulation),
             _ => {
-                let line = format_args!(
-                    "Skip getting offsets for topic-partition {topic}-{number}: the timestamps of \
+                append(
+                    &mut text,
+                    format_args!(
+                        "Skip getting offsets for topic-partition {topic}-{number}: the timestamps of \
                      its records are kept only with history = \"records\"\n"
+                    ),
                 );
-                append(&mut text, line);
                 continue;
             }
         };

@@ -212,10 +212,12 @@ pub(crate) fn planned(
             append(&mut text, format_args!("{topic},{number},{offset}\n"));
         } else if row.source == OffsetSource::Latest {
             let fallback = "Falling back to latest known offset.";
-            let line = format_args!(
-                "\nWarn: Partition {number} from topic {topic} is empty. {fallback}\n"
+            append(
+                &mut text,
+                format_args!(
+                    "\nWarn: Partition {number} from topic {topic} is empty. {fallback}\n"
+                ),
             );
-            append(&mut text, line);
         }
     }
     if !exports {
@@ -234,11 +236,13 @@ pub(crate) fn planned(
         .start_epoch_ms
         .saturating_add_unsigned(now.as_millis());
     if matches!(reset.to, ResetTarget::Datetime(ms) if ms > now_ms) {
-        let line = format_args!(
-            "# kdrill: that time is in the future; it is now {}\n",
-            datetime(now_ms)
+        append(
+            &mut text,
+            format_args!(
+                "# kdrill: that time is in the future; it is now {}\n",
+                datetime(now_ms)
+            ),
         );
-        append(&mut text, line);
     }
     Ok(text)
 }

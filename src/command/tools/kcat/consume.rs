@@ -161,9 +161,10 @@ impl Query for Consume {
             } else {
                 ""
             };
-            let line =
-                format_args!("% Reached end of topic {topic} [{number}] at offset {end}{last}\n");
-            append(&mut text, line);
+            append(
+                &mut text,
+                format_args!("% Reached end of topic {topic} [{number}] at offset {end}{last}\n"),
+            );
         }
         Ok(text + &request.notes(&read, !exits && !request.is_satisfied(&read)))
     }
