@@ -36,6 +36,7 @@
 mod app;
 pub mod cli;
 pub mod command;
+mod compact;
 #[cfg(any(test, fuzzing))]
 pub mod fuzzing;
 mod import;

@@ -18,13 +18,13 @@ pub(crate) mod secrets;
 mod tool;
 mod wrappers;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use brush_parser::ast::CompoundCommand;
 
 use crate::command::{CommandProblem, Names};
+use crate::compact::SortedMap;
 use crate::logs::processes::Processes;
 use crate::sim::Simulation;
 use crate::sim::log_event::Process;
@@ -84,15 +84,15 @@ pub(crate) struct Watch {
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
     host: Option<String>,
-    variables: BTreeMap<String, Arc<str>>,
-    aliases: BTreeMap<String, String>,
-    functions: BTreeMap<String, Arc<CompoundCommand>>,
+    variables: SortedMap<String, Arc<str>>,
+    aliases: SortedMap<String, String>,
+    functions: SortedMap<String, Arc<CompoundCommand>>,
     /// Written by redirection.
-    files: BTreeMap<String, Arc<str>>,
+    files: SortedMap<String, Arc<str>>,
     /// Where real files may be read.
     pub(crate) folders: Vec<PathBuf>,
     /// When each process was last asked to start.
-    starts: BTreeMap<Process, SimTime>,
+    starts: SortedMap<Process, SimTime>,
     pub(crate) status: u8,
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.

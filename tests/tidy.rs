@@ -190,6 +190,33 @@ fn nothing_is_left_for_later() {
 }
 
 #[test]
+fn only_hot_loops_compile_their_own_sort() {
+    let allowed = [
+        "compact/sort.rs",
+        "sim/cluster/broker/fetch_session.rs",
+        "sim/runtime/queue/wheel.rs",
+        "sim/workload/tally.rs",
+    ];
+    let sort = regex::Regex::new(r"\.sort(_unstable)?(_by|_by_key|_by_cached_key)?\(").unwrap();
+    let mut problems = Vec::new();
+    for path in files(&root().join("src"), "rs") {
+        let is_test = path
+            .iter()
+            .any(|part| part == "tests" || part == "tests.rs");
+        if is_test || allowed.iter().any(|file| path.ends_with(file)) {
+            continue;
+        }
+        let lines = lines(&path).into_iter();
+        for (number, line) in lines.take_while(|(_, line)| line != "mod tests {") {
+            if sort.is_match(&line) {
+                problems.push(format!("{}:{number}: use compact::Sort", path.display()));
+            }
+        }
+    }
+    report(&problems);
+}
+
+#[test]
 fn every_module_says_what_it_is_for() {
     let undocumented: Vec<_> = files(&root().join("src"), "rs")
         .into_iter()

@@ -1,6 +1,5 @@
 //! `kdrill merge`: combines the results files of all shards into the report of a single run.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -10,6 +9,7 @@ use super::batch::refuse;
 use super::batch::shard::Shard;
 use super::sweep::SweepFormat;
 use super::{swarm, sweep};
+use crate::compact::SortedMap;
 use crate::os::{Exit, input, protect_inputs};
 use crate::tui::settings::Settings;
 
@@ -59,7 +59,7 @@ fn merge(options: &MergeOptions, settings: &Settings) -> Result<Exit, Exit> {
 pub(crate) struct Shards<'a> {
     /// For the header, which all share.
     pub(crate) first: Reader,
-    files: BTreeMap<u64, &'a Path>,
+    files: SortedMap<u64, &'a Path>,
 }
 
 impl<'a> Shards<'a> {
@@ -73,7 +73,7 @@ impl<'a> Shards<'a> {
             return Err("error: merge reads regular files, not pipes or devices".to_owned());
         }
         let first = Reader::open(paths.first().ok_or("error: no results file given")?)?;
-        let (mut files, mut problems) = (BTreeMap::new(), Vec::new());
+        let (mut files, mut problems) = (SortedMap::new(), Vec::new());
         for path in paths {
             let reader = match Reader::open(path) {
                 Ok(reader) => reader,
@@ -132,7 +132,7 @@ impl<'a> Shards<'a> {
     }
 }
 
-fn missing(files: &BTreeMap<u64, &Path>, count: u64) -> Option<String> {
+fn missing(files: &SortedMap<u64, &Path>, count: u64) -> Option<String> {
     let missing: Vec<_> = (1..=count).filter(|it| !files.contains_key(it)).collect();
     let shown = |&index: &u64| Shard { index, count }.to_string();
     let listed: Vec<_> = missing.iter().take(LISTED_MAX).map(shown).collect();

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
+use crate::compact::Sort;
 use crate::insight::exposition::{Naming, Profile};
 use crate::scenario::BUILTIN_RULES;
 
@@ -64,6 +65,6 @@ fn rule_files(path: &Path) -> Vec<PathBuf> {
     let entries = path.read_dir().into_iter().flatten().flatten();
     let is_yaml = |it: &PathBuf| it.extension().is_some_and(|it| it == "yml" || it == "yaml");
     let mut files: Vec<_> = entries.map(|it| it.path()).filter(is_yaml).collect();
-    files.sort();
+    files.stable_sort();
     if files.is_empty() { vec![path] } else { files }
 }

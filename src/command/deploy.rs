@@ -1,7 +1,6 @@
 //! `deploy NAME KEY=VALUE...`: names and keys. The engine validates the settings together.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
 use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
@@ -56,7 +55,7 @@ impl Resolver<'_> {
         })?;
         let known = keys(&target, self.names);
         let mut application = ApplicationChanges::default();
-        let mut settings = BTreeMap::new();
+        let mut settings = SortedMap::new();
         let mut words = vec!["deploy".to_owned(), shell_words::quote(name).into_owned()];
         let mut seen = Vec::new();
         for change in changes {
@@ -171,7 +170,7 @@ fn keys(target: &Target, names: &Names) -> Vec<(&'static str, &'static str)> {
         None => (Component::Consumer, None),
     };
     let mut keys = application_keys(target).to_vec();
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     for (name, key) in component.keys() {
         if seen.insert(name) && version.is_none_or(|version| key.is_known_to(version)) {
             keys.push((name, key.help));

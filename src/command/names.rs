@@ -1,7 +1,6 @@
 //! The names that commands use, looked up both ways.
 
-use std::collections::BTreeMap;
-
+use crate::compact::{Sort, SortedMap};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport;
 use crate::sim::Simulation;
@@ -26,7 +25,7 @@ pub struct Names {
     /// Each once, sorted.
     transactional_ids: Vec<String>,
     /// The brokers and producers in each rack.
-    racks: BTreeMap<String, Vec<Peer>>,
+    racks: SortedMap<String, Vec<Peer>>,
 }
 
 /// One consumer group: its members stand together.
@@ -355,7 +354,7 @@ impl Names {
                 let id = transport::text(&producer.given, "transactional.id");
                 self.transactional_ids.extend(id.map(str::to_owned));
             }
-            self.transactional_ids.sort_unstable();
+            self.transactional_ids.stable_sort();
             self.transactional_ids.dedup();
         }
     }
@@ -392,14 +391,14 @@ impl Names {
     }
 }
 
-fn racks(config: &Config) -> BTreeMap<String, Vec<Peer>> {
+fn racks(config: &Config) -> SortedMap<String, Vec<Peer>> {
     let brokers = (0..)
         .zip(&config.brokers)
         .map(|(at, it)| (&it.rack, Peer::Broker(BrokerIndex(at))));
     let producers = (0..)
         .zip(&config.producers)
         .map(|(at, it)| (&it.rack, Peer::Producer(ProducerIndex(at))));
-    let mut racks = BTreeMap::<String, Vec<Peer>>::new();
+    let mut racks = SortedMap::<String, Vec<Peer>>::new();
     for (rack, host) in brokers.chain(producers) {
         if let Some(rack) = rack {
             racks.entry(rack.clone()).or_default().push(host);
@@ -412,7 +411,7 @@ fn traced_keys(config: &Config) -> Vec<String> {
     let traced = config.producers.iter().flat_map(|producer| &producer.trace);
     let texts = traced.filter_map(|key| String::from_utf8(key.clone()).ok());
     let mut keys: Vec<String> = texts.collect();
-    keys.sort_unstable();
+    keys.stable_sort();
     keys.dedup();
     keys
 }
@@ -421,7 +420,7 @@ fn transactional_ids(config: &Config) -> Vec<String> {
     let producers = config.producers.iter();
     let ids = producers.filter_map(|producer| producer.client.transactional_id());
     let mut ids: Vec<String> = ids.map(str::to_owned).collect();
-    ids.sort_unstable();
+    ids.stable_sort();
     ids.dedup();
     ids
 }

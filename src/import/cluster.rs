@@ -5,8 +5,7 @@ mod manifests;
 pub(crate) mod offsets;
 mod topics;
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX, TOPICS_MAX};
@@ -19,7 +18,7 @@ pub(crate) type Pairs = Vec<(String, String)>;
 
 #[derive(Debug, Default)]
 pub(crate) struct Cluster {
-    pub(crate) brokers: BTreeSet<u32>,
+    pub(crate) brokers: SortedSet<u32>,
     /// How many brokers manifests ask for, without giving their ids.
     pub(crate) broker_count: usize,
     /// Each broker file's settings, with its broker id if it has one.
@@ -27,11 +26,11 @@ pub(crate) struct Cluster {
     /// The Kafka version that a manifest states.
     pub(crate) version: Option<KafkaVersion>,
     pub(crate) topics: Vec<Topic>,
-    pub(crate) groups: BTreeMap<String, Group>,
+    pub(crate) groups: SortedMap<String, Group>,
     /// How the scenario will differ from the description.
     pub(crate) notes: Vec<String>,
     /// Where each topic is in `topics`.
-    index: BTreeMap<String, usize>,
+    index: SortedMap<String, usize>,
 }
 
 #[derive(Debug, Default)]
@@ -40,10 +39,10 @@ pub(crate) struct Topic {
     /// The stated number of partitions, which may be more than are listed.
     pub(crate) count: Option<u32>,
     pub(crate) factor: Option<u32>,
-    pub(crate) partitions: BTreeMap<u32, Partition>,
+    pub(crate) partitions: SortedMap<u32, Partition>,
     /// The highest partition that any input mentions.
     pub(crate) highest: Option<u32>,
-    pub(crate) configs: BTreeMap<String, String>,
+    pub(crate) configs: SortedMap<String, String>,
 }
 
 #[derive(Debug, Default)]
@@ -58,8 +57,8 @@ pub(crate) struct Partition {
 
 #[derive(Debug, Default)]
 pub(crate) struct Group {
-    pub(crate) topics: BTreeSet<String>,
-    pub(crate) members: BTreeSet<String>,
+    pub(crate) topics: SortedSet<String>,
+    pub(crate) members: SortedSet<String>,
     pub(crate) lag: u64,
 }
 
@@ -179,7 +178,7 @@ impl Cluster {
         if partition.replicas.len().max(partition.left_out.len()) > BROKERS_MAX {
             return Err(format!("a cluster has at most {BROKERS_MAX} brokers"));
         }
-        self.brokers.extend(&partition.replicas);
+        self.brokers.extend(partition.replicas.iter().copied());
         partition
             .replicas
             .retain(|id| !partition.left_out.contains(id));

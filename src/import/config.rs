@@ -7,8 +7,7 @@ mod profiles;
 mod sections;
 mod values;
 
-use std::collections::BTreeSet;
-
+use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::nearest_name;
 use crate::kafka::config::secrets::is_plausible_key;
@@ -94,7 +93,7 @@ pub(crate) fn read(
     let syntax = syntax_of(name, text, selection);
     let mut entries = flatten(text, syntax, selection.role)?;
     let active = profiles::active(&entries, selection.profile.as_deref());
-    let (mut found, mut file) = (BTreeSet::new(), 0);
+    let (mut found, mut file) = (SortedSet::new(), 0);
     for profile in &active {
         if let Some((name, text)) = profile_file(profile) {
             let more = flatten(&text, Syntax::detect(&name, &text), selection.role)
@@ -203,7 +202,7 @@ fn client_of(section: &Section<'_>, syntax: Syntax, role: Component) -> Componen
     if role != Producer || syntax == Syntax::Log || section.layout.framework().is_some() {
         return role;
     }
-    let keys: BTreeSet<_> = section.bindings.iter().map(|it| it.key).collect();
+    let keys: SortedSet<_> = section.bindings.iter().map(|it| it.key).collect();
     // These also turn up in files for the other client.
     let is_weak = |key: &str| {
         matches!(
@@ -250,7 +249,7 @@ fn is_kafka_python(section: &Section<'_>) -> bool {
 /// The names of ignored keys, with suggestions for near misses; never their values.
 fn listing(entries: &[&Entry], component: Component) -> String {
     let mut entries = entries.to_vec();
-    entries.sort_by_cached_key(|entry| {
+    entries.stable_sort_by_cached_key(|entry| {
         ["producer", "kafka"].map(|word| !entry.key.to_lowercase().contains(word))
     });
     let named = entries.iter().enumerate().map(|(index, entry)| {
@@ -319,7 +318,7 @@ impl Imported {
             && syntax != Syntax::Log
             && (selection.client.is_some()
                 || matches!(self.component, Component::Producer | Component::Consumer));
-        let mut used = BTreeSet::new();
+        let mut used = SortedSet::new();
         for binding in &section.bindings {
             let (key, entry) = (binding.key, binding.entry);
             let is_quotable = is_plausible_key(key) && !entry.value.trim_matches('=').is_empty();

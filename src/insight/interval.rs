@@ -2,6 +2,8 @@
 //!
 //! Invariants: intervals are sorted, disjoint and not empty; neighbours that could be one are one.
 
+use crate::compact::Sort;
+
 /// A set of ordinals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IntervalSet {
@@ -175,7 +177,7 @@ impl CountMap {
 fn changed(old: &[(u64, u64, i32)], change_at: (u64, u64), change: i32) -> Vec<(u64, u64, i32)> {
     let mut edges: Vec<u64> = vec![change_at.0, change_at.1];
     edges.extend(old.iter().flat_map(|run| [run.0, run.1]));
-    edges.sort_unstable();
+    edges.stable_sort();
     edges.dedup();
     let mut new: Vec<(u64, u64, i32)> = Vec::with_capacity(edges.len());
     for pair in edges.windows(2) {

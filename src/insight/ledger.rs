@@ -24,6 +24,7 @@ mod tally;
 #[cfg(test)]
 mod tests;
 
+use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
@@ -261,7 +262,8 @@ impl Ledger {
     #[cold]
     fn sort_and_append(&mut self, flows: &[Flow]) {
         let mut sorted: Vec<&Appended> = appends(flows).collect();
-        sorted.sort_by_key(|appended| (appended.at, appended.partition, appended.base_offset));
+        sorted
+            .stable_sort_by_key(|appended| (appended.at, appended.partition, appended.base_offset));
         for appended in sorted {
             self.append(appended);
         }

@@ -5,12 +5,12 @@
 
 mod setup;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::Insight;
 use super::exposition::Naming;
 use super::ledger::Tally;
+use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
 use crate::sim::Simulation;
@@ -33,16 +33,16 @@ pub(crate) struct Monitor {
     epoch_ms: i64,
     retention_ms: i64,
     /// The metrics that are scraped, each with the time of its first scrape.
-    wanted: Arc<BTreeMap<String, SimTime>>,
+    wanted: Arc<SortedMap<String, SimTime>>,
     next_scrape: SimTime,
     store: Store,
     evaluator: Evaluator,
-    active: BTreeMap<RuleId, Active>,
+    active: SortedMap<RuleId, Active>,
     firings: Vec<Arc<Firing>>,
     /// For rules that still lack series, which of their selectors have matched any.
-    unmatched: BTreeMap<RuleId, Vec<bool>>,
+    unmatched: SortedMap<RuleId, Vec<bool>>,
     /// The first evaluation error of each rule.
-    errors: BTreeMap<RuleId, String>,
+    errors: SortedMap<RuleId, String>,
     has_reported_unmatched: bool,
     /// The events of the latest evaluation that had any.
     latest_events: Vec<(SimTime, Occurrence)>,
@@ -87,10 +87,10 @@ impl Monitor {
             next_scrape: SimTime::ZERO,
             store: Store::default(),
             evaluator: Evaluator::new(Arc::clone(&setup.groups), interval_ms),
-            active: BTreeMap::new(),
+            active: SortedMap::new(),
             firings: Vec::new(),
             unmatched: queries().map(|(id, it)| (id, derived(it))).collect(),
-            errors: BTreeMap::new(),
+            errors: SortedMap::new(),
             has_reported_unmatched: false,
             latest_events: Vec::new(),
         }
@@ -155,7 +155,7 @@ impl Monitor {
     }
 
     /// The time from which all of these metrics are scraped; `None` if one is not.
-    pub(crate) fn scraped_since(&self, names: &BTreeSet<String>) -> Option<SimTime> {
+    pub(crate) fn scraped_since(&self, names: &SortedSet<String>) -> Option<SimTime> {
         let mut times = names.iter().map(|name| self.wanted.get(name));
         times.try_fold(SimTime::ZERO, |latest, it| Some(latest.max(*it?)))
     }
@@ -170,7 +170,7 @@ impl Monitor {
     }
 
     fn ingest(&mut self, now: SimTime, series: Vec<(Labels, f64)>) {
-        for (&rule, matched) in &mut self.unmatched {
+        for (&rule, matched) in self.unmatched.iter_mut() {
             let selectors = self
                 .setup
                 .rule(rule)
@@ -229,7 +229,7 @@ impl Monitor {
     }
 
     fn note_active(&mut self) {
-        let mut all = BTreeMap::<RuleId, Active>::new();
+        let mut all = SortedMap::<RuleId, Active>::new();
         for alert in self.evaluator.alerts() {
             let active = Active {
                 since: self.time_of(alert.since_ms),

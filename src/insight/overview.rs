@@ -1,11 +1,11 @@
 //! The overview that an operator has on call: a few queries over exported metrics, with history.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use super::Insight;
 use super::exposition::Naming;
 use super::monitor::Setup;
+use crate::compact::SortedSet;
 use crate::kafka::metric_name::MetricUnit::{
     self, Bytes, BytesPerSecond, Count, Milliseconds, PerSecond, Records,
 };
@@ -114,7 +114,7 @@ const SIGNALS: [(&str, MetricUnit, Combine, &str); 13] = [
 ];
 
 /// The parsed queries, and the metrics that they select.
-static QUERIES: LazyLock<(Vec<Query>, BTreeSet<String>)> = LazyLock::new(|| {
+static QUERIES: LazyLock<(Vec<Query>, SortedSet<String>)> = LazyLock::new(|| {
     let parse = |it: &(_, _, _, &str)| Query::parse(it.3).expect("a valid built-in query");
     let queries: Vec<Query> = SIGNALS.iter().map(parse).collect();
     let setup = Setup::default();

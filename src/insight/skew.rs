@@ -7,6 +7,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::compact::SortedSet;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::{LinkState, Node};
@@ -250,7 +251,7 @@ fn cause_without_keys(
     if is_link_slow(simulation, loads, leader) {
         return Cause::SlowLink(leader);
     }
-    let others: BTreeSet<_> = partitions.iter().map(|other| other.leader).collect();
+    let others: SortedSet<_> = partitions.iter().map(|other| other.leader).collect();
     let is_behind = |other: Option<BrokerIndex>| {
         other.is_none_or(|other| slow.contains(&other) || is_link_slow(simulation, loads, other))
     };

@@ -4,12 +4,12 @@
 
 mod track;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use strum::{EnumCount, VariantArray};
 
 use super::metrics::series::Series;
+use crate::compact::SortedMap;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
@@ -132,11 +132,11 @@ impl Lane {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TransactionHistory {
-    pub(crate) producers: BTreeMap<ProducerIndex, Lane>,
-    pub(crate) coordinators: BTreeMap<Arc<str>, Lane>,
-    pub(crate) partitions: BTreeMap<TopicPartition, Lane>,
+    pub(crate) producers: SortedMap<ProducerIndex, Lane>,
+    pub(crate) coordinators: SortedMap<Arc<str>, Lane>,
+    pub(crate) partitions: SortedMap<TopicPartition, Lane>,
     /// The producer that initialized each transactional ID last, until it exits.
-    owners: BTreeMap<String, ProducerIndex>,
+    owners: SortedMap<String, ProducerIndex>,
 }
 
 impl TransactionHistory {
@@ -173,7 +173,7 @@ impl TransactionHistory {
                 lane.set(Activity::Paused, now, view.state == ProcessState::Paused);
             }
         }
-        for (name, lane) in &mut self.partitions {
+        for (name, lane) in self.partitions.iter_mut() {
             let found = partitions.binary_search_by_key(name, PartitionView::name);
             lane.sample_offsets(found.ok().map(|at| &partitions[at]), now, config.sample);
         }
@@ -300,7 +300,7 @@ impl TransactionHistory {
 }
 
 /// The lane of `key`, which is added if the limit allows.
-fn lane<K: Ord>(lanes: &mut BTreeMap<K, Lane>, key: K) -> Option<&mut Lane> {
+fn lane<K: Ord>(lanes: &mut SortedMap<K, Lane>, key: K) -> Option<&mut Lane> {
     if lanes.len() < LANES_MAX {
         Some(lanes.entry(key).or_default())
     } else {

@@ -20,8 +20,7 @@ mod source;
 mod transactions;
 mod waiting;
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::{Flow, Stamped};
@@ -214,7 +213,7 @@ impl Warnings {
         for diagnosis in kind::diagnoses() {
             let made = self.made.iter().enumerate();
             let made = made.filter(|(_, it)| it.name == diagnosis.name());
-            let known: BTreeMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
+            let known: SortedMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
             for subject in subjects(diagnosis.scope(), checkup.config()) {
                 let verdict = diagnosis.check(subject, checkup);
                 let index = known.get(&subject).copied();

@@ -2,9 +2,8 @@
 //!
 //! Simplification: simulated clients have no IP address, so every ACL applies to all hosts.
 
-use std::collections::BTreeSet;
-
 use super::transport::text;
+use crate::compact::SortedSet;
 
 /// The name of the only resource of type `Cluster`.
 pub(crate) const CLUSTER: &str = "kafka-cluster";
@@ -71,7 +70,7 @@ pub(crate) struct Acl {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Authorizer {
-    pub(crate) acls: BTreeSet<Acl>,
+    pub(crate) acls: SortedSet<Acl>,
     super_users: Vec<String>,
     /// `allow.everyone.if.no.acl.found`.
     allows_by_default: bool,

@@ -11,6 +11,8 @@
 
 use smallvec::SmallVec;
 
+use crate::compact::Sort;
+
 const LISTED_MAX: usize = 256;
 /// Values of one octave that are told apart: two significant digits.
 const HALF: u64 = 128;
@@ -104,7 +106,7 @@ impl RdkafkaWindow {
         let counted = (0..).zip(self.buckets.iter().map(|&count| u64::from(count)));
         let listed = self.listed.iter().map(|&bucket| (u64::from(bucket), 1));
         let mut filled: Vec<_> = counted.filter(|it| it.1 > 0).chain(listed).collect();
-        filled.sort_unstable_by_key(|it| it.0);
+        filled.stable_sort_by_key(|it| it.0);
         filled.dedup_by(|next, kept| {
             kept.1 += if next.0 == kept.0 { next.1 } else { 0 };
             next.0 == kept.0

@@ -2,7 +2,6 @@
 //!
 //! Text is buffered up to [`BUFFER_BYTES`] in all, and only one file is open at a time.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,6 +10,7 @@ use same_file::is_same_file;
 
 use super::fold::Fold;
 use super::{processes, render};
+use crate::compact::SortedMap;
 use crate::insight::names;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
@@ -25,7 +25,7 @@ const NAME_CHARS_MAX: usize = 100;
 pub(crate) struct Export {
     fold: Fold,
     /// Each file, and the text that it does not have yet.
-    files: BTreeMap<Process, (PathBuf, String)>,
+    files: SortedMap<Process, (PathBuf, String)>,
     buffered: usize,
 }
 
@@ -38,7 +38,7 @@ impl Export {
         inputs: &[PathBuf],
     ) -> Result<Self, WriteError> {
         let path = |process| directory.join(file_name(config, process));
-        let files: BTreeMap<_, _> = processes(config, Peer::Any)
+        let files: SortedMap<_, _> = processes(config, Peer::Any)
             .map(|process| (process, (path(process), String::new())))
             .collect();
         // Only regular files: opening a named pipe would block.

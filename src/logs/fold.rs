@@ -1,8 +1,8 @@
 //! Merges log events, facts and symptoms into the entries of running processes.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::compact::{Sort, SortedSet};
 use crate::sim::Simulation;
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::{Fact, Stamped};
@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Fold {
     /// Brokers that are dead or paused.
-    silent: BTreeSet<Process>,
+    silent: SortedSet<Process>,
 }
 
 impl Fold {
@@ -37,7 +37,7 @@ impl Fold {
                     .filter_map(|it| Some(entry(it.at, of_fact(it)?))),
             )
             .collect();
-        entries.sort_by_key(|it| (it.at, it.process));
+        entries.stable_sort_by_key(|it| (it.at, it.process));
         entries.retain(|it| self.is_written(it));
         entries
     }

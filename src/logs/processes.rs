@@ -1,8 +1,9 @@
 //! What a host knows about its processes: when they started and ended, and what its disk wrote.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::compact::{Sort, SortedMap};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::extension::Occurrence;
@@ -38,7 +39,7 @@ pub(crate) struct Life {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Processes {
     /// Only those that have ended at least once.
-    lives: Arc<BTreeMap<Process, Life>>,
+    lives: Arc<SortedMap<Process, Life>>,
     /// The bytes that each broker had written, oldest first.
     readings: VecDeque<(SimTime, Arc<[u64]>)>,
 }
@@ -66,7 +67,7 @@ impl Processes {
             .chain(of_brokers(facts, simulation))
             .collect();
         // At one moment, a process ends before its successor starts.
-        changes.sort_by_key(|(at, (_, exit))| (*at, exit.is_none()));
+        changes.stable_sort_by_key(|(at, (_, exit))| (*at, exit.is_none()));
         for (at, (process, exit)) in changes {
             self.change(process, at, exit);
         }

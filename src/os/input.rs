@@ -1,6 +1,5 @@
 //! The one reader for users' files: size limits, standard input and pipes, encodings, line ends.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};
 use std::path::{Path, PathBuf};
@@ -10,6 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use encoding_rs::{UTF_16BE, UTF_16LE};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
+use crate::compact::SortedMap;
 use crate::text::strings::escaped;
 
 /// What a file holds, which decides its size limit and fallback encoding.
@@ -38,11 +38,11 @@ impl FileKind {
 }
 
 /// An inherited pipe can be read only once, but `diff` and `--until` load a scenario twice.
-static PIPES: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+static PIPES: Mutex<SortedMap<PathBuf, String>> = Mutex::new(SortedMap::new());
 
 /// The number of [`Frozen`] guards, and the files that were read under them.
 static FREEZES: AtomicUsize = AtomicUsize::new(0);
-static FROZEN: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+static FROZEN: Mutex<SortedMap<PathBuf, String>> = Mutex::new(SortedMap::new());
 
 /// While it lives, a scenario's files are read only once, so an edit cannot affect later loads.
 #[derive(Debug)]

@@ -8,6 +8,7 @@ use super::labels::NAME;
 use super::rules::{Group, Kind, Rule};
 use super::store::Written;
 use super::{Labels, Store, Value, Vector, template};
+use crate::compact::Sort;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
@@ -99,7 +100,8 @@ impl Evaluator {
                 };
                 let state = Arc::make_mut(state);
                 state.error = run.evaluate(state, store, self.default_interval_ms).err();
-                run.transitions.sort_by(|a, b| a.labels.cmp(&b.labels));
+                run.transitions
+                    .stable_sort_by(|a, b| a.labels.cmp(&b.labels));
                 transitions.append(&mut run.transitions);
             }
         }

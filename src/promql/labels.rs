@@ -4,6 +4,8 @@ use std::cmp::Ordering;
 use std::fmt;
 use std::sync::Arc;
 
+use crate::compact::Sort;
+
 pub(super) const NAME: &str = "__name__";
 pub(super) const NAME_KEY: u64 = key(NAME);
 
@@ -74,7 +76,7 @@ impl Labels {
     pub(crate) fn new<'a>(labels: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
         let mut labels: Vec<_> = labels.into_iter().collect();
         labels.reverse();
-        labels.sort_by_key(|(name, _)| *name);
+        labels.stable_sort_by_key(|(name, _)| *name);
         labels.dedup_by_key(|(name, _)| *name);
         labels.retain(|(_, value)| !value.is_empty());
         let mut text = String::with_capacity(labels.iter().map(|it| it.0.len() + it.1.len()).sum());

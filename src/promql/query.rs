@@ -10,6 +10,7 @@ use promql_parser::parser::{self as ast, Expr, Offset};
 use super::eval::{Aggregation, Binary, Context, Function, Node, Relabel, Window};
 use super::store::LOOKBACK_MS;
 use super::{Selector, Store, Value, pattern};
+use crate::compact::Sort;
 
 /// Words and symbols of an expression at most. This bounds the parser's recursion.
 const TOKENS_MAX: usize = 2_000;
@@ -93,8 +94,10 @@ impl Query {
     pub(crate) fn eval(&self, store: &Store, at_ms: i64) -> Result<Value, String> {
         let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS)?;
         match &mut value {
-            Value::Vector(vector) if !self.root.orders() => vector.sort_by(|a, b| a.0.cmp(&b.0)),
-            Value::Matrix(matrix) => matrix.sort_by(|a, b| a.0.cmp(&b.0)),
+            Value::Vector(vector) if !self.root.orders() => {
+                vector.stable_sort_by(|a, b| a.0.cmp(&b.0))
+            }
+            Value::Matrix(matrix) => matrix.stable_sort_by(|a, b| a.0.cmp(&b.0)),
             _ => {}
         }
         Ok(value)

@@ -1,11 +1,11 @@
 //! Samples by metric name, with one column of values for each time. Clones share all columns.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::index::Index;
 use super::labels::name_id;
 use super::{Labels, Point, Selector, Vector};
+use crate::compact::{Sort, SortedMap};
 
 /// How far an instant selector looks back for a sample.
 pub(super) const LOOKBACK_MS: i64 = 300_000;
@@ -15,12 +15,12 @@ const MISSING: u64 = 0x7ff0_0000_0000_0001;
 const STALE: u64 = 0x7ff0_0000_0000_0002;
 
 /// The series ids of one writer's latest samples, by the id of their metric name.
-pub(super) type Written = Arc<BTreeMap<u64, Vec<u64>>>;
+pub(super) type Written = Arc<SortedMap<u64, Vec<u64>>>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Store {
     /// By the id of their name.
-    metrics: Arc<BTreeMap<u64, Arc<Metric>>>,
+    metrics: Arc<SortedMap<u64, Arc<Metric>>>,
     scraped: Written,
 }
 
@@ -79,12 +79,12 @@ impl Store {
         previous: &Written,
         samples: impl IntoIterator<Item = (Labels, f64)>,
     ) -> Written {
-        let mut batches: BTreeMap<u64, Vector> =
+        let mut batches: SortedMap<u64, Vector> =
             previous.keys().map(|name| (*name, Vec::new())).collect();
         for sample in samples {
             batches.entry(sample.0.name_id()).or_default().push(sample);
         }
-        let mut written = BTreeMap::new();
+        let mut written = SortedMap::new();
         for (name, batch) in batches {
             let ids: Vec<_> = batch.iter().map(|(labels, _)| labels.id()).collect();
             let stale = previous.get(&name).filter(|before| **before != ids);
@@ -153,7 +153,7 @@ impl Store {
         let ids = ids.map_or(0..=u64::MAX, |id| id..=id);
         let mut metrics: Vec<_> = self.metrics.range(ids).map(|(_, it)| &**it).collect();
         metrics.retain(|metric| selector.matches_name(metric.name()));
-        metrics.sort_by_key(|metric| metric.name());
+        metrics.stable_sort_by_key(|metric| metric.name());
         metrics
     }
 }

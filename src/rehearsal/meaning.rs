@@ -1,8 +1,7 @@
 //! What a command means, apart from its spelling, so that a playbook can match it.
 
-use std::collections::BTreeMap;
-
 use crate::command::{self, CommandProblem, Names, Parsed, logs};
+use crate::compact::SortedMap;
 use crate::sim::command::Command;
 use crate::sim::extension::Action;
 use crate::sim::operation::Step;
@@ -62,9 +61,9 @@ pub(crate) enum Effect {
 pub(crate) struct Meaning {
     pub(crate) effect: Effect,
     verb: String,
-    subjects: BTreeMap<String, String>,
+    subjects: SortedMap<String, String>,
     /// A removed setting has an empty value.
-    settings: BTreeMap<String, String>,
+    settings: SortedMap<String, String>,
 }
 
 impl Meaning {
@@ -133,8 +132,8 @@ impl Meaning {
         let mut meaning = Self {
             effect,
             verb: String::new(),
-            subjects: BTreeMap::new(),
-            settings: BTreeMap::new(),
+            subjects: SortedMap::new(),
+            settings: SortedMap::new(),
         };
         let (verb, target): (String, &str) = match words[..] {
             [] => (line.split(' ').next().unwrap_or_default().to_owned(), ""),

@@ -1,7 +1,6 @@
 //! The specification that a scenario lowers to: alerts, steps, what has to be reached.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::insight::expect::expectation::{Bound, EventCheck};
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
@@ -96,7 +95,7 @@ pub(crate) enum Predicate {
 /// The conditions of a plan that [`Condition`] cannot express. In the plan, each is represented by
 /// an alert index that no alert has, so without this table it never holds.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Predicates(BTreeMap<usize, Predicate>);
+pub(crate) struct Predicates(SortedMap<usize, Predicate>);
 
 impl Predicates {
     pub(crate) fn is_empty(&self) -> bool {

@@ -12,6 +12,7 @@ use super::model::{
     MetricSummary, OutOfOrder, PartitionSummary, ProducerSummary, Report, SeriesRow, Totals,
     TransactionSummary, Warned, rounded,
 };
+use crate::compact::Sort;
 use crate::insight::events::kind::kind_name;
 use crate::insight::events::message::sentence;
 use crate::insight::events::row::Row;
@@ -317,7 +318,7 @@ fn happenings(session: &Session) -> Vec<Happening> {
         .chain(markers)
         .chain(others.into_iter().map(happening))
         .collect();
-    all.sort_by(|a, b| a.seconds.total_cmp(&b.seconds));
+    all.stable_sort_by(|a, b| a.seconds.total_cmp(&b.seconds));
     all
 }
 

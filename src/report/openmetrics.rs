@@ -3,19 +3,19 @@
 //! A sampled series is a gauge, and a bucket gives its last sample. Timestamps are those of the
 //! scenario's simulated clock (`[scenario] start`).
 
+use crate::compact::SortedMap;
 use crate::text::strings::escaped_lines;
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::{Measured, Outcome, SeriesRow};
 use crate::insight::exposition::Kind;
 
 /// Samples by labels: values, and their moments in seconds since 1970.
-type Family = BTreeMap<String, Vec<(f64, Option<f64>)>>;
+type Family = SortedMap<String, Vec<(f64, Option<f64>)>>;
 
 /// Samples by the name of their metric.
 #[derive(Default)]
-pub(super) struct Families(BTreeMap<String, (Kind, Family)>);
+pub(super) struct Families(SortedMap<String, (Kind, Family)>);
 
 impl Families {
     /// Takes the next sample of a series, if it has a value.
@@ -90,7 +90,7 @@ impl Families {
 
 /// Tells runs of one scenario apart: two runs in one series would make its time go back.
 #[derive(Default)]
-pub(super) struct RunNames(BTreeMap<String, u32>);
+pub(super) struct RunNames(SortedMap<String, u32>);
 
 impl RunNames {
     pub(super) fn next(&mut self, scenario: &str) -> String {

@@ -13,6 +13,7 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
+use crate::compact::Sort;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::Event;
 use crate::scenario::Scenario;
@@ -77,7 +78,7 @@ impl<W: Write> Trace<W> {
             .collect();
         let occurrences = session.simulation().occurrences().iter();
         events.extend(occurrences.map(|(at, it)| (*at, Event::Occurrence(it))));
-        events.sort_by_key(|(at, event)| (*at, event.phase()));
+        events.stable_sort_by_key(|(at, event)| (*at, event.phase()));
         events
             .into_iter()
             .try_for_each(|(at, event)| self.write(at, event, session.scenario(), session.names()))

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::compact::Sort;
 use crate::text::strings::{append, escaped};
 
 use super::problem::Paint;
@@ -41,7 +42,7 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
         if path.is_dir() {
             let mut found = Vec::new();
             scenarios_in(path, FOLDER_DEPTH_MAX, &mut found);
-            found.sort();
+            found.stable_sort();
             if found.is_empty() {
                 let shown = escaped(&path.display().to_string());
                 append(

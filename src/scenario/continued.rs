@@ -12,6 +12,7 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 
 use crate::command::render_action;
+use crate::compact::Sort;
 use crate::sim::command::Command;
 use crate::sim::extension::{Action, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
@@ -87,7 +88,7 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[TypedAction]) -
     wanted
         .timeline
         .extend(typed.iter().map(|it| (it.at, it.action.clone())));
-    wanted.timeline.sort_by_key(|(at, _)| *at);
+    wanted.timeline.stable_sort_by_key(|(at, _)| *at);
     // What comes after the end never happens.
     let end = SimTime::ZERO + wanted.config.duration;
     let mut read = essence(read);

@@ -10,6 +10,7 @@ use super::problem::{Findings, Problem};
 use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value};
+use crate::compact::{Sort, SortedMap};
 use crate::os::input::FileKind;
 
 /// Files in one chain of `extends` at most.
@@ -226,7 +227,7 @@ fn identity(item: &Node, key: &str) -> Option<String> {
                 .iter()
                 .map(|item| super::shape::written(&item.value))
                 .collect();
-            ends.sort();
+            ends.stable_sort();
             Some(ends.join(" – "))
         }
         _ => None,
@@ -243,7 +244,7 @@ fn duplicates(table: &Table, findings: &mut Findings) {
             .get(field.name)
             .and_then(Node::as_array)
             .unwrap_or(&[]);
-        let mut seen: std::collections::BTreeMap<String, Place> = std::collections::BTreeMap::new();
+        let mut seen: SortedMap<String, Place> = SortedMap::new();
         for item in items {
             let (Some(identity), Some(node)) = (
                 identity(item, key),

@@ -6,6 +6,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::compact::Sort;
 use crate::text::strings::{append, escaped};
 
 use super::render;
@@ -212,7 +213,7 @@ impl Findings {
             return Ok(self.notes);
         }
         let mut list = self.problems;
-        list.sort_by_key(|problem| problem.marks.first().map(|mark| mark.place));
+        list.stable_sort_by_key(|problem| problem.marks.first().map(|mark| mark.place));
         list.dedup();
         Err(Problems {
             list,

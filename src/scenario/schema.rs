@@ -1,9 +1,8 @@
 //! A JSON schema of the format, for editors.
 
-use std::collections::BTreeMap;
-
 use serde_json::{Map, Value, json};
 
+use crate::compact::SortedMap;
 use crate::text::strings::append;
 
 use super::fields::{Field, Kind, Presence, ROOT, TableSpec};
@@ -11,7 +10,7 @@ use super::shape::described;
 
 /// The schema as JSON text, ending with a line feed.
 pub fn schema() -> String {
-    let mut definitions = BTreeMap::new();
+    let mut definitions = SortedMap::new();
     let mut schema = table(&ROOT, &mut definitions);
     if let Value::Object(object) = &mut schema {
         object.insert(
@@ -27,7 +26,7 @@ pub fn schema() -> String {
     format!("{schema:#}\n")
 }
 
-type Definitions = BTreeMap<String, Value>;
+type Definitions = SortedMap<String, Value>;
 
 fn table(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
     let mut properties = Map::new();

@@ -3,13 +3,13 @@
 //! A value is visible only under a scenario field or a harmless Kafka key. Text with syntax errors
 //! is also checked line by line, because it may be another kind of file altogether.
 
-use std::collections::BTreeSet;
 use std::ops::{Bound, Range};
 use std::sync::LazyLock;
 
 use toml::de::DeTable;
 
 use crate::command::redact;
+use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
 use crate::kafka::config::{MASK, is_secret, shown};
 
@@ -22,8 +22,8 @@ const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
 /// Field names under which YAML files often hold credentials.
 const AMBIGUOUS_FIELDS: &[&str] = &["key", "value", "user", "config"];
 
-static FIELDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
-    let (mut names, mut pending) = (BTreeSet::new(), vec![Kind::Table(&ROOT)]);
+static FIELDS: LazyLock<SortedSet<&str>> = LazyLock::new(|| {
+    let (mut names, mut pending) = (SortedSet::new(), vec![Kind::Table(&ROOT)]);
     while let Some(kind) = pending.pop() {
         match kind {
             Kind::Table(spec) | Kind::Tables(spec, _) => {
@@ -202,7 +202,7 @@ fn redact_values(text: &str) -> Option<String> {
     let table = from_toml(DeTable::parse(text).ok()?.get_ref(), SourceId(0));
     let mut edits = Vec::new();
     search("", &table, &mut edits);
-    edits.sort_by_key(|(range, _)| range.start);
+    edits.stable_sort_by_key(|(range, _)| range.start);
     let mut text = text.to_owned();
     for (range, safe) in edits.into_iter().rev() {
         text.replace_range(range, &toml::Value::from(safe).to_string());

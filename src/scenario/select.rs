@@ -7,6 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use crate::compact::Sort;
 use crate::os::progress::loading;
 use crate::scenario::{Loaded, Overrides, Problems, Scenario, Source, library, open};
 use crate::sim::time::SimSpan;
@@ -100,7 +101,7 @@ fn select_one(wanted: &Path) -> Vec<Result<Source, NothingThere>> {
     if wanted.is_dir() {
         let mut files = Vec::new();
         collect(wanted, FOLDER_DEPTH_MAX, &mut files);
-        files.sort();
+        files.stable_sort();
         if files.is_empty() {
             return vec![Err(nothing(
                 wanted,

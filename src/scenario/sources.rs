@@ -8,6 +8,7 @@ use std::fs::{self};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::text::strings::{escaped, nearest};
 
@@ -242,7 +243,7 @@ impl Sources {
         let Some(text) = self.list.get_mut(usize::from(source.0)) else {
             return;
         };
-        secrets.sort_unstable_by_key(|secret| secret.start);
+        secrets.stable_sort_by_key(|secret| secret.start);
         text.secrets.clear();
         for secret in secrets {
             match text.secrets.last_mut() {

@@ -10,6 +10,8 @@ use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
+use crate::compact::Sort;
+
 /// Which text of [`super::sources::Sources`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SourceId(pub(crate) u16);
@@ -157,7 +159,7 @@ pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
             node: node(value, source),
         })
         .collect();
-    entries.sort_by_key(|entry| entry.key_place.start);
+    entries.stable_sort_by_key(|entry| entry.key_place.start);
     Table { entries }
 }
 

@@ -2,6 +2,7 @@
 
 use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
+use crate::compact::Sort;
 use crate::rehearsal::attempt::{Attempt, Performed};
 use crate::rehearsal::meaning::{Effect, Meaning, is_part};
 use crate::rehearsal::operator::{self, BROKER_START, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
@@ -114,7 +115,7 @@ impl Session {
             .iter()
             .filter_map(|it| it.completion.as_ref());
         let mut due: Vec<_> = all.filter(|it| it.0 <= self.now()).collect();
-        due.sort_by_key(|it| it.0);
+        due.stable_sort_by_key(|it| it.0);
         due.into_iter().map(|(at, message)| (*at, message.as_str()))
     }
 
@@ -181,7 +182,7 @@ impl Session {
         let own = self.scenario.playbook.diagnoses.iter();
         let own = own.filter(|it| CAUSES.iter().all(|known| known.0 != *it));
         let mut causes: Vec<_> = own.map(|it| (it.as_str(), "")).chain(CAUSES).collect();
-        causes.sort_unstable();
+        causes.stable_sort();
         causes
     }
 

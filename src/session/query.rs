@@ -2,11 +2,11 @@
 
 mod render;
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::{Memory, Session};
 use crate::command::CommandProblem;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
 use crate::promql::{Labels, Query, Store, Value};
@@ -85,7 +85,7 @@ impl Session {
 
     /// Starts scraping these metrics, and replays the run for their history if that is quick.
     /// Returns the time of the first scrape that has all of them.
-    fn scrape_history(&mut self, names: &BTreeSet<String>) -> SimTime {
+    fn scrape_history(&mut self, names: &SortedSet<String>) -> SimTime {
         let is_quick = !self.snapshots.are_kept()
             || self.replay_time(self.now().since(SimTime::ZERO)) <= REPLAY_TIME_MAX;
         if self.insight.monitor().scraped_since(names).is_none() && is_quick {
@@ -127,7 +127,7 @@ fn history(
     (step_ms, steps): (i64, i64),
 ) -> History {
     let step_ms = step_ms.max((span_ms + steps - 2) / (steps - 1));
-    let mut series = std::collections::BTreeMap::<Labels, Vec<_>>::new();
+    let mut series = SortedMap::<Labels, Vec<_>>::new();
     for at_ms in (0..=span_ms / step_ms)
         .rev()
         .map(|back| at_ms - back * step_ms)

@@ -13,7 +13,6 @@ mod partitions;
 mod setup;
 mod transaction;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use broker::Broker;
@@ -22,6 +21,7 @@ pub use controller::Controller;
 pub(super) use controller::quorum::NO_CONTROLLER;
 pub(crate) use monitoring::{LeaderState, ReplicaState};
 
+use crate::compact::SortedMap;
 use crate::kafka::config::broker::dynamic::Level;
 use crate::sim::cluster::group::Group;
 use crate::sim::cluster::transaction::Transactions;
@@ -57,7 +57,7 @@ pub struct Cluster {
     quorum: Quorum,
     /// The places of partitions that went with their topics; a recreated topic takes its place
     /// again.
-    deleted: BTreeMap<TopicPartition, PartitionIndex>,
+    deleted: SortedMap<TopicPartition, PartitionIndex>,
     /// By topic: what was set on it.
     topic_configs: Arc<Vec<Level>>,
     dynamic: Dynamic,

@@ -1,8 +1,7 @@
 //! Hosts, middleboxes, principals and ACLs: the part of a [`Setup`](super::extension::Setup) that
 //! the released [`Config`] cannot hold. Everything absent has its default.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::acl::Acl;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport::ClientTransport;
@@ -12,8 +11,8 @@ use crate::sim::time::SimSpan;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Environment {
-    pub(crate) brokers: BTreeMap<BrokerIndex, BrokerHost>,
-    pub(crate) clients: BTreeMap<ClientIndex, ClientHost>,
+    pub(crate) brokers: SortedMap<BrokerIndex, BrokerHost>,
+    pub(crate) clients: SortedMap<ClientIndex, ClientHost>,
     /// Middleboxes between clients and brokers; the last entry that matches a link applies.
     pub(crate) idle_timeouts: Vec<(Peer, Peer, SimSpan)>,
     /// The initial ACLs, if brokers have an authorizer.
@@ -55,7 +54,7 @@ pub(crate) struct ClientHost {
     /// A consumer's properties, which a deploy starts from.
     pub(crate) given: Vec<(String, String)>,
     /// By position in `ProducerConfig::loads`.
-    pub(crate) loads: BTreeMap<usize, LoadWork>,
+    pub(crate) loads: SortedMap<usize, LoadWork>,
 }
 
 /// What an application does around `send()`.

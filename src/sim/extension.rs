@@ -5,9 +5,9 @@
 
 pub(crate) mod groups;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
 use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
@@ -28,7 +28,7 @@ pub struct Setup {
     /// The full timeline, in time order. `Config::timeline` lists only its [`Command`]s.
     pub(crate) timeline: Vec<(SimTime, Action)>,
     /// Each partition's leader at time zero, for topics that override the preferred leaders.
-    pub(crate) initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
+    pub(crate) initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     pub(crate) environment: Environment,
     pub(crate) groups: groups::GroupSetup,
 }
@@ -38,7 +38,7 @@ impl From<Arc<Config>> for Setup {
         let commands = config.timeline.iter().cloned();
         Self {
             timeline: commands.map(|(at, command)| (at, command.into())).collect(),
-            initial_leaders: BTreeMap::new(),
+            initial_leaders: SortedMap::new(),
             environment: Environment::default(),
             groups: groups::GroupSetup::default(),
             config,

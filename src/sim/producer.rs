@@ -25,8 +25,9 @@ mod thread_time;
 mod view;
 mod wire;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use crate::compact::SortedMap;
 use crate::sim::command::ProducerFault;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::environment::LoadWork;
@@ -78,7 +79,7 @@ pub struct Producer {
     start: SimTime,
     incarnation: u16,
     /// By load, where it is not the default.
-    work: BTreeMap<usize, LoadWork>,
+    work: SortedMap<usize, LoadWork>,
     clients_created: u64,
     /// By load: how far it has read the topic that it copies.
     replays: Vec<ReplayPosition>,
@@ -132,7 +133,7 @@ impl Producer {
             run_at: SimTime::NEVER,
             kill_at: SimTime::NEVER,
             stalled: VecDeque::new(),
-            work: BTreeMap::new(),
+            work: SortedMap::new(),
             clients_created: 0,
             replays: vec![ReplayPosition::default(); producer.loads.len()],
             has_source: false,

@@ -27,9 +27,10 @@ pub(crate) mod tools;
 mod views;
 mod weight;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::Command;
 use crate::sim::config::Config;
@@ -334,7 +335,7 @@ impl Simulation {
     }
 
     /// The refusals of the last [`Simulation::drain`] that have no fact of their own.
-    pub(crate) fn repeated_refusals(&self) -> &BTreeMap<(ProducerIndex, ErrorClass), u64> {
+    pub(crate) fn repeated_refusals(&self) -> &SortedMap<(ProducerIndex, ErrorClass), u64> {
         self.outbox.drained_refusals()
     }
 

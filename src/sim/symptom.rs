@@ -1,8 +1,7 @@
 //! What clients and brokers would log about connections, security, disks and memory, and how busy
 //! their threads and sockets are. None of it enters the digest or affects the run.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -54,7 +53,7 @@ pub(crate) struct Seen {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Symptoms(BTreeMap<(SymptomKind, Option<ClientIndex>, BrokerIndex), Seen>);
+pub(crate) struct Symptoms(SortedMap<(SymptomKind, Option<ClientIndex>, BrokerIndex), Seen>);
 
 impl Symptoms {
     /// Records a symptom, and says whether it should also become an event.

@@ -1,7 +1,6 @@
 //! What Kafka's tools ask of the engine beyond the released commands.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::quota::QuotaEntity;
 use crate::sim::command::{Command, GroupScope, ResetOffsets, ResetTo};
 use crate::sim::config::{ClientConfig, LoadConfig, ScriptStep};
@@ -72,4 +71,4 @@ impl GroupReset {
 
 /// Quotas that are stored and described, but throttle nothing: by entity and key, as the bits of
 /// an `f64`.
-pub(crate) type StoredQuotas = BTreeMap<(QuotaEntity, &'static str), u64>;
+pub(crate) type StoredQuotas = SortedMap<(QuotaEntity, &'static str), u64>;

@@ -1,8 +1,8 @@
 //! A runbook as a checklist: which steps are ticked, and the keys and commands that work on it.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::compact::SortedSet;
 use crate::runbook::{Entry, Kind, Runbook};
 use crate::tui::model::{Detail, Layer, Model, Notice};
 use crate::tui::msg::{Msg, Trouble};
@@ -23,7 +23,7 @@ pub(super) const USAGE: &str = "`runbook` shows the checklist; `runbook run [LIN
 pub struct Checklist {
     runbook: Arc<Runbook>,
     /// Indices of entries.
-    ticked: BTreeSet<usize>,
+    ticked: SortedSet<usize>,
     /// The command that was copied to the prompt, where it may be edited.
     copied: Option<usize>,
 }
@@ -32,7 +32,7 @@ impl Checklist {
     pub(crate) fn new(runbook: Runbook) -> Self {
         Self {
             runbook: Arc::new(runbook),
-            ticked: BTreeSet::new(),
+            ticked: SortedSet::new(),
             copied: None,
         }
     }

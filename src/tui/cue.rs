@@ -1,8 +1,7 @@
 //! Cues: the moments of a run that somebody would point at. They are a presenter's pauses and
 //! captions, a recording's markers, and lines of the plain screen.
 
-use std::collections::BTreeSet;
-
+use crate::compact::{Sort, SortedSet};
 use crate::insight::events::message::sentence;
 use crate::insight::expect::judge::Outcome;
 use crate::rehearsal::narration::Caption;
@@ -121,14 +120,14 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
             );
         }
     }
-    cues.sort_by_key(|cue| (cue.at, cue.id));
+    cues.stable_sort_by_key(|cue| (cue.at, cue.id));
     cues
 }
 
 /// Tells every cue once, decided expectations among them; and again after going back.
 #[derive(Debug, Default)]
 pub struct News {
-    told: BTreeSet<Id>,
+    told: SortedSet<Id>,
     captions: usize,
 }
 

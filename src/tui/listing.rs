@@ -1,5 +1,7 @@
 //! Rows of a pane: whether it has any to filter, and the order that they are shown in.
 
+use crate::compact::Sort;
+
 /// A column that rows can be sorted by: its heading, and a row's figure there.
 pub type SortKey<Row> = (&'static str, fn(&Row) -> f64);
 
@@ -74,7 +76,7 @@ impl Order {
         let mut places: Vec<usize> = (0..rows.len()).collect();
         if let Some((_, figure)) = self.column.and_then(|column| keys.get(column)) {
             let values: Vec<f64> = rows.iter().map(figure).collect();
-            places.sort_by(|&one, &other| values[other].total_cmp(&values[one]));
+            places.stable_sort_by(|&one, &other| values[other].total_cmp(&values[one]));
         }
         if self.direction == Direction::Rising {
             places.reverse();

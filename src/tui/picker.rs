@@ -5,6 +5,7 @@ mod preview;
 
 use crossterm::event::KeyEvent;
 
+use crate::compact::Sort;
 use crate::scenario::library::{self, Entry};
 use crate::scenario::{Level, Overrides, Scenario, Source, load};
 use crate::tui::keymap::{self, Context};
@@ -143,7 +144,7 @@ impl Picker {
             )
         };
         let mut matching: Vec<_> = self.entries.iter().filter(contains).collect();
-        matching.sort_by_key(|entry| Section::of(entry));
+        matching.stable_sort_by_key(|entry| Section::of(entry));
         matching
     }
 

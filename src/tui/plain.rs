@@ -5,7 +5,6 @@
 
 mod changes;
 
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
@@ -14,6 +13,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use tokio::time::Instant;
 
+use crate::compact::SortedSet;
 use crate::session::Session;
 use crate::sim::time::SimSpan;
 use crate::tui::checklist::{self, Checklist};
@@ -211,7 +211,7 @@ impl Teller<'_> {
                 writeln!(self.out, "{} every {}:", session.now(), watch.every)?;
             }
             _ => {
-                let old: BTreeSet<_> = shown.lines().collect();
+                let old: SortedSet<_> = shown.lines().collect();
                 let is_grown = text.starts_with(shown.as_str());
                 let known = lines
                     .iter()

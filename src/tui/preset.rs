@@ -1,9 +1,8 @@
 //! Presets: a few panes with much room each, for one question.
 
-use std::collections::BTreeMap;
-
 use clap::ValueEnum;
 
+use crate::compact::{Sort, SortedMap};
 use crate::tui::pane::Pane;
 
 /// Pane layout.
@@ -25,14 +24,14 @@ pub enum Preset {
 
 /// The panes of each preset, as rows from the top. One without rows shows all panes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Layouts(BTreeMap<Preset, Vec<Vec<Pane>>>);
+pub struct Layouts(SortedMap<Preset, Vec<Vec<Pane>>>);
 
 impl Default for Layouts {
     fn default() -> Self {
         use Pane::{
             Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings,
         };
-        Self(BTreeMap::from([
+        Self(SortedMap::from_iter([
             (
                 Preset::Producer,
                 vec![vec![Fill, Wait], vec![Ledger], vec![Warnings, Events]],
@@ -75,7 +74,7 @@ impl Layouts {
             return Err("a preset needs a pane in every row");
         }
         let mut panes = rows.concat();
-        panes.sort_unstable();
+        panes.stable_sort();
         if panes.windows(2).any(|pair| pair[0] == pair[1]) {
             return Err("a pane can appear only once in a preset");
         }

@@ -2,8 +2,10 @@
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
+use std::fmt;
 
 use crate::command::screen::Branch;
+use crate::compact::Sort;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, TopicFigure};
@@ -41,7 +43,6 @@ const PRODUCERS_LIVE_MAX: usize = 32;
 const TOPICS_ASKED_MAX: usize = 4;
 
 /// What a frame is drawn from.
-#[derive(Debug)]
 pub struct Scene<'a> {
     /// The state of the screen.
     pub model: &'a Model,
@@ -55,6 +56,16 @@ pub struct Scene<'a> {
     beside: Option<&'a Session>,
     /// Index of the producer that both branches show.
     producer: usize,
+}
+
+/// Omits the run. The vtable of every `dyn Panel` would otherwise compile `Debug` for the whole engine.
+impl fmt::Debug for Scene<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Scene")
+            .field("branch", &self.branch)
+            .field("producer", &self.producer)
+            .finish_non_exhaustive()
+    }
 }
 
 /// Asks the session to sample what panes show beyond what it samples anyway. The run does not
@@ -245,7 +256,7 @@ impl<'a> Scene<'a> {
     ) {
         if order.len() > usize::from(height) && self.model.orders[pane.index()] == Order::default()
         {
-            order.sort_by_cached_key(|&index| Reverse(severity(index)));
+            order.stable_sort_by_cached_key(|&index| Reverse(severity(index)));
         }
     }
 

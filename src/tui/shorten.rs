@@ -4,8 +4,8 @@
 //! So of a column's names the end may stay, too, and no more of it than tells them apart.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
 
+use crate::compact::SortedSet;
 use crate::tui::text;
 
 /// How the names of one column are cut.
@@ -30,7 +30,7 @@ impl Shortener {
         ellipsis: &'static str,
     ) -> Self {
         let plain = Self::at_ends(ellipsis);
-        let names: BTreeSet<&str> = names.into_iter().collect();
+        let names: SortedSet<&str> = names.into_iter().collect();
         if names.iter().all(|name| text::width(name) <= cells) {
             return plain;
         }
@@ -38,7 +38,7 @@ impl Shortener {
         let mut best = (0, plain);
         for tail in 0..room.max(1) {
             let way = Self { tail, ellipsis };
-            let distinct: BTreeSet<_> = names.iter().map(|name| way.fit(name, cells)).collect();
+            let distinct: SortedSet<_> = names.iter().map(|name| way.fit(name, cells)).collect();
             if best.0 < distinct.len() {
                 best = (distinct.len(), way);
             }

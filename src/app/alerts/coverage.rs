@@ -1,10 +1,9 @@
 //! What the runs of `kdrill alerts` amount to. This is also the JSON report.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::Serialize;
 
 use super::drill::Outcome;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::Tally;
 use crate::insight::monitor::{Firing, RuleId, and_more};
 use crate::promql::Labels;
@@ -33,7 +32,7 @@ pub(super) struct Incident {
     /// The first firing of each rule, earliest first.
     pub(super) alerts: Vec<Page>,
     /// Rules that were still pending at the end, and had not fired.
-    pub(super) pending: BTreeSet<String>,
+    pub(super) pending: SortedSet<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -42,7 +41,7 @@ pub(super) struct Page {
     pub(super) seconds_after_fault: f64,
     pub(super) records_failed: u64,
     pub(super) summary: String,
-    labels: BTreeMap<String, String>,
+    labels: SortedMap<String, String>,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -66,7 +65,7 @@ impl Coverage {
             outcomes.iter().partition(|it| it.fault.is_none());
         let mut incidents = Vec::new();
         for run in &healthy {
-            let fired: BTreeSet<_> = run
+            let fired: SortedSet<_> = run
                 .monitor
                 .firings()
                 .filter_map(|it| key(run, it.rule))
@@ -123,9 +122,9 @@ fn key(run: &Outcome, id: RuleId) -> Option<Key<'_>> {
     (!setup.is_inline(id.0)).then(|| (name, namesakes.count()))
 }
 
-fn rules(outcomes: &[Outcome]) -> BTreeMap<Key<'_>, RuleResult> {
-    let mut rules = BTreeMap::<Key<'_>, RuleResult>::new();
-    let mut matched = BTreeSet::new();
+fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
+    let mut rules = SortedMap::<Key<'_>, RuleResult>::new();
+    let mut matched = SortedSet::new();
     for run in outcomes {
         let (monitor, setup) = (&run.monitor, run.monitor.setup());
         for (index, skipped) in setup.skipped.iter().enumerate() {
@@ -164,7 +163,7 @@ fn pages<'a>(run: &'a Outcome, healthy: &[&Outcome]) -> Vec<(Key<'a>, Page)> {
     let firings = baselines
         .iter()
         .flat_map(|it| it.monitor.firings().map(move |firing| (*it, firing)));
-    let noise: BTreeSet<(Option<Key<'_>>, Option<&Labels>)> = firings
+    let noise: SortedSet<(Option<Key<'_>>, Option<&Labels>)> = firings
         .flat_map(|(run, it)| {
             it.alerts
                 .iter()

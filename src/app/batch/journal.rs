@@ -14,6 +14,7 @@ use serde_json::{Map, Value};
 
 use super::refuse;
 use super::shard::Shard;
+use crate::compact::Sort;
 use crate::os::{Exit, input, print_error};
 use crate::text::strings::escaped;
 
@@ -66,7 +67,7 @@ impl Header {
             .map(|(key, own, other)| (key == "inputs", escaped(key), shown(own), shown(other)))
             .collect();
         // The checksum explains least, so it comes last.
-        differences.sort();
+        differences.stable_sort();
         differences.first().map(|difference| match difference {
             (true, ..) => "the scenario's files differ".to_owned(),
             (false, key, own, other) => format!("its `{key}` is {own}, not {other}"),

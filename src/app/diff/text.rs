@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use crate::compact::Sort;
 use crate::text::strings::{append, escaped};
 
 use super::Side;
@@ -53,7 +54,7 @@ pub(super) fn render(comparison: &Comparison) -> String {
         let mut of_metrics: Vec<Row> = entries(&of_producer["metrics"])
             .filter_map(|(metric, stats)| mean(metric, stats))
             .collect();
-        of_metrics.sort_by(|one, other| weight(other).total_cmp(&weight(one)));
+        of_metrics.stable_sort_by(|one, other| weight(other).total_cmp(&weight(one)));
         let heading = format!("Producer {}: metric means", escaped(name));
         table(&mut text, &heading, of_metrics, METRICS_MAX);
         let heading = format!("Producer {}: errors", escaped(name));
@@ -70,7 +71,7 @@ pub(super) fn render(comparison: &Comparison) -> String {
     let mut of_partitions: Vec<Row> = entries(&figures["partitions"])
         .filter_map(|(name, fields)| named(name, &fields["records_in"]))
         .collect();
-    of_partitions.sort_by(|one, other| weight(other).total_cmp(&weight(one)));
+    of_partitions.stable_sort_by(|one, other| weight(other).total_cmp(&weight(one)));
     table(&mut text, "Records in", of_partitions, LINES_MAX);
     for (name, fields) in entries(&figures["consumers"]) {
         let heading = format!("Consumer group {}", escaped(name));

@@ -1,11 +1,11 @@
 //! Streaming JSON output: keys first, then the summary. A `null` partition is random or sticky.
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::compact::SortedMap;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::text::strings::{append, is_harmless};
 
@@ -28,9 +28,9 @@ struct KeyRow {
     bytes: Option<String>,
     count: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
-    grown: Option<BTreeMap<&'static str, Option<u32>>>,
+    grown: Option<SortedMap<&'static str, Option<u32>>>,
     key: Option<String>,
-    partitions: BTreeMap<&'static str, Option<u32>>,
+    partitions: SortedMap<&'static str, Option<u32>>,
 }
 
 #[derive(Serialize)]
@@ -38,7 +38,7 @@ struct Summary {
     keys: u64,
     /// Keys that the two clients' defaults put on different partitions.
     keys_apart: u64,
-    partitioners: BTreeMap<&'static str, OfPartitioner>,
+    partitioners: SortedMap<&'static str, OfPartitioner>,
     records: u64,
     records_apart: u64,
 }
@@ -146,7 +146,7 @@ impl Moved {
     }
 }
 
-fn by_name<T>(value: impl Fn(RdkafkaPartitioner) -> T) -> BTreeMap<&'static str, T> {
+fn by_name<T>(value: impl Fn(RdkafkaPartitioner) -> T) -> SortedMap<&'static str, T> {
     let all = RdkafkaPartitioner::ALL.iter();
     all.map(|&partitioner| (partitioner.name(), value(partitioner)))
         .collect()

@@ -2,7 +2,6 @@
 //!
 //! Each distinct cell is rendered once, as a tile. A GIF frame holds only the cells that changed.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use gif::{DisposalMethod, Encoder, Frame, Repeat};
@@ -14,6 +13,7 @@ use super::TAIL_MICROS;
 use crate::app::screenshot::Background;
 use crate::app::screenshot::ansi::Look;
 use crate::app::screenshot::raster::{self, HEIGHT, WIDTH};
+use crate::compact::SortedMap;
 
 /// The size budget for up to [`BUDGET_SECONDS`] and [`BUDGET_CELLS`]. It grows in proportion
 /// beyond.
@@ -105,7 +105,7 @@ impl Animation {
             .chunks(stride)
             .enumerate()
             .map(|(index, frames)| {
-                let mut changes = BTreeMap::new();
+                let mut changes = SortedMap::new();
                 changes.extend(frames.iter().flatten().copied());
                 changes.retain(|at: &Position, &mut tile| {
                     shown[self.screen.index_of(at.x, at.y)].replace(tile) != Some(tile)
@@ -125,7 +125,7 @@ impl Animation {
     }
 
     /// The smallest GIF frame that covers the changes, if there are any.
-    fn paint(&self, changes: &BTreeMap<Position, u32>) -> Option<Frame<'static>> {
+    fn paint(&self, changes: &SortedMap<Position, u32>) -> Option<Frame<'static>> {
         let area = changes
             .keys()
             .map(|at| Rect::new(at.x, at.y, 1, 1))
@@ -160,7 +160,7 @@ struct Tiles {
     palette: Vec<[u8; 3]>,
     pixels: Vec<[u8; WIDTH * HEIGHT]>,
     /// By the cell's escape sequence and symbol.
-    indexes: BTreeMap<String, u32>,
+    indexes: SortedMap<String, u32>,
 }
 
 impl Tiles {

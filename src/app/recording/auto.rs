@@ -5,6 +5,7 @@
 //! the recording.
 
 use super::script::Action;
+use crate::compact::Sort;
 use crate::os::print_error;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue::{self, What};
@@ -113,7 +114,7 @@ impl Storyboard {
                 stops.push(generated(cue.at, cue.words(scene)));
             }
         }
-        stops.sort_by_key(|stop| stop.at);
+        stops.stable_sort_by_key(|stop| stop.at);
         Self {
             stops,
             events,

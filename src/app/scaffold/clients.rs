@@ -1,10 +1,10 @@
 //! Writes the producers and consumers of a new scenario.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::app::import_options::{ClientName, NewOptions};
 use crate::command::units::show_millionths;
+use crate::compact::{Sort, SortedSet};
 use crate::import::abridged;
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::Traffic;
@@ -41,7 +41,7 @@ impl Producer {
 
 /// One producer for each client in each file; at least one.
 pub(super) fn read(options: &NewOptions) -> Result<Vec<Producer>, String> {
-    let (mut producers, mut taken) = (Vec::new(), BTreeSet::new());
+    let (mut producers, mut taken) = (Vec::new(), SortedSet::new());
     for path in &options.properties {
         let open = |section| {
             let selection = Selection {
@@ -109,7 +109,7 @@ fn service_name(path: &Path) -> String {
 }
 
 /// A name that commands can use and that is not taken yet.
-fn unique(wanted: &str, taken: &mut BTreeSet<String>) -> String {
+fn unique(wanted: &str, taken: &mut SortedSet<String>) -> String {
     let mut base = wanted
         .replace(
             |c: char| !c.is_ascii_alphanumeric() && !matches!(c, '.' | '_'),
@@ -149,7 +149,7 @@ pub(super) fn choose_topics(
         .map(|it| it.name.clone())
         .filter(|name| !is_internal(name))
         .collect();
-    known.sort_by_cached_key(|name| {
+    known.stable_sort_by_cached_key(|name| {
         let is_infrastructure = name.starts_with('_')
             || name.contains("connect-")
             || ["-changelog", "-repartition", ".internal", "heartbeats"]
@@ -206,7 +206,7 @@ pub(super) fn write(
         traffic,
         options,
     };
-    let mut ids = BTreeSet::new();
+    let mut ids = SortedSet::new();
     for producer in producers {
         write_client(out, producer, options);
         if let Some(id) = producer
@@ -400,7 +400,7 @@ impl Loads<'_> {
     }
 }
 
-fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut BTreeSet<String>) {
+fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut SortedSet<String>) {
     for (id, group) in &cluster.groups {
         let topics: Vec<_> = group
             .topics

@@ -1,7 +1,6 @@
 //! Writes the brokers and topics of a new scenario.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::import::abridged;
 use crate::import::cluster::{Cluster, Partition, Topic};
 use crate::kafka::config::catalog::Component;
@@ -145,7 +144,8 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
         files
             .iter()
             .filter(|(id, _)| id.is_none())
-            .flat_map(|(_, settings)| settings),
+            .flat_map(|(_, settings)| settings)
+            .map(|(&key, &value)| (key, value)),
     );
     for (key, value) in &shared {
         out.config(key, value);
@@ -158,7 +158,7 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
             .iter()
             .filter(|(of, _)| *of == Some(id))
             .flat_map(|(_, settings)| settings);
-        let own: BTreeMap<_, _> = own
+        let own: SortedMap<_, _> = own
             .filter(|(key, value)| shared.get(*key) != Some(value))
             .collect();
         if !is_numbered || !own.is_empty() {
@@ -182,8 +182,8 @@ fn simulated<'a>(
     component: Component,
     subject: &str,
     settings: impl Iterator<Item = (&'a String, &'a String)>,
-) -> BTreeMap<&'a str, &'a str> {
-    let (mut kept, mut skipped) = (BTreeMap::new(), Vec::new());
+) -> SortedMap<&'a str, &'a str> {
+    let (mut kept, mut skipped) = (SortedMap::new(), Vec::new());
     for (key, value) in settings.filter(|(key, _)| !matches!(key.as_str(), "node.id" | "broker.id"))
     {
         let value = shown(key, value);
@@ -326,7 +326,7 @@ fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32
 }
 
 /// Lets transactions work in a cluster that is too small for the defaults.
-fn guess_state_log(out: &mut Writer, ids: &[u32], shared: &BTreeMap<&str, &str>) {
+fn guess_state_log(out: &mut Writer, ids: &[u32], shared: &SortedMap<&str, &str>) {
     for (key, value) in [
         ("transaction.state.log.replication.factor", ids.len()),
         ("transaction.state.log.min.isr", 1),

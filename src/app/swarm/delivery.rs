@@ -1,11 +1,10 @@
 //! Delivery guarantees, checked record by record: no loss, no duplicates and no reordering.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::audit::{Outcome, Record};
 use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::ledger::DuplicateCause;
 use crate::kafka::settings::Acks;
 use crate::kafka::transaction::TransactionVersion;
@@ -108,7 +107,7 @@ impl Delivery<'_> {
     /// from a producer that it does not know, or claims not to know.
     fn was_skipped(&self, ordinal: u64) -> bool {
         let watch = self.run.watch.partition(self.partition.index);
-        let mut epochs = BTreeSet::new();
+        let mut epochs = SortedSet::new();
         let has_retried = self.run.watch.producers[self.producer.index()].retries > 0;
         (watch.injected_errors > 0 || has_retried)
             && self.batches().any(|batch| {
@@ -129,9 +128,9 @@ impl Delivery<'_> {
             ClientConfig::Java(java) => java.max_in_flight == 1 && java.acks != Acks::None,
             ClientConfig::Rdkafka(_) => false,
         };
-        let mut last_copy = BTreeMap::new();
-        let (mut highest, mut highest_by_epoch) = (0, BTreeMap::new());
-        let mut found = BTreeMap::new();
+        let mut last_copy = SortedMap::new();
+        let (mut highest, mut highest_by_epoch) = (0, SortedMap::new());
+        let mut found = SortedMap::new();
         for batch in self.batches() {
             let epoch = (batch.stamp.producer_id, batch.stamp.epoch);
             let highest_in_epoch = highest_by_epoch.entry(epoch).or_insert(0);

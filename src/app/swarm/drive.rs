@@ -1,12 +1,12 @@
 //! Runs a simulation in random slices and collects observations.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::audit::RecordAudit;
 use super::invariant::{Broken, Invariant};
 use super::rng::{Random, Stream};
 use super::watch::Watch;
+use crate::compact::SortedMap;
 use crate::insight::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
 use crate::sim::extension::Setup;
@@ -23,7 +23,7 @@ pub(super) struct Observed {
     pub(super) watch: Watch,
     pub(super) ledger: Ledger,
     pub(super) partitions: Vec<PartitionView>,
-    pub(super) logs: BTreeMap<PartitionIndex, Vec<LogBatch>>,
+    pub(super) logs: SortedMap<PartitionIndex, Vec<LogBatch>>,
     pub(super) producers: Vec<ProducerView>,
     pub(super) groups: Vec<GroupView>,
     pub(super) digest: u64,

@@ -10,6 +10,7 @@ use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
 use crate::app::catalog;
+use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, paint_for, print_error};
@@ -91,7 +92,7 @@ pub(super) fn report(
     output: Option<&Path>,
     interrupted: &AtomicBool,
 ) -> Exit {
-    found.failures.sort_by_key(|(seed, _)| *seed);
+    found.failures.stable_sort_by_key(|(seed, _)| *seed);
     let mut text = summary(first_seed, &found);
     let mut exit = Exit::Held;
     for (index, (seed, broken)) in found.failures.iter().enumerate() {

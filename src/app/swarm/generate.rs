@@ -16,6 +16,7 @@ mod topics;
 
 use super::plan::{Part, Plan};
 use super::rng::{Random, Stream};
+use crate::compact::Sort;
 
 /// State shared between the generators.
 #[derive(Debug)]
@@ -130,7 +131,8 @@ pub fn draw(seed: u64) -> Plan {
     };
     features::add(&mut rng(Stream::Features), &world, &mut plan);
     environment::add(&mut rng(Stream::Environment), &world, &mut plan);
-    (plan.episodes).sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
+    (plan.episodes)
+        .stable_sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
     plan
 }
 

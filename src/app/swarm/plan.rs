@@ -5,6 +5,8 @@
 
 use std::fmt::Write as _;
 
+use crate::compact::Sort;
+
 /// The time by which all faults have ended, in simulated ms.
 pub const HEALED_MS: u64 = 15_000;
 
@@ -92,7 +94,7 @@ impl Plan {
     pub fn steps(&self) -> Vec<&Step> {
         let all = self.episodes.iter().flat_map(|episode| &episode.steps);
         let mut steps: Vec<&Step> = all.collect();
-        steps.sort_by_key(|step| step.at_ms);
+        steps.stable_sort_by_key(|step| step.at_ms);
         steps
     }
 

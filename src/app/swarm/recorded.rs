@@ -1,6 +1,5 @@
 //! A swarm with a results file: shards, resuming and merging.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -17,6 +16,7 @@ use crate::app::batch::refuse;
 use crate::app::batch::shard::{Shard, ShardOptions};
 use crate::app::catalog;
 use crate::app::merge::Shards;
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, input, paint_for, print_error};
 use crate::scenario::{Overrides, Source, open, select};
@@ -65,7 +65,7 @@ impl Record {
 /// The runs that have finished.
 struct Finished<'a> {
     spec: &'a Spec,
-    runs: BTreeSet<u64>,
+    runs: SortedSet<u64>,
     totals: Totals,
 }
 
@@ -105,7 +105,7 @@ impl<'a> Finished<'a> {
         if self.spec.scenarios.is_empty() {
             return fuzz::report(self.totals, self.spec.seed, output, interrupted);
         }
-        let failures: BTreeMap<_, _> = self.totals.failures.into_iter().collect();
+        let failures: SortedMap<_, _> = self.totals.failures.into_iter().collect();
         let (mut text, mut exit) = (String::new(), Exit::Held);
         for (run, name) in (0..).zip(&self.spec.scenarios) {
             let broken = failures.get(&run).map_or(&[][..], Vec::as_slice);
@@ -118,7 +118,7 @@ impl<'a> Finished<'a> {
 
     /// Prints the size and the failures of one shard.
     fn report_shard(mut self, shard: Shard, file: &Path) -> Exit {
-        self.totals.failures.sort_by_key(|(seed, _)| *seed);
+        self.totals.failures.stable_sort_by_key(|(seed, _)| *seed);
         let (runs, failures) = (self.totals.runs, &self.totals.failures);
         let (file, failed) = (journal::shown(file), failures.len());
         let mut text = format!("shard {shard}: {runs} runs, {failed} failures, in {file}\n");

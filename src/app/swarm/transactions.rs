@@ -3,12 +3,11 @@
 //! Coordinator decisions are collected during the run, and outcomes are read from the logs. The
 //! transaction state of leaders and consumers is not used to derive outcomes.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::delivery::is_durable;
 use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
+use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
 use crate::sim::Simulation;
@@ -36,11 +35,11 @@ struct Decision {
 pub(super) struct TransactionWatch {
     decisions: Vec<Decision>,
     /// When the marker at an offset was written, the last time that one was.
-    markers: BTreeMap<(PartitionIndex, u64), SimTime>,
+    markers: SortedMap<(PartitionIndex, u64), SimTime>,
     /// Reads by `read_committed` consumers.
     consumed: Vec<Consumed>,
     /// Producer ids and epochs that clients were given, with the clients.
-    owners: BTreeMap<ProducerIdAndEpoch, ProducerIndex>,
+    owners: SortedMap<ProducerIdAndEpoch, ProducerIndex>,
     /// Producer ids and epochs assigned to two clients.
     shared: Vec<(ProducerIdAndEpoch, ProducerIndex, ProducerIndex)>,
     /// Acknowledged batches of transactional producers.
@@ -141,7 +140,7 @@ enum Outcome {
 
 /// The data batches of a log, in order, with their outcomes.
 fn outcomes(run: &Observed, partition: PartitionIndex) -> Vec<(LogBatch, Outcome)> {
-    let mut open: BTreeMap<i64, Vec<usize>> = BTreeMap::new();
+    let mut open: SortedMap<i64, Vec<usize>> = SortedMap::new();
     let mut found: Vec<(LogBatch, Outcome)> = Vec::new();
     for batch in &run.logs[&partition] {
         let producer_id = batch.stamp.producer_id;
@@ -263,14 +262,14 @@ fn may_lack_markers(run: &Observed, view: &PartitionView) -> bool {
 /// A log's markers match the decisions, in order. A marker may repeat, because a new coordinator
 /// resends it.
 fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
-    let mut markers: BTreeMap<i64, Vec<(i16, TransactionResult)>> = BTreeMap::new();
+    let mut markers: SortedMap<i64, Vec<(i16, TransactionResult)>> = SortedMap::new();
     for batch in &run.logs[&view.index] {
         if let Content::Marker(result, _) = batch.stamp.content {
             let of_id = markers.entry(batch.stamp.producer_id).or_default();
             of_id.push((batch.stamp.epoch, result));
         }
     }
-    let mut decided: BTreeMap<i64, Vec<(i16, TransactionResult)>> = BTreeMap::new();
+    let mut decided: SortedMap<i64, Vec<(i16, TransactionResult)>> = SortedMap::new();
     for decision in &run.watch.transactions.decisions {
         if decision.partitions.contains(&view.index) {
             let (producer_id, epoch) = decision.producer;
@@ -278,7 +277,7 @@ fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
             of_id.push((epoch, decision.result));
         }
     }
-    let ids: BTreeSet<i64> = markers.keys().chain(decided.keys()).copied().collect();
+    let ids: SortedSet<i64> = markers.keys().chain(decided.keys()).copied().collect();
     let nothing = Vec::new();
     ids.into_iter().find_map(|id| {
         let markers = markers.get(&id).unwrap_or(&nothing);
@@ -296,7 +295,7 @@ fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
 /// Whether `long` is `short` with each element once or more often in a row.
 fn repeats<T: PartialEq>(long: &[T], short: &[T]) -> bool {
     // The lengths of `short` that what was read of `long` can stand for.
-    let mut reached = BTreeSet::from([0]);
+    let mut reached = SortedSet::from_iter([0]);
     for element in long {
         let again = reached
             .iter()
@@ -316,7 +315,7 @@ fn commit_epoch(
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
 ) -> Option<Broken> {
-    let markers: BTreeMap<u64, i16> = run.logs[&view.index]
+    let markers: SortedMap<u64, i16> = run.logs[&view.index]
         .iter()
         .map(|batch| (batch.base_offset, batch.stamp.epoch))
         .collect();
@@ -344,7 +343,7 @@ fn owned_by_one(
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
 ) -> Option<Broken> {
-    let mut owners = BTreeMap::new();
+    let mut owners = SortedMap::new();
     found.iter().find_map(|(batch, _)| {
         let owned = (batch.stamp.producer_id, batch.stamp.epoch);
         let first = *owners.entry(owned).or_insert(batch.producer);
@@ -367,7 +366,7 @@ fn committed_once(
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
 ) -> Option<Broken> {
-    let mut seen = BTreeSet::new();
+    let mut seen = SortedSet::new();
     let committed = found
         .iter()
         .filter(|(_, outcome)| matches!(outcome, Outcome::Ended(TransactionResult::Commit, _)));

@@ -3,10 +3,9 @@
 //! A partition's durability guarantee ends after an unclean election, or when every in-sync replica
 //! has lost unflushed records since it last caught up.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use super::invariant::{Broken, Invariant};
 use super::transactions::TransactionWatch;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
@@ -20,7 +19,7 @@ use crate::sim::{Output, Simulation};
 pub(super) struct PartitionWatch {
     isr: Vec<BrokerIndex>,
     /// In-sync replicas that lost records and were not seen to leave and come back.
-    lost_tail: BTreeSet<BrokerIndex>,
+    lost_tail: SortedSet<BrokerIndex>,
     /// Whether acknowledged records may be lost.
     pub(super) may_lose_records: bool,
     /// The number of commands that injected errors at its leader.
@@ -63,7 +62,7 @@ pub(super) struct ProducerWatch {
 pub(super) struct Watch {
     groups: usize,
     /// Partitions of user topics, without `__transaction_state`.
-    pub(super) partitions: BTreeMap<PartitionIndex, PartitionWatch>,
+    pub(super) partitions: SortedMap<PartitionIndex, PartitionWatch>,
     pub(super) producers: Vec<ProducerWatch>,
     pub(super) transactions: TransactionWatch,
     /// Whether `__transaction_state` ever lost records: what coordinators decided may be forgotten.
@@ -77,7 +76,7 @@ impl Watch {
         let config = simulation.config();
         let mut watch = Self {
             groups: config.groups.len(),
-            partitions: BTreeMap::new(),
+            partitions: SortedMap::new(),
             producers: vec![ProducerWatch::default(); config.producers.len()],
             transactions: TransactionWatch::default(),
             is_state_lost: false,
@@ -131,7 +130,7 @@ impl Watch {
             let view = simulation.partition_state(index);
             let watch = PartitionWatch {
                 isr: view.replicas,
-                lost_tail: BTreeSet::new(),
+                lost_tail: SortedSet::new(),
                 may_lose_records: false,
                 injected_errors: 0,
                 injected_unknown_producer: 0,

@@ -1,13 +1,12 @@
 //! The grid of a sweep: its axes, cells and runs. It follows from the header of a results file
 //! alone, so merging needs no scenario.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::range::{Item, Range, Value, kafka_key};
 use super::search;
 use crate::app::batch::shard::Shard;
+use crate::compact::SortedSet;
 use crate::text::number;
 use crate::text::strings::escaped;
 
@@ -89,14 +88,14 @@ impl Plan {
             .map(|(_, items)| items.iter().map(Item::count).sum());
         check_size(&counts.collect::<Vec<_>>(), spec.seeds, find.as_ref())?;
         let axes = lists.into_iter().map(|(path, items)| {
-            let mut seen = BTreeSet::new();
+            let mut seen = SortedSet::new();
             let values = items.into_iter().flat_map(Item::values);
             let values = values.filter(|it| seen.insert(it.text.clone())).collect();
             Axis { path, values }
         });
         let axes = axes.collect();
         let plan = Self { spec, axes, find };
-        let mut seen = BTreeSet::new();
+        let mut seen = SortedSet::new();
         for path in plan.paths() {
             let plain = path.replace(['"', '\'', ' '], "");
             if plain == "scenario.seed" {

@@ -1,6 +1,5 @@
 //! A finished sweep as text, CSV or JSON. Each is written cell by cell.
 
-use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
@@ -10,6 +9,7 @@ use super::cell::{self, Cell};
 use super::plan::Plan;
 use super::results::Results;
 use super::search::Finding;
+use crate::compact::SortedMap;
 use crate::insight::events::message::count;
 use crate::os::Exit;
 use crate::text::strings::{csv_cell, escaped};
@@ -187,11 +187,11 @@ impl<'a> Report<'a> {
     fn json_cell(self, cell: &Cell<'_>) -> Value {
         let (plan, summary) = (self.plan, &cell.summary);
         let values = plan.axes.iter().zip(plan.values(cell.point.cell));
-        let values: BTreeMap<_, _> = values
+        let values: SortedMap<_, _> = values
             .map(|(axis, it)| (&axis.path, typed(&it.text)))
             .collect();
         let paths = plan.spec.metrics.iter().map(|(path, _)| path);
-        let metrics: BTreeMap<_, _> = paths.zip(&summary.metrics).collect();
+        let metrics: SortedMap<_, _> = paths.zip(&summary.metrics).collect();
         let failing = cell.summary_at(cell.failing_point().at);
         let failures = failing.failures.iter();
         let failures = failures.map(|(name, seeds)| json!({ "expectation": name, "seeds": seeds }));

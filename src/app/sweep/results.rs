@@ -1,12 +1,11 @@
 //! The finished runs, and the summary of a point's seeds. A run takes 4 bytes, and 8 per metric.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::plan::{Plan, Point, Run};
 use crate::app::batch::shard::Shard;
+use crate::compact::{Sort, SortedMap};
 use crate::report::Measured;
 use crate::text::strings::escaped;
 
@@ -80,12 +79,12 @@ struct Seeds {
 
 #[derive(Debug, Default)]
 pub(super) struct Results {
-    points: BTreeMap<Point, Seeds>,
+    points: SortedMap<Point, Seeds>,
     /// Most runs share their verdict with many others.
     verdicts: Vec<Verdict>,
-    numbers: BTreeMap<Verdict, u32>,
+    numbers: SortedMap<Verdict, u32>,
     /// The smallest and largest value of each metric in any run.
-    pub(super) extremes: BTreeMap<usize, (f64, f64)>,
+    pub(super) extremes: SortedMap<usize, (f64, f64)>,
     pub(super) runs: u64,
 }
 
@@ -275,7 +274,7 @@ pub(super) struct Spread {
 
 impl Spread {
     fn of(mut values: Vec<f64>) -> Option<Self> {
-        values.sort_by(f64::total_cmp);
+        values.stable_sort_by(f64::total_cmp);
         let (min, max, seeds) = (*values.first()?, *values.last()?, values.len());
         let median = f64::midpoint(values[(seeds - 1) / 2], values[seeds / 2]);
         Some(Self {

@@ -3,11 +3,10 @@
 //! The search is a pure function of the finished runs. It therefore resumes and merges like a
 //! grid, and does not depend on the number of jobs.
 
-use std::collections::BTreeMap;
-
 use super::plan::Point;
 use super::range::{Range, part};
 use super::results::{Outcome, Results};
+use crate::compact::SortedMap;
 
 /// The first round splits the range into this many intervals.
 const FIRST_INTERVALS: u64 = 8;
@@ -42,14 +41,14 @@ pub(super) enum Finding {
 /// The search of one cell.
 #[derive(Debug)]
 pub(super) struct Search {
-    pub(super) samples: BTreeMap<u64, Outcome>,
+    pub(super) samples: SortedMap<u64, Outcome>,
     pub(super) finding: Finding,
 }
 
 impl Search {
     pub(super) fn new(range: &Range, results: &Results, cell: usize) -> Self {
         let first = (0..=FIRST_INTERVALS).map(|nth| range.sample(nth, FIRST_INTERVALS));
-        let (mut round, mut samples): (Vec<_>, _) = (first.collect(), BTreeMap::new());
+        let (mut round, mut samples): (Vec<_>, _) = (first.collect(), SortedMap::new());
         let finding = loop {
             round.dedup();
             let outcome = |&at: &u64| Some((at, results.outcome(Point { cell, at })?));

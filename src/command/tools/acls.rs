@@ -3,7 +3,6 @@
 //! Simplifications: `--remove` does not ask for confirmation; ACLs are sorted, where the real tool
 //! prints them in hash order; only the host `*` is accepted.
 
-use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::query::Query;
@@ -11,6 +10,7 @@ use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedSet;
 use crate::kafka::acl::{
     Acl, AclFilter, AclOperation, Authorizer, CLUSTER, Matching, Pattern, PatternFilter,
     PatternType, Permission, ResourceType,
@@ -184,7 +184,7 @@ impl KafkaAcls {
             .find_map(|(applies, text)| applies.then_some(text))
     }
 
-    fn operations(&self, resource: ResourceType) -> Result<BTreeSet<AclOperation>, String> {
+    fn operations(&self, resource: ResourceType) -> Result<SortedSet<AclOperation>, String> {
         use AclOperation::{All, Create, Describe, IdempotentWrite, Read, Write};
         let roles: [(bool, &[AclOperation]); 2] = match resource {
             ResourceType::Topic => [
@@ -204,7 +204,7 @@ impl KafkaAcls {
                 .collect());
         }
         if self.operation.is_empty() {
-            return Ok([All].into());
+            return Ok(SortedSet::from_iter([All]));
         }
         self.operation
             .iter()
@@ -331,7 +331,7 @@ impl Query for List {
 /// What `--add` prints before these ACLs are added.
 pub(super) fn added(acls: &[Acl], simulation: &Simulation) -> Result<String, String> {
     let known = &authorizer(simulation)?.acls;
-    let (old, new): (BTreeSet<&Acl>, BTreeSet<&Acl>) =
+    let (old, new): (SortedSet<&Acl>, SortedSet<&Acl>) =
         acls.iter().partition(|it| known.contains(it));
     let exists = |acl: &Acl| {
         format!(

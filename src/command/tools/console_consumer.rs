@@ -1,13 +1,12 @@
 //! `kafka-console-consumer.sh` (`ConsoleConsumer`, `DefaultMessageFormatter`).
 
-use std::collections::BTreeMap;
-
 use super::common::bootstrap_broker;
 use super::query::Query;
 use super::reader::{Field, Read, Record, Request, Start, WAIT_MAX, separator};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedMap;
 use crate::kafka::settings::TimestampType;
 use crate::sim::Simulation;
 use crate::sim::simulation::reading::Visibility;
@@ -76,7 +75,7 @@ pub(super) struct Consume {
     selection: (&'static str, String),
     request: Request,
     has_timeout: bool,
-    format: BTreeMap<String, String>,
+    format: SortedMap<String, String>,
 }
 
 impl Resolver<'_> {
@@ -174,7 +173,7 @@ impl Resolver<'_> {
     pub(super) fn properties(
         &self,
         words: &[String],
-    ) -> Result<BTreeMap<String, String>, CommandProblem> {
+    ) -> Result<SortedMap<String, String>, CommandProblem> {
         let pair = |word: &String| {
             let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(word));
             let (key, value) = word.split_once('=').ok_or_else(wrong)?;
@@ -187,9 +186,10 @@ impl Resolver<'_> {
         &self,
         words: &[String],
         known: &[&str],
-    ) -> Result<BTreeMap<String, String>, CommandProblem> {
+    ) -> Result<SortedMap<String, String>, CommandProblem> {
         let properties = self.properties(words)?;
-        match properties.keys().find(|it| !known.contains(&it.as_str())) {
+        let unknown = properties.keys().find(|it| !known.contains(&it.as_str()));
+        match unknown {
             Some(key) => {
                 let hint = format!("expected {}", listed(known, "or"));
                 Err(self.end(&format!("the property `{key}` is not simulated"), &hint))

@@ -1,10 +1,9 @@
 //! `kafka-console-producer.sh` (`ConsoleProducer`, `LineMessageReader`).
 
-use std::collections::BTreeMap;
-
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedMap;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord};
 use crate::sim::ids::TopicIndex;
 use crate::sim::tool::{Report, ToolProducer};
@@ -66,7 +65,7 @@ pub(crate) struct KafkaConsoleProducer {
 
 impl KafkaConsoleProducer {
     /// A flag wins over a property, and a property over the tool's own default.
-    fn configure(&self, properties: &mut BTreeMap<String, String>) {
+    fn configure(&self, properties: &mut SortedMap<String, String>) {
         let flags = [
             ("acks", &self.request_required_acks, Some("-1")),
             ("request.timeout.ms", &self.request_timeout_ms, Some("1500")),
@@ -143,7 +142,7 @@ impl Resolver<'_> {
 fn record(
     topic: TopicIndex,
     line: &str,
-    reader: &BTreeMap<String, String>,
+    reader: &SortedMap<String, String>,
 ) -> Option<ScriptRecord> {
     let is_on = |key: &str| {
         reader

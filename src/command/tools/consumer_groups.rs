@@ -5,6 +5,7 @@ pub(super) mod several;
 #[cfg(test)]
 mod tests;
 
+use crate::compact::Sort;
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
 };
@@ -260,7 +261,7 @@ impl Resolver<'_> {
             .iter()
             .map(group)
             .collect::<Result<Vec<_>, _>>()?;
-        groups.sort_unstable();
+        groups.stable_sort();
         groups.dedup();
         Ok(groups)
     }

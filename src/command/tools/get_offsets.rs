@@ -6,6 +6,7 @@
 
 use std::cmp::Reverse;
 
+use crate::compact::Sort;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry, OffsetTime, OffsetsInquiry};
@@ -157,7 +158,7 @@ pub(crate) fn answer(inquiry: &OffsetsInquiry, simulation: &Simulation) -> Strin
         .partitions()
         .filter(|partition| partition.name().topic.index() < topics.len());
     let mut found: Vec<_> = of_topics.filter(|p| wanted(&p.name())).collect();
-    found.sort_by_key(|partition| {
+    found.stable_sort_by_key(|partition| {
         let name = partition.name();
         (&topics[name.topic.index()].name, name.number)
     });

@@ -3,11 +3,10 @@
 mod consume;
 mod metadata;
 
-use std::collections::BTreeMap;
-
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedMap;
 use crate::sim::config::{AwaitAcks, ScriptRecord};
 use crate::sim::tool::Report;
 
@@ -121,7 +120,7 @@ impl Resolver<'_> {
         &self,
         tool: &Kcat,
         name: &str,
-        mut properties: BTreeMap<String, String>,
+        mut properties: SortedMap<String, String>,
     ) -> Result<Parsed, CommandProblem> {
         let topic = self.topic_to_write(name)?;
         properties.extend(

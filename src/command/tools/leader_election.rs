@@ -4,6 +4,7 @@
 //! Simplification: of an election that fails the count of failures and the stack trace are left
 //! out.
 
+use crate::compact::Sort;
 use crate::kafka::transaction::TRANSACTION_STATE_TOPIC;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ElectionType};
@@ -199,7 +200,7 @@ fn report(
             .iter()
             .filter(move |(_, outcome)| *outcome == wanted);
         let mut names: Vec<_> = found.map(|(p, _)| shown(*p, simulation.config())).collect();
-        names.sort_unstable();
+        names.stable_sort();
         names.join(", ")
     };
     let mut text = String::new();

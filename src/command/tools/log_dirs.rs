@@ -9,6 +9,7 @@ use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::CommandProblem;
+use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
 
@@ -52,11 +53,11 @@ impl Resolver<'_> {
                 id.trim().parse().map_err(invalid)
             });
         let mut brokers = ids.collect::<Result<Vec<u32>, _>>()?;
-        brokers.sort_unstable();
+        brokers.stable_sort();
         brokers.dedup();
         let mut topics = tool.topic_list.clone();
         topics.retain(|it| !it.is_empty());
-        topics.sort_unstable();
+        topics.stable_sort();
         Ok(LogDirs { brokers, topics })
     }
 }

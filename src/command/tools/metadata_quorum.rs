@@ -3,6 +3,7 @@
 //! Simplifications: `ClusterId` is made of the seed; controllers that are machines of their own are
 //! three, with the ids behind those of brokers; timestamps are milliseconds since the run began.
 
+use crate::compact::Sort;
 use crate::kafka::transactions_command::pretty_print_table;
 use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
@@ -149,7 +150,7 @@ fn nodes(quorum: &QuorumView, simulation: &Simulation) -> Vec<Node> {
         let own = ids.zip([Status::Leader, Status::Follower, Status::Follower]);
         nodes.extend(own.map(|(id, status)| node(id, status, log)));
     }
-    nodes.sort_by_key(|it| (it.status, it.id));
+    nodes.stable_sort_by_key(|it| (it.status, it.id));
     nodes
 }
 
@@ -158,7 +159,7 @@ fn status(quorum: &QuorumView, simulation: &Simulation) -> String {
     let nodes = nodes(quorum, simulation);
     let (observers, mut voters): (Vec<_>, Vec<_>) =
         nodes.iter().partition(|it| it.status == Status::Observer);
-    voters.sort_by_key(|it| it.id);
+    voters.stable_sort_by_key(|it| it.id);
     let logs = voters.iter().map(|it| it.log);
     let last = logs.min_by_key(|it| it.end_offset).unwrap_or(nodes[0].log);
     let lag = quorum.high_watermark.saturating_sub(last.end_offset);

@@ -3,12 +3,12 @@
 //! Simplification: a record's latency starts when it enters its batch, so time that `send()` blocks
 //! is missing. The records of a batch are taken to enter it at the load's pace.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedMap;
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, KeyChoice, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing,
     Polling, RATE_MAX, Rate, RateStep, ValueConfig,
@@ -136,7 +136,7 @@ fn load(tool: &KafkaProducerPerfTest, topic: TopicIndex, rate: Rate) -> LoadConf
 
 /// Records by their latency in milliseconds.
 #[derive(Default)]
-struct Latencies(BTreeMap<u64, u64>);
+struct Latencies(SortedMap<u64, u64>);
 
 impl Latencies {
     /// `pace`: nanoseconds between two records.

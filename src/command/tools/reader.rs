@@ -3,8 +3,7 @@
 //! A reader that starts at the end of the log runs a copy of the simulation for a few seconds, as
 //! an operator would watch for a moment before pressing Ctrl+C.
 
-use std::collections::BTreeSet;
-
+use crate::compact::SortedSet;
 use crate::sim::config::{Config, LoadConfig};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::operation::Address;
@@ -68,7 +67,7 @@ pub(super) struct Read {
     /// The partitions that were read to their end, with that offset.
     pub(super) ends: Vec<(PartitionIndex, u64)>,
     /// Partitions without a leader that responds.
-    silent: BTreeSet<PartitionIndex>,
+    silent: SortedSet<PartitionIndex>,
     has_placeholders: bool,
 }
 

@@ -5,10 +5,9 @@
 
 pub(crate) mod proposal;
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
+use crate::compact::{Sort, SortedSet};
 use crate::kafka::message::REASSIGNMENT_EXISTS;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, EarlierMoves, Inquiry, Placement, Reassign, Throttles};
@@ -137,7 +136,7 @@ impl Resolver<'_> {
         if partitions.is_empty() {
             return Err(wrong("Partition reassignment list cannot be empty"));
         }
-        let (mut plan, mut listed) = (Vec::new(), BTreeSet::new());
+        let (mut plan, mut listed) = (Vec::new(), SortedSet::new());
         for partition in partitions {
             let placement = self.placement(partition, json)?;
             if !listed.insert(placement.partition) {
@@ -288,7 +287,7 @@ fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) 
     let id = |broker: &BrokerIndex| config.brokers[broker.index()].id;
     let folder = |broker: &BrokerIndex| format!("\"/tmp/kafka-logs-{}\"", id(broker));
     let mut views = views(plan, simulation);
-    views.sort_by_key(|view| (shown(view.name(), config), view.number));
+    views.stable_sort_by_key(|view| (shown(view.name(), config), view.number));
     let current = views.iter().map(|view| {
         let folders: Vec<_> = view.replicas.iter().map(folder).collect();
         format!(
@@ -387,13 +386,13 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
 /// Which throttles the tool lifts.
 fn cleared(plan: &[Placement], config: &Config) -> String {
     let mut brokers: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();
-    brokers.sort_unstable();
+    brokers.stable_sort();
     let brokers: Vec<_> = brokers.iter().map(ToString::to_string).collect();
     let mut topics: Vec<_> = plan
         .iter()
         .map(|p| config.topics[p.partition.topic.index()].name.as_str())
         .collect();
-    topics.sort_unstable();
+    topics.stable_sort();
     topics.dedup();
     let plural = if topics.len() == 1 { "" } else { "s" };
     format!(

@@ -3,7 +3,6 @@
 //! A tool's producer runs in the simulation like any other. Because a command returns at once, its
 //! output comes from a copy of the simulation that runs until the producer exits.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::topics::create::flaw;
@@ -12,6 +11,7 @@ use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
 use crate::command::units::show_duration;
+use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
@@ -63,7 +63,7 @@ impl Resolver<'_> {
         &self,
         report: Report,
         topic: &str,
-        properties: BTreeMap<String, String>,
+        properties: SortedMap<String, String>,
         records: Records,
     ) -> Result<Parsed, CommandProblem> {
         let count = self.names.producers().count();

@@ -1,7 +1,6 @@
 //! Structured descriptions: Strimzi resources, alone or in a list, and `kcat -L -J`.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::import::document::{Entry, Syntax};
 use crate::import::pattern;
 use crate::sim::config::BROKERS_MAX;
@@ -30,8 +29,8 @@ impl<'a> Object<'a> {
             .filter_map(move |(key, value)| Some((key.strip_prefix(prefix)?, *value)))
     }
 
-    fn settings(&self, prefix: &str) -> BTreeMap<String, String> {
-        let mut settings = BTreeMap::<String, String>::new();
+    fn settings(&self, prefix: &str) -> SortedMap<String, String> {
+        let mut settings = SortedMap::<String, String>::new();
         for (key, value) in self.below(prefix) {
             match pattern!(r"\.[0-9]+$").find(key) {
                 Some(index) => settings
@@ -45,7 +44,7 @@ impl<'a> Object<'a> {
     }
 
     fn items(&self, prefix: &str) -> Vec<Self> {
-        let mut items = BTreeMap::<usize, Self>::new();
+        let mut items = SortedMap::<usize, Self>::new();
         for (key, value) in self.below(prefix) {
             if let Some((index, key)) = key.split_once('.')
                 && let Ok(index) = index.parse()

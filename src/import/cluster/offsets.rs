@@ -1,16 +1,15 @@
 //! Traffic per partition, from two outputs of `kafka-get-offsets.sh`.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::import::{abridged, pattern};
 use crate::sim::config::PARTITIONS_MAX;
 
 use super::{Cluster, each_line, number};
 
 /// End offsets by topic and partition.
-pub(crate) type Offsets = BTreeMap<(String, u32), u64>;
+pub(crate) type Offsets = SortedMap<(String, u32), u64>;
 /// Records that were written in the interval, by topic and partition.
-pub(crate) type Traffic = BTreeMap<String, BTreeMap<u32, u64>>;
+pub(crate) type Traffic = SortedMap<String, SortedMap<u32, u64>>;
 
 pub(crate) fn parse(text: &str) -> Result<Offsets, String> {
     let mut offsets = Offsets::new();

@@ -1,7 +1,6 @@
 //! Topic listings: `kafka-topics.sh --describe` of any version, and `kcat -L`.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::import::pattern;
 
 use super::{Cluster, Partition, each_line, number};
@@ -13,7 +12,7 @@ pub(super) fn describe(cluster: &mut Cluster, text: &str) -> Result<bool, String
         let cells = if line.contains("opic:") {
             cells(head)
         } else {
-            BTreeMap::new()
+            SortedMap::new()
         };
         let cell = |name: &str| cells.get(name).copied();
         let is_header = cell("partitioncount").is_some();
@@ -79,7 +78,7 @@ fn labelled<'a>(
     })
 }
 
-fn cells(line: &str) -> BTreeMap<String, &str> {
+fn cells(line: &str) -> SortedMap<String, &str> {
     labelled(line, pattern!(r"(Adding |Removing )?[A-Za-z]+:"))
         .map(|(label, value)| (label.trim_end_matches(':').to_lowercase(), value))
         .collect()

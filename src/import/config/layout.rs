@@ -1,7 +1,6 @@
 //! Which keys of a file reach the client, by framework, and in which order of precedence.
 
-use std::collections::BTreeSet;
-
+use crate::compact::SortedSet;
 use crate::import::document::{Entry, Syntax};
 use crate::import::pattern;
 use crate::kafka::config::catalog::Component;
@@ -263,7 +262,7 @@ impl Layout {
         let mut bindings: Vec<_> = split
             .filter_map(|(prefix, binding)| self.by_framework(&prefix, &binding, role))
             .collect();
-        let other_connectors: BTreeSet<_> = bindings
+        let other_connectors: SortedSet<_> = bindings
             .iter()
             .filter(|it| it.key == names::CONNECTOR && !it.entry.value.contains("kafka"))
             .map(|it| it.section.clone())
@@ -368,7 +367,7 @@ fn by_own_prefix(mut split: Vec<(String, Binding<'_>)>, role: Component) -> Vec<
                         .all(|word| word.is_empty() || FILLERS.contains(&word)))
                 || (it.key.contains('.') && it.entry.key == it.key && it.key != "client.id"))
     };
-    let accepted: BTreeSet<_> = split
+    let accepted: SortedSet<_> = split
         .iter()
         .filter(|(prefix, it)| is_anchor(prefix, it))
         .map(|(prefix, _)| prefix.clone())

@@ -1,7 +1,6 @@
 //! Recognises Kafka's keys in any spelling: `linger.ms`, `linger-ms`, `LINGER_MS`, `LingerMs`.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
 
 /// Not a client key: the topic that an application writes to.
@@ -57,7 +56,7 @@ pub(super) fn is_variable(key: &str) -> bool {
 }
 
 /// The keys of one kind of component.
-pub(super) struct Names(BTreeMap<String, &'static str>);
+pub(super) struct Names(SortedMap<String, &'static str>);
 
 impl Names {
     pub(super) fn of(role: Component) -> Self {

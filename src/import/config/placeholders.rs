@@ -1,9 +1,8 @@
 //! Placeholders in values. The environment is never read, so a file means the same everywhere.
 
-use std::collections::BTreeMap;
-
 use regex::{Captures, Regex};
 
+use crate::compact::SortedMap;
 use crate::import::document::Entry;
 use crate::import::pattern;
 use crate::kafka::config::secrets::suggests_secret;
@@ -23,7 +22,7 @@ pub(super) fn placeholder() -> &'static Regex {
 }
 
 /// The file's own keys, which placeholders can refer to.
-pub(super) struct Variables<'a>(BTreeMap<String, &'a str>);
+pub(super) struct Variables<'a>(SortedMap<String, &'a str>);
 
 impl<'a> Variables<'a> {
     pub(super) fn of(entries: &'a [Entry]) -> Self {

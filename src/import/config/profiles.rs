@@ -1,7 +1,6 @@
 //! Spring Boot and Quarkus profiles.
 
-use std::collections::{BTreeMap, BTreeSet};
-
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::import::document::Entry;
 use crate::import::{abridged, pattern};
 
@@ -72,9 +71,9 @@ fn matches(expression: &str, active: &[String]) -> bool {
 }
 
 /// Keeps the entries that apply, ordered so that later ones win. Returns the file's profiles.
-pub(super) fn apply(entries: &mut Vec<Entry>, active: &[String]) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    let mut applies = BTreeMap::new();
+pub(super) fn apply(entries: &mut Vec<Entry>, active: &[String]) -> SortedSet<String> {
+    let mut found = SortedSet::new();
+    let mut applies = SortedMap::new();
     for entry in entries.iter() {
         if pattern!(r"^spring\.(profiles|config\.activate\.on[-_]?[pP]rofile)$")
             .is_match(&entry.key)
@@ -90,7 +89,7 @@ pub(super) fn apply(entries: &mut Vec<Entry>, active: &[String]) -> BTreeSet<Str
         );
     }
     entries.retain(|entry| applies.get(&(entry.file, entry.document)) != Some(&false));
-    entries.sort_by_key(|entry| (entry.file, entry.key.starts_with('%')));
+    entries.stable_sort_by_key(|entry| (entry.file, entry.key.starts_with('%')));
     entries.retain_mut(|entry| {
         let Some((profiles, key)) = entry
             .key
@@ -109,7 +108,7 @@ pub(super) fn apply(entries: &mut Vec<Entry>, active: &[String]) -> BTreeSet<Str
     found
 }
 
-pub(super) fn note(active: &[String], found: &BTreeSet<String>) -> Option<String> {
+pub(super) fn note(active: &[String], found: &SortedSet<String>) -> Option<String> {
     if active.is_empty() && found.is_empty() {
         return None;
     }

@@ -1,8 +1,7 @@
 //! Separates the clients of a file that configures several: channels, containers, dicts, log
 //! blocks.
 
-use std::collections::BTreeMap;
-
+use crate::compact::{Sort, SortedMap};
 use crate::import::document::{Entry, Syntax};
 use crate::kafka::config::catalog::Component;
 
@@ -27,13 +26,13 @@ pub(super) fn find<'a>(
     selection: &Selection,
 ) -> Result<Vec<Section<'a>>, String> {
     let (role, names) = (selection.role, Names::of(selection.role));
-    let mut groups: BTreeMap<&str, Vec<&Entry>> = BTreeMap::new();
+    let mut groups: SortedMap<&str, Vec<&Entry>> = SortedMap::new();
     for entry in entries {
         groups.entry(&entry.group).or_default().push(entry);
     }
     let mut groups = Vec::from_iter(groups);
     groups.retain(|(group, _)| syntax != Syntax::Python || !is_foreign(&normalized(group), role));
-    groups.sort_by_key(|(group, entries)| (group.is_empty(), entries[0].line));
+    groups.stable_sort_by_key(|(group, entries)| (group.is_empty(), entries[0].line));
     let mut sections = Vec::new();
     for (group, entries) in groups {
         let layout = match selection.format.as_deref() {
@@ -59,7 +58,7 @@ pub(super) fn find<'a>(
                         && (it.is_shared || (layout == Layout::Spring && !is_streams)))
             };
             let mut bindings: Vec<_> = bindings.iter().filter(applies).cloned().collect();
-            bindings.sort_by_key(|it| it.rank);
+            bindings.stable_sort_by_key(|it| it.rank);
             let name = match (group, own) {
                 ("", "") => "default".to_owned(),
                 (name, "") | ("", name) => name.to_owned(),

@@ -1,7 +1,6 @@
 //! The `ProducerConfig values:` blocks that Java clients log at startup.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::import::pattern;
 use crate::kafka::version::KafkaVersion;
 
@@ -11,8 +10,8 @@ use super::Entries;
 pub(super) fn blocks(text: &str, class: &str, out: &mut Entries) -> Result<(), String> {
     let header = format!("{class} values:");
     // The open block of each Compose service, whose lines may interleave.
-    let mut open: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut names = BTreeMap::new();
+    let mut open: SortedMap<&str, usize> = SortedMap::new();
+    let mut names = SortedMap::new();
     if !text.contains("Config values:") {
         open.insert("", 0);
     }
@@ -57,7 +56,7 @@ pub(super) fn blocks(text: &str, class: &str, out: &mut Entries) -> Result<(), S
             .filter(|it| !it.is_empty())
             .unwrap_or_else(|| format!("line-{block}"))
     };
-    let last: BTreeMap<_, _> = out
+    let last: SortedMap<_, _> = out
         .list
         .iter()
         .map(|entry| (name(entry.document), entry.document))

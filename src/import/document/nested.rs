@@ -1,6 +1,5 @@
 //! Flattens YAML and JSON.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use jsonc_parser::ast::Value;
@@ -8,6 +7,7 @@ use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions};
 use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
+use crate::compact::{SortedMap, SortedSet};
 use crate::import::pattern;
 
 use super::{ENTRIES_MAX, Entries, deeper, joined};
@@ -39,7 +39,7 @@ pub(super) fn yaml(text: &str, out: &mut Entries) -> Result<(), String> {
         });
     let mut reader = Yaml {
         parser: Parser::new_from_str(&text),
-        anchors: BTreeMap::new(),
+        anchors: SortedMap::new(),
         out,
     };
     loop {
@@ -54,7 +54,7 @@ pub(super) fn yaml(text: &str, out: &mut Entries) -> Result<(), String> {
 struct Yaml<'a> {
     parser: Parser<'a, StrInput<'a>>,
     /// The length of each anchor's path, and the entries below it.
-    anchors: BTreeMap<usize, (usize, Range<usize>)>,
+    anchors: SortedMap<usize, (usize, Range<usize>)>,
     out: &'a mut Entries,
 }
 
@@ -112,7 +112,7 @@ impl<'a> Yaml<'a> {
     }
 
     fn mapping(&mut self, path: &str, depth: usize) -> Result<(), String> {
-        let (mut own, mut merged) = (BTreeSet::new(), Vec::new());
+        let (mut own, mut merged) = (SortedSet::new(), Vec::new());
         loop {
             let key = match self.next()? {
                 (Event::MappingEnd, _) => break,

@@ -1,9 +1,8 @@
 //! Configuration dicts and client keyword arguments in Python source. Nothing is executed.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use tree_sitter::{Node, Parser};
 
+use crate::compact::{SortedMap, SortedSet};
 use crate::import::pattern;
 
 use super::{Entries, deeper, joined};
@@ -41,9 +40,9 @@ pub(super) fn dicts(text: &str, out: &mut Entries) -> Result<(), String> {
     let mut reader = Reader {
         text,
         out,
-        constants: BTreeMap::new(),
-        variables: BTreeMap::new(),
-        merged: BTreeSet::new(),
+        constants: SortedMap::new(),
+        variables: SortedMap::new(),
+        merged: SortedSet::new(),
     };
     reader.statement(node, 0)?;
     let Reader {
@@ -79,11 +78,11 @@ struct Reader<'a> {
     text: &'a str,
     out: &'a mut Entries,
     /// Scalar variables, with their values and lines.
-    constants: BTreeMap<&'a str, (String, usize)>,
+    constants: SortedMap<&'a str, (String, usize)>,
     /// The group that each dict variable holds.
-    variables: BTreeMap<&'a str, String>,
+    variables: SortedMap<&'a str, String>,
     /// Groups that became part of another.
-    merged: BTreeSet<String>,
+    merged: SortedSet<String>,
 }
 
 impl<'a> Reader<'a> {

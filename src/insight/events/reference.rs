@@ -4,6 +4,7 @@ use strum::VariantArray;
 
 use super::kind::FactKind;
 use super::row::OccurrenceKind;
+use crate::compact::Sort;
 use crate::sim::symptom::SymptomKind;
 
 const INTRODUCTION: &str = "\
@@ -35,7 +36,7 @@ pub(crate) fn reference() -> String {
         )
         .map(|(name, cells)| format!("| `{name}` | {} |\n", cells.join(" | ")))
         .collect();
-    rows.sort();
+    rows.stable_sort();
     format!("{INTRODUCTION}{}", rows.concat())
 }
 

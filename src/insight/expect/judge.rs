@@ -7,11 +7,11 @@ mod event;
 mod log;
 mod metric;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::expectation::{Check, Harm};
 use super::spec::Spec;
+use crate::compact::SortedMap;
 use crate::insight::events::row::Event;
 use crate::insight::ledger::Tally;
 use crate::insight::metrics::sampler::Sampler;
@@ -80,7 +80,7 @@ pub struct Judge {
     states: Vec<State>,
     judgements: Vec<Judgement>,
     /// Diffs of failed `log` expectations, by index.
-    diffs: BTreeMap<usize, String>,
+    diffs: SortedMap<usize, String>,
 }
 
 /// What an expectation has seen so far.
@@ -121,7 +121,7 @@ impl Judge {
         let mut judge = Self {
             states: Vec::with_capacity(expectations.len()),
             judgements: Vec::with_capacity(expectations.len()),
-            diffs: BTreeMap::new(),
+            diffs: SortedMap::new(),
             expectations: Arc::clone(expectations),
         };
         for (index, spec) in expectations.iter().enumerate() {
@@ -212,7 +212,7 @@ impl Judge {
     pub(crate) fn finish(&mut self, simulation: &Simulation, ledger: Tally) {
         let now = simulation.now();
         let is_over = simulation.end() <= now;
-        let mut diffs = BTreeMap::new();
+        let mut diffs = SortedMap::new();
         for (index, ((spec, state), judgement)) in self.each().enumerate() {
             let (decision, is_certain) = match (state, &spec.expectation.check) {
                 // A window that has closed is already decided.

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use strum::VariantArray;
 
 use super::Profile;
+use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::registry::{Attribute, Definition, Origin, Scope};
 use crate::insight::metrics::subject::Subject;
@@ -212,7 +213,7 @@ impl Profile {
                 }
             }
         }
-        families.sort_by_key(|it| (it.role, it.scope));
+        families.stable_sort_by_key(|it| (it.role, it.scope));
         families
     }
 

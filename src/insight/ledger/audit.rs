@@ -1,8 +1,7 @@
 //! The ledger against the logs themselves, where all of a log can still be seen.
 
-use std::collections::BTreeMap;
-
 use super::{Ledger, Records};
+use crate::compact::SortedMap;
 use crate::insight::interval::CountMap;
 use crate::sim::Simulation;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
@@ -40,7 +39,7 @@ impl Ledger {
     }
 
     fn difference(&self, simulation: &Simulation, partition: PartitionIndex) -> Option<String> {
-        let mut logs = BTreeMap::<ProducerIndex, (CountMap, Records)>::new();
+        let mut logs = SortedMap::<ProducerIndex, (CountMap, Records)>::new();
         for (_, producer, ordinal) in simulation.log_records(partition) {
             logs.entry(producer)
                 .or_default()

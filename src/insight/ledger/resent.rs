@@ -2,9 +2,8 @@
 //! no idempotence covers them. The record and all those in its place are one group, and every
 //! member of it that a log holds beyond the first is a duplicate.
 
-use std::collections::BTreeMap;
-
 use super::entry::Entry;
+use crate::compact::SortedMap;
 
 /// Groups at most; of more, duplicates by the application are not counted.
 const GROUPS_MAX: usize = 200_000;
@@ -14,7 +13,7 @@ const GROUPS_MAX: usize = 200_000;
 pub(super) struct Resent {
     groups: Vec<Group>,
     /// By entry: the group of each ordinal that is a member of one.
-    members: Vec<BTreeMap<u64, u32>>,
+    members: Vec<SortedMap<u64, u32>>,
     /// Groups to be looked at.
     dirty: Vec<u32>,
 }
@@ -91,7 +90,7 @@ impl Resent {
 
     fn join(&mut self, (entry, ordinal): (u32, u64), group: u32) {
         if self.members.len() <= entry as usize {
-            self.members.resize_with(entry as usize + 1, BTreeMap::new);
+            self.members.resize_with(entry as usize + 1, SortedMap::new);
         }
         self.members[entry as usize].insert(ordinal, group);
         self.groups[group as usize].members.push((entry, ordinal));

@@ -1,13 +1,12 @@
 //! Lists the metrics of a run. The lists are lazy: producers times partitions can be millions.
 
-use std::collections::BTreeSet;
-
 use strum::VariantArray;
 
 use super::metric::Metric;
 use super::pattern::matches;
 use super::registry::{Definition, MetricId, Scope};
 use super::subject::{Statistics, Subject, transactional_id};
+use crate::compact::SortedSet;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
@@ -57,7 +56,7 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
         Scope::Producer => Box::new(producers.map(Subject::Producer)),
         Scope::ProducerLedger => Box::new(producers.map(Subject::ProducerLedger)),
         Scope::Transaction => {
-            let mut seen = BTreeSet::new();
+            let mut seen = SortedSet::new();
             Box::new(producers.filter_map(move |it| {
                 seen.insert(transactional_id(config, it)?)
                     .then_some(Subject::Transaction(it))
@@ -110,7 +109,7 @@ fn partitions_of(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Top
 fn subscriptions(config: &Config) -> impl Iterator<Item = (GroupIndex, TopicIndex)> {
     let members = config.consumers.iter();
     let all = members.flat_map(|it| it.topics.iter().map(|&topic| (it.group, topic)));
-    all.collect::<BTreeSet<_>>().into_iter()
+    all.collect::<SortedSet<_>>().into_iter()
 }
 
 fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> {

@@ -7,6 +7,7 @@ use std::fmt;
 use super::metric::Metric;
 use super::registry::{MetricId, Scope};
 use super::subject::{Statistics, Subject};
+use crate::compact::Sort;
 use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
@@ -301,7 +302,7 @@ fn named<'a>(
         .enumerate()
         .filter_map(|(index, name)| Some((index as u16, after(name?)?)))
         .collect();
-    candidates.sort_by_key(|(_, rest)| rest.len());
+    candidates.stable_sort_by_key(|(_, rest)| rest.len());
     let results = candidates
         .into_iter()
         .map(|(index, rest)| then(index, rest));

@@ -14,8 +14,9 @@
 pub(crate) mod pressure;
 pub(crate) mod traffic;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use crate::compact::{Sort, SortedMap};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;
@@ -67,9 +68,9 @@ pub struct TooManySeries;
 pub struct Sampler {
     /// Metrics that are sampled without a series.
     probes: Vec<Probe>,
-    probe_of: BTreeMap<MetricId, usize>,
+    probe_of: SortedMap<MetricId, usize>,
     entries: Vec<Entry>,
-    by_metric: BTreeMap<MetricId, SeriesId>,
+    by_metric: SortedMap<MetricId, SeriesId>,
     sample: SimSpan,
     buckets_max: usize,
     /// Added and released metrics count separately, so that adding a metric to the registry does
@@ -134,9 +135,9 @@ impl Sampler {
         let sums = (0..producers).flat_map(of_producer);
         let mut sampler = Self {
             entries: Vec::with_capacity(planned),
-            by_metric: BTreeMap::new(),
+            by_metric: SortedMap::new(),
             probes: Vec::new(),
-            probe_of: BTreeMap::new(),
+            probe_of: SortedMap::new(),
             sample: config.sample,
             buckets_max: (BUCKETS_TOTAL_MAX / planned).clamp(SHOWN_BUCKETS_MIN, BUCKETS_MAX),
             asked: [0; 2],
@@ -469,7 +470,7 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
         metrics.extend(of(Scope::RdkafkaBroker, Statistics::Broker(broker)));
     }
     let mut topics: Vec<_> = configured.loads.iter().map(|load| load.topic).collect();
-    topics.sort_unstable();
+    topics.stable_sort();
     topics.dedup();
     for topic in topics {
         metrics.extend(of(Scope::RdkafkaTopic, Statistics::Topic(topic)));

@@ -1,15 +1,15 @@
 //! Statistics per transactional ID, from the state changes that coordinators have replicated.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Transactions {
-    by_id: BTreeMap<Arc<str>, TransactionStats>,
+    by_id: SortedMap<Arc<str>, TransactionStats>,
     /// Stands for IDs that are not initialized yet.
     unused: TransactionStats,
 }

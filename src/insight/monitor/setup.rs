@@ -1,10 +1,10 @@
 //! The rules of a scenario, sorted into those that can be evaluated and those that cannot.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use strum::VariantArray;
 
+use crate::compact::SortedSet;
 use crate::insight::exposition::{Naming, Profile};
 use crate::promql::rules::{Group, Kind, Rule};
 use crate::promql::{Query, Selector};
@@ -80,7 +80,7 @@ impl Setup {
     }
 
     /// The exported metrics that a query selects.
-    pub(crate) fn inputs(&self, query: &Query) -> BTreeSet<String> {
+    pub(crate) fn inputs(&self, query: &Query) -> SortedSet<String> {
         let is_selected = |name: &&str| query.selectors().any(|it| it.matches_name(name));
         self.naming
             .metric_names()
@@ -161,14 +161,14 @@ fn written_names(groups: &[Group]) -> impl Iterator<Item = &str> {
     })
 }
 
-fn known_names(groups: &[Group], naming: &Naming) -> BTreeSet<String> {
+fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
     let exported = naming.metric_names().map(str::to_owned);
     exported
         .chain(written_names(groups).map(str::to_owned))
         .collect()
 }
 
-fn unknown_series(query: &Query, known: &BTreeSet<String>) -> Option<String> {
+fn unknown_series(query: &Query, known: &SortedSet<String>) -> Option<String> {
     let missing = query.missing(&|_, selector| match selector.name() {
         Some(name) => known.contains(name),
         None => known.iter().any(|name| selector.matches_name(name)),

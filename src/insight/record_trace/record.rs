@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use super::batch_history::{Diary, Happened, Step};
 use super::transaction::outcome;
+use crate::compact::Sort;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -66,11 +67,11 @@ pub fn stories(diary: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story>
             given: Vec::new(),
         })
         .collect();
-    gathered.sort_by_key(|record| (record.partition, record.producer, record.ordinal));
+    gathered.stable_sort_by_key(|record| (record.partition, record.producer, record.ordinal));
     for of_partition in gathered.chunk_by_mut(|one, two| one.partition == two.partition) {
         gather(diary, simulation, of_partition);
     }
-    gathered.sort_by_key(|record| record.sent);
+    gathered.stable_sort_by_key(|record| record.sent);
     let numbered = (1..).zip(&gathered);
     numbered
         .map(|(number, record)| tell(simulation, record, number))
@@ -182,7 +183,7 @@ fn whole(text: &mut String, story: &Story, config: &Config) {
 fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
     let config = simulation.config();
     let mut steps = record.steps.clone();
-    steps.sort_by_key(|step| (step.at, step.happened.rank()));
+    steps.stable_sort_by_key(|step| (step.at, step.happened.rank()));
     let offsets = &record.offsets;
     let mut told = vec![(record.sent, "accepted by send()".to_owned())];
     let of_steps = steps.iter();
@@ -191,7 +192,7 @@ fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
         let reader = names::consumer(config, given.consumer);
         told.push((given.at, format!("consumed by {reader} at offset {offset}")));
     }
-    told.sort_by_key(|(at, _)| *at);
+    told.stable_sort_by_key(|(at, _)| *at);
     for &offset in offsets {
         let mut words = standing(simulation, record.partition, offset);
         let appended = appended_at(&steps, record.ordinal, offset);
@@ -201,7 +202,7 @@ fn tell(simulation: &Simulation, record: &Gathered, number: usize) -> Story {
         }
         told.push((simulation.now(), words));
     }
-    told.sort_by_key(|(at, _)| *at);
+    told.stable_sort_by_key(|(at, _)| *at);
     let is_calm = |step: &Step| {
         matches!(
             step.happened,

@@ -1,8 +1,9 @@
 //! Rebalances that restarts cause, as in a rolling deploy.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use crate::compact::SortedSet;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::fact::{Fact, Stamped};
@@ -16,9 +17,9 @@ const REBALANCES_MIN: usize = 3;
 /// The restarts and completed rebalances of the last [`WINDOW`].
 #[derive(Clone, Debug, Default)]
 pub(super) struct RebalanceEvidence {
-    started: BTreeSet<ConsumerIndex>,
+    started: SortedSet<ConsumerIndex>,
     restarts: VecDeque<(SimTime, ConsumerIndex)>,
-    formed: BTreeSet<GroupIndex>,
+    formed: SortedSet<GroupIndex>,
     rebalances: VecDeque<(SimTime, GroupIndex)>,
 }
 

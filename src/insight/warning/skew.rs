@@ -1,9 +1,9 @@
 //! Diagnoses about where records of a topic go.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use crate::compact::SortedSet;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
 use crate::insight::placing::{Placer, placers};
@@ -119,7 +119,7 @@ fn apart<'a>(one: &Placer<'a>, other: &Placer<'a>, partitions: u32) -> Option<&'
         return None;
     }
     let compared = |placer: &Placer<'a>| placer.load.keys.keys.iter().take(COMPARED_KEYS_MAX);
-    let known: BTreeSet<&Vec<u8>> = compared(one).collect();
+    let known: SortedSet<&Vec<u8>> = compared(one).collect();
     compared(other).find(|key| {
         let places = [one, other].map(|placer| placer.placing.place(Some(key), partitions));
         known.contains(key) && places[0] != places[1]

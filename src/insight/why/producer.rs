@@ -1,6 +1,7 @@
 //! What holds producers up.
 
 use super::{Case, Cause, Effect, Link};
+use crate::compact::Sort;
 use crate::insight::events::message::count;
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
@@ -146,7 +147,7 @@ impl Case<'_> {
         let queued = |view: &&PartitionView| view.queued_bytes > 0;
         let views = self.simulation.partition_views();
         let mut waiting: Vec<&PartitionView> = views.iter().filter(queued).collect();
-        waiting.sort_by_key(|view| std::cmp::Reverse(view.queued_bytes));
+        waiting.stable_sort_by_key(|view| std::cmp::Reverse(view.queued_bytes));
         if let Some(view) = waiting.iter().find(|view| view.leader.is_none()) {
             return Cause::Effect(Effect::Leaderless(view.index));
         }

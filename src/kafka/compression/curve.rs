@@ -4,6 +4,7 @@ use std::io;
 
 use super::codec::{Codec, compressed_bytes};
 use super::sample::{SampleRecord, write_records};
+use crate::compact::Sort;
 
 /// Uncompressed bytes up to which a sample is measured: the largest request of a client.
 const PLAIN_BYTES_MAX: usize = 1024 * 1024;
@@ -78,7 +79,7 @@ impl Curve {
             .iter()
             .flat_map(|curve| curve.points.iter().map(|point| point.plain))
             .collect();
-        places.sort_unstable();
+        places.stable_sort();
         places.dedup();
         let point = |plain| {
             let sum: u64 = curves.iter().map(|curve| curve.at(plain)).sum();

@@ -7,11 +7,10 @@
 //! repeated items and are checked for empty ones only since 4.2; floating-point numbers follow
 //! Rust's grammar, which lacks Java's hexadecimal form and type suffixes.
 
-use std::collections::BTreeSet;
-
 use super::super::version::KafkaVersion;
 use super::class_names;
 use super::definition::{ConfigKey, Valid, ValueKind};
+use crate::compact::SortedSet;
 
 /// A value that its key's kind admits.
 #[derive(Clone, Debug, PartialEq)]
@@ -75,7 +74,7 @@ fn distinct(key: &ConfigKey, version: KafkaVersion, value: Value) -> Value {
         (Valid::DistinctItems | Valid::DistinctItemsNotEmpty, Value::List(mut items))
             if version.at_least(4, 2) =>
         {
-            let mut seen = BTreeSet::new();
+            let mut seen = SortedSet::new();
             items.retain(|item| seen.insert(item.clone()));
             Value::List(items)
         }

@@ -3,11 +3,11 @@
 //! No simulated key is sensitive, so readers replace every other value with [`MASK`] as they read
 //! it. The engine, reports and saved sessions never hold a secret.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::catalog::Component;
 use super::{ConfigKey, MASK, Modelling, Valid, ValueKind};
+use crate::compact::SortedMap;
 
 /// The last words of Kafka's own free-text keys that hold addresses, paths or names of choices.
 const PUBLIC_ENDINGS: &[&str] = &[
@@ -66,9 +66,9 @@ enum Visibility {
     Always,
 }
 
-static KEYS: LazyLock<BTreeMap<&str, Visibility>> = LazyLock::new(|| {
+static KEYS: LazyLock<SortedMap<&str, Visibility>> = LazyLock::new(|| {
     use Component::{Broker, Consumer, Librdkafka, Producer, Topic};
-    let mut keys: BTreeMap<_, _> = QUOTAS
+    let mut keys: SortedMap<_, _> = QUOTAS
         .iter()
         .chain(APPLICATION)
         .chain(CONSOLE_PROPERTIES)

@@ -4,19 +4,18 @@
 //! value was refused, and then there is a problem; of a key that was set twice the later value
 //! counts, as in Java's `Properties`.
 
-use std::collections::BTreeMap;
-
 use super::super::version::KafkaVersion;
 use super::class_names;
 use super::definition::{ConfigKey, DefaultValue, ValueKind};
 use super::grammar::{self, Value};
 use super::{ConfigProblem, shown};
+use crate::compact::SortedMap;
 
 /// What was read.
 #[derive(Debug)]
 pub(super) struct Values<'a> {
-    read: BTreeMap<&'static str, Value>,
-    set: BTreeMap<&'a str, &'a str>,
+    read: SortedMap<&'static str, Value>,
+    set: SortedMap<&'a str, &'a str>,
 }
 
 impl<'a> Values<'a> {
@@ -33,7 +32,7 @@ impl<'a> Values<'a> {
             .map(|(key, value)| (key.as_str(), value.as_str()))
             .collect();
         let mut values = Self {
-            read: BTreeMap::new(),
+            read: SortedMap::new(),
             set,
         };
         let mut problems = Vec::new();
@@ -49,7 +48,10 @@ impl<'a> Values<'a> {
     }
 
     /// Values that were read elsewhere, and what was written for them, by the keys' own names.
-    pub(super) fn of(read: BTreeMap<&'static str, Value>, set: BTreeMap<&'a str, &'a str>) -> Self {
+    pub(super) fn of(
+        read: SortedMap<&'static str, Value>,
+        set: SortedMap<&'a str, &'a str>,
+    ) -> Self {
         Self { read, set }
     }
 

@@ -3,6 +3,7 @@
 use promql_parser::parser::{AggregateExpr, LabelModifier};
 
 use super::{Context, Grouping, Node, math};
+use crate::compact::Sort;
 use crate::promql::index::Index;
 use crate::promql::labels::{is_label_name, key};
 use crate::promql::query::unsupported;
@@ -94,7 +95,7 @@ impl Aggregation {
                 Fold(fold) => fold(&mut members.iter().map(|at| input[*at].1), parameter),
                 Kind::CountValues => members.len() as f64,
                 Kind::Top(descending) => {
-                    members.sort_by(|a, b| math::rank(input[*a].1, input[*b].1, descending));
+                    members.stable_sort_by(|a, b| math::rank(input[*a].1, input[*b].1, descending));
                     let top = members.iter().take(parameter as usize);
                     output.extend(top.map(|at| input[*at].clone()));
                     continue;

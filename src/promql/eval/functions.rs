@@ -4,6 +4,7 @@ use chrono::{DateTime, Datelike, Timelike, Utc};
 
 use super::math::{self, Span, equal, seconds};
 use super::{Context, Node, Value, map_values, unique};
+use crate::compact::Sort;
 use crate::promql::index::Index;
 use crate::promql::labels::key;
 use crate::promql::{Labels, Vector};
@@ -155,7 +156,7 @@ impl Function {
             (Self::Timestamp, _) => map_values(vector(0)?, |_| seconds(at_ms))?,
             (Self::Sort(descending), _) => {
                 let mut vector = vector(0)?;
-                vector.sort_by(|a, b| math::rank(a.1, b.1, descending));
+                vector.stable_sort_by(|a, b| math::rank(a.1, b.1, descending));
                 vector
             }
             (Self::Absent, _) => absent(context, &arguments[0], at_ms)?,

@@ -2,6 +2,7 @@
 
 use std::cmp::Ordering;
 
+use crate::compact::Sort;
 use crate::promql::Point;
 
 pub(super) fn equal(a: f64, b: f64) -> bool {
@@ -95,7 +96,7 @@ fn invalid_quantile(q: f64) -> Option<f64> {
 pub(super) fn quantile(q: f64, values: impl Iterator<Item = f64>) -> f64 {
     invalid_quantile(q).unwrap_or_else(|| {
         let mut values: Vec<_> = values.collect();
-        values.sort_by(|a, b| rank(*b, *a, true));
+        values.stable_sort_by(|a, b| rank(*b, *a, true));
         let position = q * (values.len() - 1) as f64;
         let (below, weight) = (position as usize, position.fract());
         values[below] * (1.0 - weight) + values[(below + 1).min(values.len() - 1)] * weight
@@ -107,7 +108,7 @@ pub(super) fn bucket_quantile(q: f64, mut buckets: Vec<(f64, f64)>) -> f64 {
     if let Some(result) = invalid_quantile(q) {
         return result;
     }
-    buckets.sort_by(|a, b| rank(a.0, b.0, false));
+    buckets.stable_sort_by(|a, b| rank(a.0, b.0, false));
     buckets.dedup_by(|next, kept| {
         let is_same = equal(next.0, kept.0);
         kept.1 += if is_same { next.1 } else { 0.0 };

@@ -1,11 +1,11 @@
 //! YAML documents as trees with line numbers. Scalars stay text, and aliases share their node.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use super::{Parsed, fail};
+use crate::compact::{SortedMap, SortedSet};
 
 /// Bytes of a file at most, before and after its aliases are expanded.
 const BYTES_MAX: usize = 32 << 20;
@@ -102,7 +102,7 @@ pub(in crate::promql) fn documents(text: &str) -> Parsed<Vec<Node>> {
     }
     let mut reader = Reader {
         parser: Parser::new_from_str(text),
-        anchors: BTreeMap::new(),
+        anchors: SortedMap::new(),
         bytes: 0,
     };
     let mut documents = Vec::new();
@@ -121,7 +121,7 @@ pub(in crate::promql) fn documents(text: &str) -> Parsed<Vec<Node>> {
 struct Reader<'a> {
     parser: Parser<'a, StrInput<'a>>,
     /// Each anchor's node and expanded size.
-    anchors: BTreeMap<usize, (Node, usize)>,
+    anchors: SortedMap<usize, (Node, usize)>,
     /// The expanded size so far.
     bytes: usize,
 }
@@ -206,7 +206,7 @@ impl<'a> Reader<'a> {
     }
 
     fn map(&mut self, depth: usize) -> Parsed<Vec<Entry>> {
-        let (mut entries, mut merged, mut keys) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut entries, mut merged, mut keys) = (Vec::new(), Vec::new(), SortedSet::new());
         loop {
             let (key, line) = match self.next()? {
                 (Event::MappingEnd, _) => break,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::compact::Sort;
 use crate::insight::names;
 use crate::insight::record_trace::record::{self, Story};
 use crate::report::model::{RecordStory, StoryStep, rounded};
@@ -21,9 +22,9 @@ pub(super) fn of(session: &Session, topic: TopicIndex) -> BTreeMap<String, Vec<R
         let mut stories = record::stories(insight.diary(), simulation, key);
         stories.retain(|story| story.partition.name().topic == topic);
         // Those in trouble come first; of each kind the latest are kept.
-        stories.sort_by_key(|story| (!story.is_troubled, std::cmp::Reverse(story.number)));
+        stories.stable_sort_by_key(|story| (!story.is_troubled, std::cmp::Reverse(story.number)));
         stories.truncate(STORIES_MAX);
-        stories.sort_by_key(|story| (!story.is_troubled, story.number));
+        stories.stable_sort_by_key(|story| (!story.is_troubled, story.number));
         if !stories.is_empty() {
             let stories = stories.iter().map(|story| of_record(story, config));
             told.insert(names::key(key), stories.collect());

@@ -1,10 +1,10 @@
 //! The pages of a run: `/metrics`, one for each target, and the list of targets.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::http::{PATH, Page};
 use super::targets::{Scraped, Targets};
+use crate::compact::{Sort, SortedSet};
 use crate::insight::exposition::{Kind, Naming, Profile, Role, Target, UP};
 use crate::insight::metrics::registry::Origin;
 use crate::insight::metrics::{MetricId, inventory};
@@ -118,7 +118,7 @@ impl Scrape {
 
     /// All targets as one. Scopes with many subjects are cut off first.
     fn push_own_names(&self, families: &mut Families) {
-        let known: BTreeSet<_> = self.values.iter().map(|it| it.0).collect();
+        let known: SortedSet<_> = self.values.iter().map(|it| it.0).collect();
         let scraped = self.targets.all.iter().flat_map(|it| &it.values);
         let mut more: Vec<_> = scraped
             .filter(|(family, ..)| family.name.starts_with("kafka_"))
@@ -130,7 +130,7 @@ impl Scrape {
                     || !(definition.is_served || known.contains(it))
             })
             .collect();
-        more.sort_by_key(|(family, ..)| family.scope);
+        more.stable_sort_by_key(|(family, ..)| family.scope);
         let added: Vec<_> = self.naming.added_labels().cloned().collect();
         let common = (Some(self.scenario.as_str()), added.as_slice());
         for &(family, metric, value) in more.iter().take(UNSAMPLED_MAX) {

@@ -1,11 +1,11 @@
 //! One line of a trace while it is put together: indices become names, and are noted as what the
 //! line is about.
 
-use std::collections::BTreeSet;
 use std::fmt::{Debug, Write as _};
 
 use serde_json::{Map, Value};
 
+use crate::compact::SortedSet;
 use crate::insight::names;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{Exception, Node};
@@ -18,7 +18,7 @@ use crate::text::strings::{escaped, is_harmless};
 pub(super) struct Line<'a> {
     config: &'a Config,
     fields: Map<String, Value>,
-    about: BTreeSet<String>,
+    about: SortedSet<String>,
 }
 
 impl<'a> Line<'a> {
@@ -26,7 +26,7 @@ impl<'a> Line<'a> {
         Self {
             config,
             fields: Map::new(),
-            about: BTreeSet::new(),
+            about: SortedSet::new(),
         }
     }
 

@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::compact::Sort;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::settings::{CompressionType, StoredCompression};
 use crate::scenario::problem::Problem;
@@ -107,7 +108,7 @@ fn topics_of(producer: &ProducerConfig) -> Vec<TopicIndex> {
         _ => None,
     });
     let mut topics: Vec<_> = loads.chain(scripted).collect();
-    topics.sort_unstable();
+    topics.stable_sort();
     topics.dedup();
     topics
 }

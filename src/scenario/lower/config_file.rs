@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use crate::compact::Sort;
 use crate::import::config::{self, Imported, Selection};
 use crate::import::document::Entry;
 use crate::kafka::config::catalog::Component;
@@ -157,7 +158,7 @@ fn profile_file(path: &Path, profile: &str) -> Option<PathBuf> {
 type Places = Option<(Place, Place)>;
 
 fn add_masked_copy(sources: &mut Sources, file: SourceId, mut entries: Vec<(&Entry, &mut Places)>) {
-    entries.sort_by_key(|(entry, _)| entry.line);
+    entries.stable_sort_by_key(|(entry, _)| entry.line);
     let bare = |text: &str| text.replace([' ', '\t', '=', ':', '"', '\'', ','], "");
     let mut lines = sources.text(file).lines();
     let (mut copy, mut number, mut ranges) = (String::new(), 0, Vec::new());

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::compact::Sort;
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
@@ -93,7 +94,7 @@ pub(super) fn consumers<'a>(
         Some((groups.iter().position(|known| known.name == name)?, plan))
     };
     let mut plans: Vec<_> = plans(root).into_iter().filter_map(in_group).collect();
-    plans.sort_by_key(|(group, _)| *group);
+    plans.stable_sort_by_key(|(group, _)| *group);
     let mut consumers: Vec<ConsumerConfig> = Vec::new();
     for (group, plan) in &plans {
         let mut given = Settings::default();
@@ -211,7 +212,7 @@ fn topics(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<TopicIndex> {
         let problem = Problem::new("the consumer has no topics");
         world.problem(problem.at(place, "expected at least one"));
     }
-    topics.sort_unstable();
+    topics.stable_sort();
     topics.dedup();
     topics
 }

@@ -1,7 +1,6 @@
 //! Host limits, middleboxes, principals, callback times and ACLs.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
 use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
@@ -95,7 +94,7 @@ pub(super) fn producer(
             .principal
             .or_else(|| fields.text("name").map(str::to_owned));
     }
-    let mut callback_times = BTreeMap::new();
+    let mut callback_times = SortedMap::new();
     for (index, (load, table)) in config.loads.iter().zip(fields.tables("load")).enumerate() {
         let work = LoadWork {
             callback_time: table.duration("callback-time").unwrap_or(SimSpan::ZERO),

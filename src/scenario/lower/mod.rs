@@ -30,9 +30,9 @@ mod topic;
 mod values;
 mod version;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
@@ -90,7 +90,7 @@ struct World<'w> {
     duration: SimSpan,
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
-    initial_leaders: BTreeMap<TopicIndex, Vec<BrokerIndex>>,
+    initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     environment: Environment,
     /// Of `[cluster] link`.
     round_trip: SimSpan,
@@ -216,7 +216,7 @@ impl<'w> World<'w> {
             duration: SimSpan::ZERO,
             brokers: Vec::new(),
             topics: Vec::new(),
-            initial_leaders: BTreeMap::new(),
+            initial_leaders: SortedMap::new(),
             environment: Environment::default(),
             round_trip: SimSpan::ZERO,
             adds_acls: false,
@@ -226,7 +226,7 @@ impl<'w> World<'w> {
             entries_left: LOAD_ENTRIES_MAX,
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
-            keys: BTreeMap::new(),
+            keys: SortedMap::new(),
             predicates: Predicates::default(),
             playbook: Playbook::default(),
             monitor: Arc::default(),

@@ -1,8 +1,8 @@
 //! Producers: the client's configuration, and the application around it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
@@ -33,7 +33,7 @@ pub(super) struct Plan<'a> {
 /// Names all producers.
 pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>> {
     let mut plans: Vec<Plan<'a>> = Vec::new();
-    let mut first_at: BTreeMap<String, Fields<'a>> = BTreeMap::new();
+    let mut first_at: SortedMap<String, Fields<'a>> = SortedMap::new();
     for fields in root.tables("producer") {
         let name = fields.text("name").unwrap_or("?");
         if is_reserved(name) {

@@ -1,6 +1,7 @@
 //! The timeline: commands with their moments.
 
 use crate::command::{self, CommandProblem, Names, screen};
+use crate::compact::Sort;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Sources;
@@ -79,7 +80,7 @@ pub(super) fn timeline(
         }
     }
     check_deploys(world, config, changes);
-    timeline.sort_by_key(|(at, _)| *at);
+    timeline.stable_sort_by_key(|(at, _)| *at);
     timeline
 }
 
@@ -94,7 +95,7 @@ fn check_deploys(
     if !actions.iter().any(|(_, action, _)| is_deploy(action)) {
         return;
     }
-    actions.sort_by_key(|(at, ..)| *at);
+    actions.stable_sort_by_key(|(at, ..)| *at);
     let mut state = (config.clone(), world.environment.clone());
     for (_, action, place) in actions {
         for deploy in action.client_changes() {

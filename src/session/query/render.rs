@@ -1,10 +1,9 @@
 //! Query results as text.
 
-use std::collections::BTreeSet;
-
 use unicode_width::UnicodeWidthStr;
 
 use super::History;
+use crate::compact::{Sort, SortedSet};
 use crate::promql::Labels;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
@@ -44,7 +43,7 @@ pub(super) fn footer(now: SimTime, interval: SimSpan, since: SimTime) -> String 
 /// The names of the labels that tell the series apart. Of labels that always go together, such as
 /// `instance` and `pod`, only the one with the shortest values is kept.
 fn distinguishing<'a>(series: &[&'a Labels]) -> Vec<&'a str> {
-    let names: BTreeSet<_> = series
+    let names: SortedSet<_> = series
         .iter()
         .flat_map(|it| it.iter().map(|it| it.0))
         .collect();
@@ -56,10 +55,10 @@ fn distinguishing<'a>(series: &[&'a Labels]) -> Vec<&'a str> {
             .map(str::len)
             .sum::<usize>()
     };
-    names.sort_by_key(length);
+    names.stable_sort_by_key(length);
     let count = |names: [&str; 2]| {
         let values = series.iter().map(|it| names.map(|name| it.get(name)));
-        values.collect::<BTreeSet<_>>().len()
+        values.collect::<SortedSet<_>>().len()
     };
     let mut kept: Vec<&str> = Vec::new();
     for name in names {
@@ -69,7 +68,7 @@ fn distinguishing<'a>(series: &[&'a Labels]) -> Vec<&'a str> {
             kept.push(name);
         }
     }
-    kept.sort_by_key(|name| (*name == "partition", *name));
+    kept.stable_sort_by_key(|name| (*name == "partition", *name));
     kept
 }
 
@@ -80,7 +79,7 @@ pub(super) fn table(vector: &[(Labels, f64)], history: &History) -> String {
     };
     let all: Vec<_> = vector.iter().map(|it| &it.0).collect();
     let names = distinguishing(&all);
-    let times: BTreeSet<_> = history
+    let times: SortedSet<_> = history
         .iter()
         .flat_map(|it| it.1.iter().map(|it| it.0))
         .collect();
@@ -146,7 +145,7 @@ fn scale(points: &[(i64, f64)], rows: usize) -> (f64, f64, impl Fn(f64) -> usize
 
 /// One chart per series, all over the same time.
 pub(super) fn charts(history: &History, time_of: &dyn Fn(i64) -> SimTime) -> String {
-    let times: BTreeSet<_> = history
+    let times: SortedSet<_> = history
         .iter()
         .flat_map(|it| it.1.iter().map(|it| it.0))
         .collect();

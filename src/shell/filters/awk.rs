@@ -4,7 +4,6 @@ mod functions;
 mod syntax;
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use awk_rs::Value;
@@ -13,6 +12,7 @@ use awk_rs::value::compare_values;
 
 use super::pattern::{Dialect, Pattern, translate};
 use super::{check_size, printf};
+use crate::compact::{Sort, SortedMap};
 use crate::shell::options::Options;
 
 pub(super) use syntax::{parse, reads};
@@ -51,9 +51,9 @@ fn truth(holds: bool) -> Value {
 struct Awk {
     /// The record, and then its fields.
     fields: Vec<String>,
-    variables: BTreeMap<String, Value>,
-    arrays: BTreeMap<String, BTreeMap<String, Value>>,
-    patterns: BTreeMap<String, Rc<Pattern>>,
+    variables: SortedMap<String, Value>,
+    arrays: SortedMap<String, SortedMap<String, Value>>,
+    patterns: SortedMap<String, Rc<Pattern>>,
     output: String,
     status: u8,
     lines: usize,
@@ -342,10 +342,10 @@ impl Awk {
             Stmt::ForIn {
                 var, array, body, ..
             } => {
-                let keys = self.arrays.get(array).into_iter().flat_map(BTreeMap::keys);
+                let keys = self.arrays.get(array).into_iter().flat_map(SortedMap::keys);
                 let mut keys: Vec<_> = keys.cloned().collect();
                 self.spend(keys.iter().map(|it| it.len() + 16).sum())?;
-                keys.sort_by_key(|it| it.parse::<i64>().ok());
+                keys.stable_sort_by_key(|it| it.parse::<i64>().ok());
                 for key in keys {
                     self.set(var, Value::from_string(key));
                     if !self.iterate(body)? {

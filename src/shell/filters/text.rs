@@ -7,6 +7,7 @@ use awk_rs::value::parse_leading_number;
 use regex::Regex;
 
 use super::{check_size, printf, unlines};
+use crate::compact::Sort;
 use crate::shell::TEXT_BYTES_MAX;
 use crate::shell::input::pattern;
 use crate::shell::options::Options;
@@ -106,7 +107,7 @@ pub(super) fn sort(options: &Options, input: &str) -> Result<String, String> {
         orders.fold(Ordering::Equal, Ordering::then)
     };
     let is_stable = options.has("s") || options.has("u");
-    lines.sort_by(|a, b| match by_keys(&a.0, &b.0) {
+    lines.stable_sort_by(|a, b| match by_keys(&a.0, &b.0) {
         Ordering::Equal if !is_stable => turned(a.1.cmp(b.1), &default),
         order => order,
     });

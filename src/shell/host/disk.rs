@@ -2,6 +2,7 @@
 
 use super::{broker_id, row, table};
 use crate::command::tools::dump_log::LOG_DIR;
+use crate::compact::Sort;
 use crate::shell::expand;
 use crate::shell::files::base_name;
 use crate::shell::machine::{Machine, Status};
@@ -117,7 +118,7 @@ impl Machine<'_> {
         let mut replicas: Vec<_> = replicas
             .map(|(it, bytes)| (simulation.partition_name(it), bytes))
             .collect();
-        replicas.sort();
+        replicas.stable_sort();
         let (last, mut text) = (base_name(&path), String::new());
         let is_named = |name: &str| match last.strip_suffix('*') {
             Some(prefix) => name.starts_with(prefix),

@@ -1,6 +1,7 @@
 //! `docker` and `docker compose`.
 
 use super::{Control, Phase, exit_code, row, table};
+use crate::compact::Sort;
 use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status};
 use crate::shell::options::Options;
@@ -70,7 +71,7 @@ impl Machine<'_> {
             };
             processes.extend(found);
         }
-        processes.sort();
+        processes.stable_sort();
         processes.dedup();
         Ok(processes)
     }

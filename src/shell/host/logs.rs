@@ -1,5 +1,6 @@
 //! `journalctl`, container logs and log files, all read through the `logs` command.
 
+use crate::compact::Sort;
 use crate::shell::files::base_name;
 use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status, Stop};
@@ -99,7 +100,7 @@ impl Machine<'_> {
                 }
             }
         }
-        lines.sort_by_key(|it| it.0);
+        lines.stable_sort_by_key(|it| it.0);
         if selection.is_one_process {
             // A broker can start in the millisecond in which its predecessor ends.
             let start_at = |lines: &[(i64, String)], at| {

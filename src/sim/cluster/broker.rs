@@ -26,9 +26,10 @@ mod sockets;
 
 pub use disk::Space;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::settings::BrokerSettings;
 use crate::sim::cluster::broker::disk::Disk;
@@ -91,7 +92,7 @@ pub struct Broker {
     pub(super) heartbeats: Heartbeats,
     pub(super) last_end: LastEnd,
     /// What each share of a quota has sent lately, and how long clients were throttled so far.
-    pub(super) quota_sensors: BTreeMap<ShareKey, QuotaSensor>,
+    pub(super) quota_sensors: SortedMap<ShareKey, QuotaSensor>,
     pub(super) throttled: SimSpan,
     pub(super) meters: Meters,
 }
@@ -158,7 +159,7 @@ impl Broker {
             replication_quota: ReplicationQuota::default(),
             heartbeats: Heartbeats::Regular,
             last_end: LastEnd::Clean,
-            quota_sensors: BTreeMap::new(),
+            quota_sensors: SortedMap::new(),
             throttled: SimSpan::ZERO,
             meters: Meters::default(),
         }

@@ -9,9 +9,9 @@ mod log_events;
 mod static_members;
 mod tool;
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::Assignor;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
@@ -37,15 +37,15 @@ pub struct Group {
     pending: Vec<MemberId>,
     last_member: MemberId,
     /// The `group.instance.id` of every member id that was given to a static member.
-    instances: BTreeMap<MemberId, Arc<str>>,
+    instances: SortedMap<MemberId, Arc<str>>,
     /// The `ConsumerGroupMetadata` that each source passes with its transactional offsets.
-    sources: BTreeMap<ProducerIndex, Identity>,
+    sources: SortedMap<ProducerIndex, Identity>,
     leader: Option<MemberId>,
     assignor: Option<Assignor>,
     /// The next offset to read of each partition.
     committed: Committed,
     /// Offsets of open transactions, by producer id.
-    pending_offsets: BTreeMap<i64, PendingOffsets>,
+    pending_offsets: SortedMap<i64, PendingOffsets>,
     /// Which rebalance timer counts.
     turn: u32,
     first_join: FirstJoin,
@@ -104,12 +104,12 @@ impl Group {
             members: Vec::new(),
             pending: Vec::new(),
             last_member: 0,
-            instances: BTreeMap::new(),
-            sources: BTreeMap::new(),
+            instances: SortedMap::new(),
+            sources: SortedMap::new(),
             leader: None,
             assignor: None,
             committed: Committed::default(),
-            pending_offsets: BTreeMap::new(),
+            pending_offsets: SortedMap::new(),
             turn: 0,
             first_join: FirstJoin::No,
             host: None,
@@ -304,7 +304,7 @@ impl Cluster {
     }
 
     /// Every topic for which a group has ever committed an offset.
-    pub(crate) fn committed_topics(&self, group: GroupIndex) -> &BTreeSet<TopicIndex> {
+    pub(crate) fn committed_topics(&self, group: GroupIndex) -> &SortedSet<TopicIndex> {
         self.groups[group.index()].committed.topics()
     }
 

@@ -1,8 +1,8 @@
 //! The cluster at time zero: everybody up, every replica in sync, metadata applied.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::{Sort, SortedMap};
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
 use crate::sim::cluster::broker::cleaner::CLEANER_BACKOFF;
@@ -93,7 +93,7 @@ impl Cluster {
             recompression: Recompression::default(),
             transactions,
             quorum,
-            deleted: BTreeMap::new(),
+            deleted: SortedMap::new(),
             topic_configs: Arc::new(config.topics.iter().map(own_configs).collect()),
             dynamic: Dynamic::new(config),
         }
@@ -185,12 +185,14 @@ fn lay_out(
             let place = (topic, number as u32);
             // A new partition is led by the first replica it is given.
             let mut isr = replicas.clone();
-            isr.sort_by_key(|broker| leaders.is_some_and(|leaders| leaders[number] != *broker));
+            isr.stable_sort_by_key(|broker| {
+                leaders.is_some_and(|leaders| leaders[number] != *broker)
+            });
             let mut partition =
                 Partition::new(place, &layout.settings, &isr, start_offset, layout.history);
             partition
                 .replicas
-                .sort_by_key(|replica| replicas.iter().position(|it| *it == replica.broker));
+                .stable_sort_by_key(|replica| replicas.iter().position(|it| *it == replica.broker));
             partition
         })
 }

@@ -26,9 +26,10 @@ mod timeouts;
 mod tool;
 mod verification;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::hash::coordinator_partition;
 use crate::kafka::settings::TopicSettings;
 use crate::kafka::transaction::TransactionState;
@@ -55,13 +56,13 @@ pub(super) struct Transactions {
     /// The partitions of `__transaction_state` by number; none where there is no such topic.
     log: Vec<PartitionIndex>,
     ids: Vec<TransactionalId>,
-    by_name: BTreeMap<Arc<str>, IdPlace>,
+    by_name: SortedMap<Arc<str>, IdPlace>,
     /// Records of `__transaction_state` that wait for their replicas.
     appends: Vec<StateAppend>,
     appended: u32,
     /// Transactions whose markers are in flight.
     completions: Vec<Completion>,
-    queues: BTreeMap<(BrokerIndex, BrokerIndex), MarkerQueue>,
+    queues: SortedMap<(BrokerIndex, BrokerIndex), MarkerQueue>,
     /// Markers that wait for their replicas.
     marker_waits: Vec<MarkerWait>,
     /// Produce requests that wait for a coordinator's word.

@@ -7,8 +7,9 @@
 //! Simplifications: racks are not looked at (KIP-881); where members subscribe to different topics,
 //! a sticky assignor gives each partition to the least loaded subscriber and moves nothing else.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::settings::Assignor;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::protocol::consumer::{MemberId, MemberInfo};
@@ -20,7 +21,7 @@ type Assignments = Vec<(MemberId, Vec<PartitionIndex>)>;
 /// Spreads all partitions of all subscribed topics over the members.
 pub(super) fn assign(assignor: Assignor, members: &[MemberInfo], image: &Image) -> Assignments {
     let mut members: Vec<&MemberInfo> = members.iter().collect();
-    members.sort_by_key(|&it| (it.instance.is_none(), &it.instance, it.consumer, it.member));
+    members.stable_sort_by_key(|&it| (it.instance.is_none(), &it.instance, it.consumer, it.member));
     let mut assignments = match assignor {
         Assignor::Range => range(&members, image),
         Assignor::RoundRobin => round_robin(&members, image),
@@ -32,7 +33,7 @@ pub(super) fn assign(assignor: Assignor, members: &[MemberInfo], image: &Image) 
         }
     };
     for (_, partitions) in &mut assignments {
-        partitions.sort_unstable_by_key(|partition| partition.name());
+        partitions.stable_sort_by_key(|partition| partition.name());
     }
     assignments
 }
@@ -43,7 +44,7 @@ fn topics_of(members: &[&MemberInfo]) -> Vec<TopicIndex> {
         .iter()
         .flat_map(|member| member.topics.iter().copied())
         .collect();
-    topics.sort_unstable();
+    topics.stable_sort();
     topics.dedup();
     topics
 }
@@ -106,12 +107,12 @@ fn sticky(members: &[&MemberInfo], image: &Image) -> Assignments {
 
 /// What each member owned and nobody before it claims.
 fn claims(members: &[&MemberInfo], all: &[PartitionIndex]) -> Vec<Vec<PartitionIndex>> {
-    let mut taken: BTreeSet<PartitionIndex> = BTreeSet::new();
+    let mut taken: SortedSet<PartitionIndex> = SortedSet::new();
     members
         .iter()
         .map(|member| {
             let mut owned = member.owned.clone();
-            owned.sort_unstable_by_key(|partition| partition.name());
+            owned.stable_sort_by_key(|partition| partition.name());
             owned.retain(|partition| {
                 let is_wanted =
                     member.topics.contains(&partition.name().topic) && is_among(all, *partition);
@@ -178,7 +179,7 @@ fn fill_up(
 
 fn unclaimed(all: &[PartitionIndex], kept: &[Vec<PartitionIndex>]) -> Vec<PartitionIndex> {
     let mut claimed: Vec<PartitionIndex> = kept.iter().flatten().copied().collect();
-    claimed.sort_unstable_by_key(|partition| partition.name());
+    claimed.stable_sort_by_key(|partition| partition.name());
     all.iter()
         .copied()
         .filter(|partition| !is_among(&claimed, *partition))
@@ -202,7 +203,7 @@ fn named(members: &[&MemberInfo], lists: Vec<Vec<PartitionIndex>>) -> Assignment
 /// `CooperativeStickyAssignor.adjustAssignment`: what moves is first given up by its owner, and
 /// given away only in the rebalance after that.
 fn leave_what_others_own(members: &[&MemberInfo], assignments: &mut Assignments) {
-    let mut owners: BTreeMap<PartitionIndex, MemberId> = BTreeMap::new();
+    let mut owners: SortedMap<PartitionIndex, MemberId> = SortedMap::new();
     for member in members {
         for partition in &member.owned {
             owners.entry(*partition).or_insert(member.member);

@@ -7,6 +7,7 @@
 //! Simplifications: a bootstrap connection is also used for records, unless the broker's advertised
 //! address is broken; only the broker closes idle connections.
 
+use crate::compact::Sort;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::environment::ClientIndex;
@@ -252,7 +253,7 @@ impl Consumer {
         connection.failed_attempts = connection.failed_attempts.saturating_add(1);
         let is_here = |sent: &Sent| sent.broker == broker && sent.lane == lane;
         let mut lost: Vec<Sent> = self.sent.iter().copied().filter(is_here).collect();
-        lost.sort_unstable_by_key(|sent| sent.number);
+        lost.stable_sort_by_key(|sent| sent.number);
         for sent in &lost {
             self.sent.remove(sent.id, broker);
         }

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::compact::Sort;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
@@ -486,7 +487,7 @@ impl Consumer {
             let mut snapshot: Vec<(TopicIndex, u32)> = topics
                 .map(|&topic| (topic, image.topic(topic).partitions.len() as u32))
                 .collect();
-            snapshot.sort_unstable();
+            snapshot.stable_sort();
             snapshot.dedup();
             self.membership.snapshot = Some(snapshot);
         }
@@ -513,7 +514,7 @@ impl Consumer {
         let is_revoked = |partition| self.subscription.find(partition).is_none();
         let (revoked, mut kept): (Vec<_>, Vec<_>) =
             before.into_iter().partition(|&it| is_revoked(it));
-        kept.sort_unstable();
+        kept.stable_sort();
         let added = listed(
             partitions
                 .iter()

@@ -3,8 +3,7 @@
 //! Source: `ExactlyOnceMessageProcessor` in Kafka's examples. This side decides when a transaction
 //! ends, because it must end before the member rejoins its group.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::sim::command::ConsumerFault;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage;
@@ -31,7 +30,7 @@ pub(super) struct Source {
     is_producing: bool,
     transaction: Option<Transaction>,
     /// Where reading began, for a rewind on a partition without a committed offset.
-    first_offsets: BTreeMap<PartitionIndex, u64>,
+    first_offsets: SortedMap<PartitionIndex, u64>,
     /// Until a `commitAsync()` succeeds: when the work ended, and when the next one is due.
     uncommitted: Option<(SimTime, SimTime)>,
 }
@@ -43,7 +42,7 @@ struct Transaction {
     began: SimTime,
     last_read: SimTime,
     records: u64,
-    offsets: BTreeMap<TopicPartition, u64>,
+    offsets: SortedMap<TopicPartition, u64>,
 }
 
 impl Source {
@@ -54,7 +53,7 @@ impl Source {
             outgoing: None,
             is_producing: false,
             transaction: None,
-            first_offsets: BTreeMap::new(),
+            first_offsets: SortedMap::new(),
             uncommitted: None,
         }
     }
@@ -152,7 +151,7 @@ impl Consumer {
                 began: ctx.now,
                 last_read: ctx.now,
                 records: 0,
-                offsets: BTreeMap::new(),
+                offsets: SortedMap::new(),
             });
             for range in ranges {
                 open.records += range.to - range.from;

@@ -5,6 +5,7 @@
 
 use smallvec::SmallVec;
 
+use crate::compact::{Sort, SortedMap};
 use crate::sim::cache::{prefetch_at, prefetch_from, prefetch_start};
 use crate::sim::config::BROKERS_MAX;
 use crate::sim::consumer::metadata::Metadata;
@@ -171,7 +172,7 @@ impl Subscription {
         self.assigned = partitions.iter().map(entry).collect();
         let indexes = partitions.iter().map(|it| it.index() as u32);
         self.lookup = indexes.zip(0..).collect();
-        self.lookup.sort_unstable();
+        self.lookup.stable_sort();
     }
 
     pub(super) fn partitions(&self) -> Vec<PartitionIndex> {
@@ -203,7 +204,7 @@ impl Subscription {
             session.joining.clear();
         }
         let mut plan = Plan::default();
-        let mut resets = std::collections::BTreeMap::<_, Vec<_>>::new();
+        let mut resets = SortedMap::<_, Vec<_>>::new();
         for index in 0..self.assigned.len() {
             let assigned = &mut self.assigned[index];
             let partition = assigned.partition;

@@ -1,15 +1,15 @@
 //! Consumer group inputs that `Config` cannot hold: static members and `source` loads.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GroupSetup {
     /// The `group.instance.id` of each static member.
-    pub(crate) instance_ids: BTreeMap<ConsumerIndex, Arc<str>>,
+    pub(crate) instance_ids: SortedMap<ConsumerIndex, Arc<str>>,
     pub(crate) sources: Vec<SourceConfig>,
 }
 

@@ -10,9 +10,9 @@
 //! of them have the log; segments are as old as their appends; a batch's bytes are shared evenly
 //! among its records.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::settings::TopicSettings;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::log::batches::LogBatch;
@@ -136,7 +136,7 @@ impl Compaction {
             })
         });
         let dirty: Vec<CleanRecord> = dirty.collect();
-        let mut latest: BTreeMap<KeyId, u64> = BTreeMap::new();
+        let mut latest: SortedMap<KeyId, u64> = SortedMap::new();
         for record in &dirty {
             let noted = find(record.producer, record.ordinal);
             if let Some(key) = noted.and_then(|noted| noted.key) {

@@ -1,6 +1,5 @@
 //! Creates a producer's clients, and reports on their threads and logins.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::dialect::{Dialect, Library, with_client};
@@ -10,6 +9,7 @@ use super::java::sleep::Sleep;
 use super::rdkafka::Rdkafka;
 use super::thread_time::ThreadTime;
 use super::{NextClient, Producer};
+use crate::compact::SortedMap;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::environment::{ClientIndex, LoadWork};
@@ -23,7 +23,7 @@ use crate::sim::workload::KeyHash;
 
 impl Producer {
     /// Sets what its loads do around `send()`.
-    pub(crate) fn with_work(self, work: BTreeMap<usize, LoadWork>) -> Self {
+    pub(crate) fn with_work(self, work: SortedMap<usize, LoadWork>) -> Self {
         Self { work, ..self }
     }
 

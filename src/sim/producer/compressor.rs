@@ -1,8 +1,8 @@
 //! What compression makes of a client's batches: their size while they fill, and once closed.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::compact::SortedSet;
 use crate::kafka::compression::{Codec, Curve, Estimate, RatioEstimate};
 use crate::kafka::settings::CompressionType;
 use crate::kafka::size::BATCH_OVERHEAD;
@@ -43,7 +43,7 @@ impl Compressor {
             Call::Produce(record) => Some(record.topic),
             _ => None,
         });
-        let used: BTreeSet<_> = producer
+        let used: SortedSet<_> = producer
             .loads
             .iter()
             .map(|it| it.topic)

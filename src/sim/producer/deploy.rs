@@ -1,9 +1,8 @@
 //! Replaces a producer's process with one that has the run's current configuration.
 
-use std::collections::BTreeMap;
-
 use super::dialect::{Dialect, with_client};
 use super::{NextClient, Producer};
+use crate::compact::SortedMap;
 use crate::sim::environment::LoadWork;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -17,7 +16,7 @@ impl Producer {
         &self.given
     }
 
-    pub(crate) fn work(&self) -> &BTreeMap<usize, LoadWork> {
+    pub(crate) fn work(&self) -> &SortedMap<usize, LoadWork> {
         &self.work
     }
 
@@ -25,7 +24,7 @@ impl Producer {
     pub(crate) fn deploy(
         &mut self,
         ctx: &mut Context<'_>,
-        work: BTreeMap<usize, LoadWork>,
+        work: SortedMap<usize, LoadWork>,
         rate: Option<u64>,
     ) {
         let config = &ctx.config.producers[self.me.index()];

@@ -39,9 +39,9 @@ mod toppar;
 mod transaction;
 mod view;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::RdkafkaProducerSettings;
@@ -117,8 +117,8 @@ pub struct Rdkafka {
     woken: Vec<Woken>,
     counts: Counts,
     /// By partition: the number of this client's first message, after those of earlier clients.
-    first_ordinals: BTreeMap<PartitionIndex, u64>,
-    last_errors: BTreeMap<BrokerIndex, log_events::LastError>,
+    first_ordinals: SortedMap<PartitionIndex, u64>,
+    last_errors: SortedMap<BrokerIndex, log_events::LastError>,
 }
 
 /// The two counters of the queue: what is queued, in flight, or reported and not yet served.
@@ -208,8 +208,8 @@ impl Rdkafka {
             wakes_at: now,
             woken: Vec::new(),
             counts: Counts::default(),
-            first_ordinals: BTreeMap::new(),
-            last_errors: BTreeMap::new(),
+            first_ordinals: SortedMap::new(),
+            last_errors: SortedMap::new(),
             settings: settings.clone(),
         }
     }

@@ -6,11 +6,11 @@
 mod connect;
 mod handshake;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub use handshake::{Handshake, Progress};
 
+use crate::compact::{Sort, SortedMap};
 use crate::kafka::acl::{self, Authorizer};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::quota::ANONYMOUS;
@@ -22,7 +22,7 @@ use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 
 #[derive(Clone, Debug)]
 pub struct Access {
-    clients: BTreeMap<ClientIndex, Identity>,
+    clients: SortedMap<ClientIndex, Identity>,
     /// By consumer; every fetch response needs it.
     receive_windows: Arc<[u32]>,
     broker_certificates: Vec<Validity>,
@@ -61,7 +61,7 @@ impl Access {
             (client, identity)
         };
         let broker = config.brokers.first().map_or(&[][..], |first| &first.given);
-        let clients: BTreeMap<_, _> = ClientIndex::all(config).map(identity).collect();
+        let clients: SortedMap<_, _> = ClientIndex::all(config).map(identity).collect();
         let consumers = (0..config.consumers.len() as u16).map(ConsumerIndex);
         let transports = consumers.map(|it| clients[&ClientIndex::Consumer(it)].transport);
         Self {
@@ -149,7 +149,7 @@ impl Access {
             .values()
             .filter(|it| &*it.principal != "User:ANONYMOUS");
         let mut known: Vec<&str> = users.map(|it| &*it.principal).collect();
-        known.sort_unstable();
+        known.stable_sort();
         known.dedup();
         known.truncate(12);
         Err(match principal {

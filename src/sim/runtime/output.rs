@@ -4,9 +4,9 @@
 //! chains the entities' digests by rank. So it proves the order that matters and does not depend
 //! on who ran ahead of whom. Looking at the engine never enters it.
 
-use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 
+use crate::compact::{Sort, SortedMap};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
@@ -51,7 +51,7 @@ pub struct Outbox {
     /// Log entries: those to be drained, and those of the last drain.
     log: [Vec<LogEntry>; 2],
     /// Refusals that have no fact of their own: those to be drained, and those of the last drain.
-    repeated_refusals: [BTreeMap<(ProducerIndex, ErrorClass), u64>; 2],
+    repeated_refusals: [SortedMap<(ProducerIndex, ErrorClass), u64>; 2],
     pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
     /// Entities from this rank on are in the digest only once they have said something.
@@ -136,7 +136,7 @@ impl Outbox {
             .or_default() += calls;
     }
 
-    pub fn drained_refusals(&self) -> &BTreeMap<(ProducerIndex, ErrorClass), u64> {
+    pub fn drained_refusals(&self) -> &SortedMap<(ProducerIndex, ErrorClass), u64> {
         &self.repeated_refusals[1]
     }
 
@@ -177,7 +177,7 @@ impl Outbox {
         std::mem::swap(&mut self.pending.traces, &mut out.traces);
         self.pending
             .facts
-            .sort_by_key(|stamped| (stamped.at, stamped.rank, stamped.number));
+            .stable_sort_by_key(|stamped| (stamped.at, stamped.rank, stamped.number));
         let ready = self
             .pending
             .facts
@@ -186,7 +186,7 @@ impl Outbox {
         self.log[1] = self.log[0].extract_if(.., |it| it.at <= now).collect();
         // A client and its broker both report symptoms under the client's rank.
         self.occurrences
-            .sort_by_key(|(at, rank, occurrence)| match occurrence {
+            .stable_sort_by_key(|(at, rank, occurrence)| match occurrence {
                 Occurrence::Symptom(symptom) => (*at, rank.0, Some(symptom.kind)),
                 _ => (*at, rank.0, None),
             });

@@ -1,7 +1,6 @@
 //! Views of consumer groups, which combine the coordinator's state with the members' positions.
 
-use std::collections::BTreeSet;
-
+use crate::compact::{Sort, SortedSet};
 use crate::sim::config::Config;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
@@ -11,7 +10,7 @@ use crate::sim::view::{AssignedView, GroupMemberView, GroupPartitionView, GroupV
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roster {
     members: Vec<ConsumerIndex>,
-    topics: BTreeSet<TopicIndex>,
+    topics: SortedSet<TopicIndex>,
 }
 
 impl Roster {
@@ -20,7 +19,7 @@ impl Roster {
         for (member, consumer) in (0..).map(ConsumerIndex).zip(&config.consumers) {
             let roster = &mut rosters[consumer.group.index()];
             roster.members.push(member);
-            roster.topics.extend(&consumer.topics);
+            roster.topics.extend(consumer.topics.iter().copied());
         }
         rosters
     }
@@ -84,7 +83,7 @@ impl Simulation {
             views[index].committed = Some(offset);
         }
         if views.len() > subscribed {
-            views.sort_by_key(|it| it.partition.name());
+            views.stable_sort_by_key(|it| it.partition.name());
         }
         for (member, assigned) in members {
             for AssignedView {

@@ -1,9 +1,9 @@
 //! Carries work and signals between the consumer and the producer of each `source` load, and
 //! counts the source records that are read or sent more than once.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::cluster::Cluster;
 use crate::sim::extension::groups::{GroupSetup, SourceConfig};
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
@@ -16,8 +16,8 @@ use crate::sim::workload::replay::Replayed;
 /// All source loads of a run.
 #[derive(Clone, Debug, Default)]
 pub(in crate::sim) struct Sources {
-    members: BTreeMap<ProducerIndex, Member>,
-    groups: BTreeMap<GroupIndex, SourceTotals>,
+    members: SortedMap<ProducerIndex, Member>,
+    groups: SortedMap<GroupIndex, SourceTotals>,
 }
 
 #[derive(Clone, Debug)]
@@ -39,8 +39,8 @@ pub(crate) struct SourceTotals {
     /// The latest work that ended without delivery, before `last_duplicate`.
     pub(crate) duplicate_cause: Option<Interruption>,
     last_interruption: Option<Interruption>,
-    read_to: BTreeMap<PartitionIndex, u64>,
-    sent_to: BTreeMap<PartitionIndex, u64>,
+    read_to: SortedMap<PartitionIndex, u64>,
+    sent_to: SortedMap<PartitionIndex, u64>,
 }
 
 /// A reason to return to the committed offsets.
@@ -167,7 +167,7 @@ impl SourceTotals {
 
 /// Counts the offsets below their partition's end in `ends`, and raises the ends.
 fn count_repeats(
-    ends: &mut BTreeMap<PartitionIndex, u64>,
+    ends: &mut SortedMap<PartitionIndex, u64>,
     offsets: &[(PartitionIndex, u64)],
 ) -> u64 {
     let mut repeats = 0;

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use crate::compact::{Sort, SortedSet};
 use crate::kafka::metric_name::{
     ConsumerMetric, ProducerMetric, ProducerNodeMetric, ProducerTopicMetric,
 };
@@ -32,7 +33,6 @@ use crate::sim::view::{
     RdkafkaFigure, TransactionView, TransactionalClientView, TransactionalEntry,
 };
 use crate::sim::workload::KeyTally;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 impl Simulation {
@@ -287,7 +287,7 @@ impl Simulation {
                 }
             }
         }
-        all.sort_by(|a, b| b.records.cmp(&a.records).then_with(|| a.key.cmp(&b.key)));
+        all.stable_sort_by(|a, b| b.records.cmp(&a.records).then_with(|| a.key.cmp(&b.key)));
         all.truncate(most);
         all
     }
@@ -379,7 +379,7 @@ impl Simulation {
         if !self.records.notes(topic) {
             return None;
         }
-        let mut kept: BTreeSet<(KeyId, PartitionIndex)> = BTreeSet::new();
+        let mut kept: SortedSet<(KeyId, PartitionIndex)> = SortedSet::new();
         for &index in self.cluster.topics()[topic.index()].iter() {
             let partition = self.cluster.partition(index);
             let clean = partition.clean_records().iter();

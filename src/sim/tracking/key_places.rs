@@ -5,9 +5,9 @@
 //! world: nothing that happens depends on it. Records that were truncated or cleaned away later
 //! still count: they were there to be read.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::{Sort, SortedMap};
 use crate::sim::config::Config;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
@@ -64,7 +64,7 @@ pub struct KeyPlaces {
 
 #[derive(Clone, Debug, Default)]
 struct TopicKeys {
-    keys: BTreeMap<KeyId, Arc<KeyHistory>>,
+    keys: SortedMap<KeyId, Arc<KeyHistory>>,
     /// Keys on more than one partition.
     split: u64,
 }
@@ -74,7 +74,7 @@ impl KeyPlaces {
     pub fn new(config: &Config) -> Self {
         let traced = config.producers.iter().flat_map(|producer| &producer.trace);
         let mut traced: Vec<_> = traced.cloned().collect();
-        traced.sort_unstable();
+        traced.stable_sort();
         traced.dedup();
         Self {
             topics: vec![TopicKeys::default(); config.topics.len()],

@@ -11,9 +11,9 @@
 //! remembered, which are [`RECORDS_NOTED_MAX`](crate::sim::tracking::records::RECORDS_NOTED_MAX) at
 //! most.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
@@ -81,7 +81,7 @@ struct Reader {
     is_watched: bool,
     /// By partition: the offset behind the last record that it was given.
     read_to: Vec<u64>,
-    keys: BTreeMap<(TopicIndex, KeyId), Latest>,
+    keys: SortedMap<(TopicIndex, KeyId), Latest>,
     reads: GroupReads,
 }
 

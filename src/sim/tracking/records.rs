@@ -6,9 +6,9 @@
 //! travels with requests. Producers that run ahead note records that no log has yet, which nobody
 //! can look up before they are there.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::config::{Config, HistoryDetail};
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
@@ -72,7 +72,7 @@ pub struct RecordBook {
 #[derive(Clone, Debug, Default)]
 struct Keys {
     bytes: Vec<Arc<[u8]>>,
-    ids: BTreeMap<Arc<[u8]>, KeyId>,
+    ids: SortedMap<Arc<[u8]>, KeyId>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -1,9 +1,9 @@
 //! How often each key was sent to a topic, over all loads that draw from the same keys: one list
 //! for a hundred producers, because a count is touched with every record.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::sim::config::{Config, KeyConfig};
 use crate::sim::ids::TopicIndex;
 
@@ -17,7 +17,7 @@ pub type TallyId = u32;
 #[derive(Clone, Debug, Default)]
 pub struct KeyTallies {
     all: Vec<KeyTally>,
-    by_topic: BTreeMap<TopicIndex, Vec<TallyId>>,
+    by_topic: SortedMap<TopicIndex, Vec<TallyId>>,
 }
 
 /// How often each of some keys was sent to one topic.

@@ -3,6 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::{LATENCY_LINES, LEDGER_LINES, Slot, Wants, columns, one, rows, share};
+use crate::compact::Sort;
 use crate::tui::pane::Pane;
 
 /// From this width on there are three columns.
@@ -52,7 +53,7 @@ pub(crate) fn slots(body: Rect, wants: Wants, idle: Idle) -> Vec<Slot> {
     } else {
         demand.compact(body)
     };
-    slots.sort_by_key(|slot| slot.panes[0]);
+    slots.stable_sort_by_key(|slot| slot.panes[0]);
     slots
 }
 

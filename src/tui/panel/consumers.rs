@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::partitions::severity::{LAG_MIN, is_lag_outlier};
+use crate::compact::Sort;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::names;
 use crate::sim::ids::{ConsumerIndex, PartitionIndex};
@@ -110,7 +111,7 @@ fn lagging_first(group: &GroupView, members: &mut [RowKey]) {
         .filter(|it| is_lag_outlier(it.lag().unwrap_or(0), mean))
         .filter_map(|it| Some(RowKey::Consumer(group.index, it.owner?)))
         .collect();
-    members.sort_by_key(|member| !lagging.contains(member));
+    members.stable_sort_by_key(|member| !lagging.contains(member));
 }
 
 fn line(scene: &Scene<'_>, key: RowKey) -> Line<'static> {

@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::compact::Sort;
 use crate::insight::events::kind::Severity;
 use crate::insight::events::log::Burst;
 use crate::insight::events::row::{Event, Row};
@@ -119,7 +120,7 @@ fn items<'a>(scene: &Scene<'a>) -> Vec<Item<'a>> {
             },
             burst: Some(burst),
         }));
-        items.sort_by_key(|it| std::cmp::Reverse(it.row.order()));
+        items.stable_sort_by_key(|it| std::cmp::Reverse(it.row.order()));
     }
     items.retain(|Item { row, .. }| {
         let words = || {

@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::compact::Sort;
 use crate::insight::expect::judge::{Judgement, Outcome};
 use crate::text::number;
 use crate::tui::model::Extent;
@@ -34,7 +35,7 @@ impl<'a> Expectations<'a> {
                 format!("{} {}", one.outcome.word(), one.name)
             })
         });
-        judgements.sort_by_key(|judgement| judgement.outcome != Outcome::Failed);
+        judgements.stable_sort_by_key(|judgement| judgement.outcome != Outcome::Failed);
         let first = scene.model.scroll[Pane::Expectations.index()];
         Self {
             theme: scene.theme(),

@@ -6,6 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::compact::Sort;
 use crate::insight::ledger::{Account, DuplicateCause};
 use crate::insight::names;
 use crate::sim::ids::ProducerIndex;
@@ -190,7 +191,7 @@ impl<'a> Ledger<'a> {
         // What is ambiguous is shown in a flat pane only where there is something.
         let mut harm = self.harm();
         // Where one line is all, it must not be full of zeros while records stand twice.
-        harm.sort_by_key(|item| item.value == 0);
+        harm.stable_sort_by_key(|item| item.value == 0);
         let harm = harm
             .iter()
             .filter(|item| item.name != AMBIGUOUS || item.value > 0);

@@ -15,6 +15,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::compact::Sort;
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::{TransactionView, TransactionalClientView};
@@ -88,7 +89,7 @@ fn transactions(scene: &Scene<'_>) -> Vec<TransactionView> {
     }
     let mut transactions = scene.session.simulation().transactions();
     // Shorter ids first: `fares-2` comes before `fares-10`.
-    transactions.sort_by_key(|view| view.transactional_id.len());
+    transactions.stable_sort_by_key(|view| view.transactional_id.len());
     transactions
 }
 

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::compact::Sort;
 use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::text::number;
@@ -172,7 +173,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
     let total = rules.len();
     if total > ALERTS_LISTED_MAX || scene.model.is_on_call() {
         rules.retain(|(place, _)| rehearsal.alert(*place) != AlertState::Inactive);
-        rules.sort_by_key(|(place, _)| {
+        rules.stable_sort_by_key(|(place, _)| {
             !matches!(rehearsal.alert(*place), AlertState::Firing { .. })
         });
         let words = format!(
@@ -245,7 +246,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
             _ => None,
         })
         .collect();
-    firing.sort_by_key(|(seen, since, _)| (*seen, *since));
+    firing.stable_sort_by_key(|(seen, since, _)| (*seen, *since));
     let (seen, since, rule) = firing.first()?;
     let tone = if *seen {
         styles.tone.warn

@@ -12,6 +12,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::compact::Sort;
 use crate::insight::metrics::metric::{Metric, OwnFigure, ProducerFigure};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::sim::fact::BlockedOn;
@@ -205,7 +206,7 @@ fn memory_waits(view: &ProducerView) -> Vec<MemoryWait> {
             _ => None,
         })
         .collect();
-    waits.sort_by_key(|wait| wait.since);
+    waits.stable_sort_by_key(|wait| wait.since);
     waits
 }
 

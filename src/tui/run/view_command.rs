@@ -1,11 +1,11 @@
 //! Prompt commands that open a view: `chart`, `producers`, `topics` and `heatmap`.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
 use super::{Patience, Run};
+use crate::compact::SortedSet;
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::metrics::{MetricId, inventory, pattern};
 use crate::scenario::view::CHARTED_MAX;
@@ -175,7 +175,7 @@ fn complete_path(
                 .find(separator)
                 .map_or(path.len(), |at| known + at + 1)
         };
-        let words: BTreeSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
+        let words: SortedSet<_> = paths.iter().map(|it| &it[..segment_end(it)]).collect();
         match words.first() {
             Some(only) if words.len() == 1 && only.ends_with(separator) => known = only.len(),
             _ => {

@@ -11,6 +11,7 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use toml_edit::{Document, DocumentMut, Item, TableLike, Value};
 
 use super::{Setting, Settings, describe, meant, word, words};
+use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
@@ -52,7 +53,9 @@ pub fn parse(name: &str, text: &str, settings: Settings) -> Result<Settings, Str
     if reader.problems.is_empty() {
         return Ok(reader.settings);
     }
-    reader.problems.sort_by_key(|problem| problem.place.start);
+    reader
+        .problems
+        .stable_sort_by_key(|problem| problem.place.start);
     let problems = reader.problems.iter().take(PROBLEMS_MAX);
     let drawn: Vec<String> = problems.map(|problem| problem.render(name, text)).collect();
     Err(drawn.join("\n\n"))

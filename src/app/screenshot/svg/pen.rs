@@ -1,10 +1,10 @@
 //! Shapes become paths, one for all shapes of an ink.
 
-use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use super::{CELL_HEIGHT, CELL_WIDTH, Ink};
 use crate::app::screenshot::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
+use crate::compact::SortedMap;
 
 /// Widths of lines, in tenths of a pixel.
 const LIGHT: u32 = 11;
@@ -16,8 +16,8 @@ const DOT: u32 = 12;
 /// What was drawn so far.
 #[derive(Debug, Default)]
 pub(super) struct Pen {
-    fills: BTreeMap<Ink, Fill>,
-    strokes: BTreeMap<(Weight, Ink), Stroke>,
+    fills: SortedMap<Ink, Fill>,
+    strokes: SortedMap<(Weight, Ink), Stroke>,
 }
 
 /// The rectangles and dots of one ink.
@@ -146,12 +146,12 @@ impl Pen {
     /// Everything, as path elements.
     pub(super) fn paths(mut self) -> String {
         let mut paths = String::new();
-        for (ink, fill) in &mut self.fills {
+        for (ink, fill) in self.fills.iter_mut() {
             fill.close();
             let (ink, path) = (ink.attributes("fill"), &fill.path);
             let _always = writeln!(paths, "<path{ink} d=\"{path}\"/>");
         }
-        for ((weight, ink), stroke) in &mut self.strokes {
+        for ((weight, ink), stroke) in self.strokes.iter_mut() {
             stroke.close();
             let width = match weight {
                 Weight::Light => LIGHT,

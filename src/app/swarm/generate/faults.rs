@@ -3,6 +3,7 @@
 use super::{Client, Controllers, Pace, World};
 use crate::app::swarm::plan::{Episode, HEALED_MS, Step};
 use crate::app::swarm::rng::Random;
+use crate::compact::Sort;
 
 /// When the first fault may begin, in ms.
 const FIRST_MS: u64 = 800;
@@ -43,7 +44,7 @@ pub(super) fn generate(rng: &mut Random, world: &World) -> Vec<Episode> {
             episode(rng, world, (from, to))
         })
         .collect();
-    episodes.sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
+    episodes.stable_sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
     episodes
 }
 

@@ -8,6 +8,7 @@ use crate::command::problem::CommandProblem;
 use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::query::Query;
+use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{DefaultValue, topic};
@@ -184,7 +185,7 @@ fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
         config.topics[topic.index()].name
     );
     let mut keys: Vec<_> = topic::table().collect();
-    keys.sort_by_key(|key| key.name);
+    keys.stable_sort_by_key(|key| key.name);
     for key in keys {
         let own = simulation.topic_configs(topic).get(key.name);
         let mut all =
@@ -224,7 +225,7 @@ fn broker_keys(broker: BrokerIndex, simulation: &Simulation) -> Result<String, S
         format_args!("All configs for broker {id} are:\n"),
     );
     let mut keys: Vec<_> = Component::Broker.keys().map(|(name, _)| name).collect();
-    keys.sort_unstable();
+    keys.stable_sort();
     keys.dedup();
     for key in keys {
         let mut all = synonyms(key, broker, simulation);

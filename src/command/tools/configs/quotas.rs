@@ -1,11 +1,10 @@
 //! Client quotas in `kafka-configs.sh`. Only `producer_byte_rate` throttles; the others are stored.
 
-use std::collections::BTreeSet;
-
 use super::{ERROR, PRODUCER_BYTE_RATE, output::completed};
 use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::CommandProblem;
+use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
@@ -102,7 +101,7 @@ pub(crate) fn altered(
 pub(crate) fn describe(selects: impl Fn(&QuotaEntity) -> bool, simulation: &Simulation) -> String {
     let (simulated, stored) = (simulation.quotas(), simulation.stored_quotas());
     let entities = simulated.iter().map(|it| &it.entity);
-    let entities: BTreeSet<_> = entities.chain(stored.keys().map(|it| &it.0)).collect();
+    let entities: SortedSet<_> = entities.chain(stored.keys().map(|it| &it.0)).collect();
     let mut text = String::new();
     for entity in entities.into_iter().filter(|it| selects(it)) {
         let limits = KEYS.into_iter().filter_map(|key| {

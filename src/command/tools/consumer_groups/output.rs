@@ -3,6 +3,7 @@
 //! Simplifications: groups come in the order of the scenario; a simulated machine has no address,
 //! so each is 127.0.0.1, with the ports 19091, 19092 and so on; a member's id ends with its number.
 
+use crate::compact::Sort;
 use crate::kafka::settings::Assignor;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupScope, GroupsInquiry, ResetOffsets};
@@ -352,7 +353,7 @@ fn members_table(
 fn assignment(simulation: &Simulation, member: &GroupMemberView) -> String {
     let mut text = String::new();
     let mut assigned = member.assigned.clone();
-    assigned.sort_by_key(|partition| partition.name());
+    assigned.stable_sort_by_key(|partition| partition.name());
     let mut last = None;
     for partition in assigned {
         let name = partition.name();

@@ -1,7 +1,5 @@
 //! `kcat -C`.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
 use super::metadata::UNKNOWN_TOPIC;
@@ -12,6 +10,7 @@ use crate::command::problem::CommandProblem;
 use crate::command::tools::common::{bootstrap_broker, broker_id};
 use crate::command::tools::query::Query;
 use crate::command::tools::reader::{Field, Record, Request, Start, WAIT_MAX, separator};
+use crate::compact::SortedMap;
 use crate::sim::Simulation;
 use crate::sim::simulation::reading::Visibility;
 use crate::sim::time::SimSpan;
@@ -34,7 +33,7 @@ impl Resolver<'_> {
         &self,
         tool: &Kcat,
         topic: &str,
-        properties: &BTreeMap<String, String>,
+        properties: &SortedMap<String, String>,
     ) -> Result<Consume, CommandProblem> {
         let offset = tool.offset.as_deref().unwrap_or("beginning");
         let start = start(offset).ok_or_else(|| {

@@ -8,6 +8,7 @@
 
 use serde_json::Value;
 
+use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
@@ -44,7 +45,7 @@ impl Resolver<'_> {
             }
             brokers.push(broker);
         }
-        brokers.sort_unstable();
+        brokers.stable_sort();
         Ok(Command::Inquire(Inquiry::ProposeMoves { topics, brokers }))
     }
 
@@ -95,7 +96,7 @@ pub(crate) fn answer(
 ) -> Result<String, String> {
     let (mut current, mut proposed) = (Vec::new(), Vec::new());
     let mut topics = topics.to_vec();
-    topics.sort_by_key(|topic| &simulation.config().topics[topic.index()].name);
+    topics.stable_sort_by_key(|topic| &simulation.config().topics[topic.index()].name);
     for topic in topics {
         let of_topic = simulation.partitions();
         let of_topic = of_topic.filter(|index| index.name().topic == topic);

@@ -4,6 +4,7 @@ use super::describe_line;
 use super::output::describe_topics;
 use crate::command::names::Names;
 use crate::command::tools::query::Query;
+use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
 use crate::sim::ids::TopicIndex;
@@ -38,7 +39,7 @@ impl Query for Matching {
             })
             .collect();
         if matches!(self.shown, Shown::Names) {
-            parts.sort_unstable();
+            parts.stable_sort();
         }
         Ok(parts.concat())
     }

@@ -5,6 +5,7 @@
 
 use crate::command::problem::CommandProblem;
 use crate::command::tools::common::{existing_topics, uuid};
+use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
 use crate::kafka::settings::{CleanupPolicy, TopicSettings};
@@ -26,7 +27,7 @@ pub(crate) fn list(simulation: &Simulation) -> String {
     let mut names: Vec<&str> = existing_topics(simulation)
         .map(|topic| name_of(simulation, topic))
         .collect();
-    names.sort_unstable();
+    names.stable_sort();
     names.join("\n") + "\n"
 }
 

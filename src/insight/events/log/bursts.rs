@@ -1,10 +1,11 @@
 //! The event log with repeats folded across producers, partitions, consumers and groups.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::mem::discriminant;
 use std::sync::Arc;
 
 use super::{Entry, has_same_details, producer_of};
+use crate::compact::SortedSet;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::SimSpan;
 
@@ -20,7 +21,7 @@ const PAUSE: SimSpan = SimSpan::from_millis(1_500);
 pub(crate) struct Burst {
     pub(crate) entry: Entry,
     /// Subjects other than that of the first event.
-    others: Option<Arc<BTreeSet<usize>>>,
+    others: Option<Arc<SortedSet<usize>>>,
 }
 
 impl Burst {

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use super::{Decision, Outcome};
+use crate::compact::Sort;
 use crate::insight::expect::expectation::{Bound, MetricCheck, Reduce, Window};
 use crate::insight::expect::spec::Across;
 use crate::insight::metrics::pattern;
@@ -234,7 +235,7 @@ impl Track {
                 // Nearest rank: the smallest value that 99 % of the samples do not exceed.
                 let from_top = (seen.count / 100) as usize;
                 let mut top: Vec<f64> = self.top.iter().map(|value| value.0.0).collect();
-                top.sort_by(f64::total_cmp);
+                top.stable_sort_by(f64::total_cmp);
                 top.iter().rev().nth(from_top).or(top.first()).copied()
             }
         }

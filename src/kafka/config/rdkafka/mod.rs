@@ -20,13 +20,12 @@ mod property;
 mod rules;
 mod table;
 
-use std::collections::BTreeMap;
-
 use super::super::rdkafka_version::RdkafkaVersion;
 use super::super::settings::{DeliveryReports, RdkafkaProducerSettings};
 use super::definition::{ConfigKey, Modelling, Valid};
 use super::values::Values;
 use super::{ConfigError, ConfigProblem, Note, NoteKind, RdkafkaCall, nearest_name};
+use crate::compact::SortedMap;
 
 pub use property::{Level, Property, Role, Standing};
 
@@ -117,11 +116,11 @@ pub fn change(
 #[derive(Default)]
 struct Given<'a> {
     /// Values by their property's own name.
-    read: BTreeMap<&'static str, super::grammar::Value>,
+    read: SortedMap<&'static str, super::grammar::Value>,
     /// What was written for each property.
-    set: BTreeMap<&'a str, &'a str>,
+    set: SortedMap<&'a str, &'a str>,
     /// Which of its names was written.
-    written: BTreeMap<&'static str, &'a str>,
+    written: SortedMap<&'static str, &'a str>,
     problems: Vec<ConfigProblem>,
     notes: Vec<Note>,
 }
@@ -202,7 +201,7 @@ fn half_read(name: &str, value: &super::grammar::Value, rest: &str) -> Note {
 }
 
 /// What the client warns of, property by property, and what only the simulation ignores.
-fn warnings(written: &BTreeMap<&'static str, &str>) -> Vec<Note> {
+fn warnings(written: &SortedMap<&'static str, &str>) -> Vec<Note> {
     let mut notes = Vec::new();
     for property in table() {
         let Some(name) = written.get(property.key.name) else {

@@ -8,14 +8,13 @@
 //! Source: `rd_kafka_conf_finalize`, `rd_kafka_topic_conf_finalize`, `rd_kafka_conf_warn`,
 //! `rd_kafka_sasl_select_provider`.
 
-use std::collections::BTreeMap;
-
 use super::super::super::settings::{
     Acks, QueuingStrategy, RdkafkaIdempotence, RdkafkaProducerSettings, RequiredAcks,
 };
 use super::super::values::Values;
 use super::super::{ConfigProblem, Note, NoteKind, RdkafkaCall};
 use super::{ACKS, Level, effective, refused, table};
+use crate::compact::SortedMap;
 
 const BACKPRESSURE: &str = "queue.buffering.backpressure.threshold";
 const BOOTSTRAP: &str = "metadata.broker.list";
@@ -59,7 +58,7 @@ pub(super) struct Outcome<'a> {
     pub(super) problems: Vec<ConfigProblem>,
     pub(super) notes: Vec<Note>,
     /// Which of a property's names was written.
-    pub(super) written: BTreeMap<&'static str, &'a str>,
+    pub(super) written: SortedMap<&'static str, &'a str>,
 }
 
 impl Outcome<'_> {

@@ -1,9 +1,9 @@
 //! Numbered keys that several loads describe alike are generated and stored once.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{NUMBER, partitions};
+use crate::compact::{SortedMap, SortedSet};
 use crate::scenario::lower::World;
 use crate::scenario::read::Fields;
 use crate::sim::config::{ClientConfig, KeyConfig};
@@ -11,7 +11,7 @@ use crate::sim::ids::TopicIndex;
 
 /// By description: the keys, and the topics that they are used for.
 pub(in crate::scenario::lower) type SharedKeys =
-    BTreeMap<String, (Arc<KeyConfig>, BTreeSet<TopicIndex>)>;
+    SortedMap<String, (Arc<KeyConfig>, SortedSet<TopicIndex>)>;
 
 /// The keys of a load. Two loads of one topic never share them, because each is counted apart.
 pub(in crate::scenario::lower) fn keys(
@@ -31,7 +31,7 @@ pub(in crate::scenario::lower) fn keys(
     keys.explicit_partition = load.whole("partition");
     let keys = Arc::new(keys);
     if let Some(description) = description.filter(|_| !keys.keys.is_empty()) {
-        let shared = || (Arc::clone(&keys), BTreeSet::from([topic]));
+        let shared = || (Arc::clone(&keys), SortedSet::from_iter([topic]));
         world.keys.entry(description).or_insert_with(shared);
     }
     keys

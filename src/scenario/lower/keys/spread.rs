@@ -3,6 +3,7 @@
 //! Both divide a key's weight and nothing else, so a load asks for as many records as before. What
 //! a real application does with a random salt for each record is one draw from the divided weights.
 
+use crate::compact::Sort;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Place;
@@ -149,7 +150,7 @@ fn refusal(fields: &Fields<'_>, division: &Division<'_>) -> Option<Problem> {
 /// Whether each key is among the `most` heaviest; of equals, the earlier are.
 fn heaviest(weights: &[f64], most: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..weights.len()).collect();
-    order.sort_by(|&one, &other| weights[other].total_cmp(&weights[one]));
+    order.stable_sort_by(|&one, &other| weights[other].total_cmp(&weights[one]));
     let mut is_hot = vec![false; weights.len()];
     for place in order.into_iter().take(most) {
         is_hot[place] = true;

@@ -13,10 +13,9 @@
 
 mod connections;
 
-use std::collections::BTreeSet;
-
 use smallvec::SmallVec;
 
+use crate::compact::SortedSet;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::cluster::broker::isr::IsrChange;
@@ -151,7 +150,7 @@ impl Cluster {
         follower: BrokerIndex,
         partitions: &[PartitionIndex],
     ) {
-        let (mut leaders, mut joined) = (Vec::new(), BTreeSet::new());
+        let (mut leaders, mut joined) = (Vec::new(), SortedSet::new());
         for &index in partitions {
             let Some(state) = self.brokers[follower.index()].image.find(index) else {
                 continue;

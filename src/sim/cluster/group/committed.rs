@@ -1,14 +1,14 @@
 //! A group's committed offsets, with a version so that views of idle groups need no update.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 
+use crate::compact::{SortedMap, SortedSet};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Committed {
-    offsets: BTreeMap<PartitionIndex, u64>,
-    topics: BTreeSet<TopicIndex>,
+    offsets: SortedMap<PartitionIndex, u64>,
+    topics: SortedSet<TopicIndex>,
     version: u64,
 }
 
@@ -27,7 +27,7 @@ impl Committed {
         self.version += 1;
     }
 
-    pub(super) const fn topics(&self) -> &BTreeSet<TopicIndex> {
+    pub(super) const fn topics(&self) -> &SortedSet<TopicIndex> {
         &self.topics
     }
 
@@ -37,7 +37,7 @@ impl Committed {
 }
 
 impl Deref for Committed {
-    type Target = BTreeMap<PartitionIndex, u64>;
+    type Target = SortedMap<PartitionIndex, u64>;
 
     fn deref(&self) -> &Self::Target {
         &self.offsets

@@ -4,6 +4,7 @@
 
 use std::borrow::Cow;
 
+use crate::compact::Sort;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::group::Group;
 use crate::sim::command::{GroupScope, ResetOffsets, ResetTo};
@@ -138,7 +139,7 @@ impl Cluster {
                 names.iter().filter_map(|name| self.find(*name)).collect()
             }
         };
-        partitions.sort_by_key(|partition| partition.name());
+        partitions.stable_sort_by_key(|partition| partition.name());
         partitions
     }
 

@@ -6,8 +6,7 @@
 //!
 //! Simplification: what failed is sent again after [`MARKER_RETRY`], where Kafka does so at once.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::cluster::Cluster;
@@ -34,7 +33,7 @@ pub struct Completion {
     /// The coordinator.
     pub at: BrokerIndex,
     /// Who still lacks its marker.
-    left: BTreeMap<Participant, MarkerStage>,
+    left: SortedMap<Participant, MarkerStage>,
 }
 
 /// How far one marker is.

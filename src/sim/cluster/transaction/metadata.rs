@@ -4,8 +4,7 @@
 //! `handleAddPartitionsToTransaction`, `handleEndTransaction`). A function looks at what is known
 //! and says what to write; nothing changes before that is written.
 
-use std::collections::BTreeSet;
-
+use crate::compact::SortedSet;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{
     NO_PRODUCER_EPOCH, NO_PRODUCER_ID, ProducerIdAndEpoch, TransactionResult, TransactionState,
@@ -44,7 +43,7 @@ pub struct TransactionMetadata {
     /// Its state.
     pub state: TransactionState,
     /// Who takes part in the transaction.
-    pub participants: BTreeSet<Participant>,
+    pub participants: SortedSet<Participant>,
     /// When the transaction began.
     pub started: Option<SimTime>,
     /// When it last changed.
@@ -81,7 +80,7 @@ impl TransactionMetadata {
             last_epoch: NO_PRODUCER_EPOCH,
             timeout_ms,
             state: TransactionState::Empty,
-            participants: BTreeSet::new(),
+            participants: SortedSet::new(),
             started: None,
             updated: now,
             version: TransactionVersion::One,
@@ -118,7 +117,7 @@ impl TransactionMetadata {
         let given = current.map(|(_, epoch)| epoch);
         let mut next = Self {
             state: TransactionState::Empty,
-            participants: BTreeSet::new(),
+            participants: SortedSet::new(),
             started: None,
             updated: now,
             timeout_ms,
@@ -339,7 +338,7 @@ impl TransactionMetadata {
         };
         let mut next = Self {
             state,
-            participants: BTreeSet::new(),
+            participants: SortedSet::new(),
             updated: now,
             ..self.clone()
         };

@@ -9,6 +9,7 @@
 
 use std::borrow::Cow;
 
+use crate::compact::Sort;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::hash::coordinator_partition;
 use crate::kafka::transaction::{TransactionResult, TransactionVersion};
@@ -89,7 +90,7 @@ impl Cluster {
                 state: metadata.state,
             })
             .collect();
-        listed.sort_by_key(|listed| listed.coordinator);
+        listed.stable_sort_by_key(|listed| listed.coordinator);
         listed
     }
 
@@ -344,7 +345,7 @@ impl crate::sim::log::partition::Partition {
         let states = self.transactions().into_iter();
         let transactional = states.flat_map(ProducerStates::active);
         let mut active: Vec<_> = plain.chain(transactional).collect();
-        active.sort_by_key(|active| active.producer.0);
+        active.stable_sort_by_key(|active| active.producer.0);
         active
     }
 }

@@ -3,8 +3,7 @@
 //! Simplification: a log does not say when its batches were appended; a leader that makes its
 //! memory of one takes the moment of each producer's last batch from before.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::settings::CompressionType;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicPartition};
 use crate::sim::log::batches::{Content, LogBatch, Stamp};
@@ -24,7 +23,7 @@ impl Partition {
         let (oldest, end_offset) = (self.log.oldest_remembered(), self.log.end_offset());
         let mut producers = std::mem::take(&mut self.producers);
         let last_writes = producers.iter().map(|(index, it)| (index, it.last_write()));
-        let last: BTreeMap<_, _> = last_writes.collect();
+        let last: SortedMap<_, _> = last_writes.collect();
         producers.retain(|_, state| {
             state.forget_from(oldest.min(end_offset));
             state.predecessors.retain_mut(|it| {

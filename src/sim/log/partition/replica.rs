@@ -1,5 +1,6 @@
 //! Replicas: how far each is and from whom it fetches, and which brokers hold one.
 
+use crate::compact::Sort;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::SimTime;
 
@@ -97,7 +98,7 @@ impl Partition {
             let place = assignment.iter().position(|&b| b == replica.broker);
             place.unwrap_or(usize::MAX)
         };
-        self.replicas.sort_by_key(place);
+        self.replicas.stable_sort_by_key(place);
         let holders = self.replicas.iter().map(|replica| replica.broker);
         self.leaving = holders.filter(|b| !assignment.contains(b)).collect();
     }

@@ -9,8 +9,9 @@
 //! Simplification: what is known belongs to the log of the broker that became leader last. A leader
 //! that does not know that it was deposed takes nothing of transactions.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
+use crate::compact::SortedMap;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
 use crate::sim::log::partition::{ProducerState, Verdict};
@@ -34,7 +35,7 @@ pub struct ProducerStates {
     entries: VecDeque<Entry>,
     /// `base` and `entries` together.
     now: States,
-    verifying: BTreeMap<i64, Verification>,
+    verifying: SortedMap<i64, Verification>,
     verifications: u64,
 }
 
@@ -70,7 +71,7 @@ pub struct Marker {
 
 #[derive(Clone, Debug, Default)]
 struct States {
-    producers: BTreeMap<i64, State>,
+    producers: SortedMap<i64, State>,
     /// Transactions whose marker may not be replicated yet.
     ended: Vec<Ended>,
 }

@@ -1,8 +1,7 @@
 //! What a load's threads do around `send()`: compress, run callbacks in `poll()`, and replace their
 //! client after a number of records.
 
-use std::collections::BTreeMap;
-
+use crate::compact::SortedMap;
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
 use crate::sim::config::{LoadConfig, Pacing, Polling, ValueConfig};
@@ -25,7 +24,7 @@ pub(super) struct Churn {
 }
 
 impl Application {
-    pub(crate) fn with_work(mut self, work: &BTreeMap<usize, LoadWork>) -> Self {
+    pub(crate) fn with_work(mut self, work: &SortedMap<usize, LoadWork>) -> Self {
         for (&load, work) in work {
             self.loads[load].churn = work.records_per_client.map(|records_per_client| Churn {
                 records_per_client,

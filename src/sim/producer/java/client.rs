@@ -4,11 +4,11 @@
 //! of the sender thread, `responses` what comes back, `network` connections and their timeouts.
 //! What concerns waiting application threads is left in `woken` for them.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use smallvec::SmallVec;
 
+use crate::compact::SortedMap;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::transport::ClientTransport;
@@ -81,7 +81,7 @@ pub struct Client {
     pub(crate) woken: Vec<Woken>,
     pub(crate) counts: Counts,
     /// By partition: the ordinal of this client's first record, after those of earlier clients.
-    pub(crate) first_ordinals: BTreeMap<PartitionIndex, u64>,
+    pub(crate) first_ordinals: SortedMap<PartitionIndex, u64>,
     pub(crate) metrics: ClientMetrics,
 }
 
@@ -189,7 +189,7 @@ impl Client {
             fatal: None,
             woken: Vec::new(),
             counts: Counts::default(),
-            first_ordinals: BTreeMap::new(),
+            first_ordinals: SortedMap::new(),
             settings,
         }
     }

@@ -4,6 +4,7 @@
 use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
 
+use crate::compact::Sort;
 use crate::insight::names;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionState};
 use crate::sim::view::{TransactionView, TransactionalClientView};
@@ -99,7 +100,7 @@ pub fn owners(
     }
     let Theme { styles, glyphs, .. } = scene.theme();
     let mut spans = vec![Span::styled("  owner  ", styles.text.dim)];
-    sorted.sort_by_key(|client| std::cmp::Reverse(client.owns));
+    sorted.stable_sort_by_key(|client| std::cmp::Reverse(client.owns));
     for (place, client) in sorted.iter().enumerate() {
         let name = names::producer(scene.config(), client.producer);
         let name = text::visible(name).into_owned();

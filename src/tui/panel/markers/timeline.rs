@@ -11,13 +11,12 @@
 mod row;
 mod strip;
 
-use std::collections::BTreeSet;
-
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::{Markers, NONE};
+use crate::compact::SortedSet;
 use crate::insight::transaction_history::{Activity, LANES_MAX};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::TransactionView;
@@ -161,7 +160,7 @@ impl<'a> Timeline<'a> {
     }
 
     /// Explains the symbols on screen; the most important first if not all fit.
-    fn draw_legend(&self, mut symbols: BTreeSet<Symbol>, area: Rect, buffer: &mut Buffer) {
+    fn draw_legend(&self, mut symbols: SortedSet<Symbol>, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         symbols.remove(&Symbol::One(Activity::Idle));
         let keys = symbols.iter().map(|symbol| symbol.look(theme));
@@ -259,7 +258,7 @@ impl Panel for Timeline<'_> {
         let shortener = Shortener::of(all, names.width, ellipsis);
         let hidden = self.extent(area).scroll_max();
         let first = scene.model.scroll[Pane::Markers.index()].min(hidden);
-        let mut symbols = BTreeSet::new();
+        let mut symbols = SortedSet::new();
         for (y, row) in (0..self.page).zip(&self.rows[first.into()..]) {
             let style = match row.subject {
                 Subject::Producer(_) => styles.strong,
@@ -271,7 +270,7 @@ impl Panel for Timeline<'_> {
                 self.lag_line(row, scale)
             } else {
                 let cells = self.cells(row, scale);
-                symbols.extend(cells.iter().flatten());
+                symbols.extend(cells.iter().flatten().copied());
                 strip::line(&cells, theme)
             };
             text::put(

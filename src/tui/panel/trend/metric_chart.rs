@@ -4,6 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::{Trend, WIDTH_MIN, draw_all, places};
+use crate::compact::Sort;
 use crate::insight::metrics::MetricId;
 use crate::tui::scene::Scene;
 use crate::tui::text;
@@ -28,7 +29,7 @@ pub(crate) fn draw(scene: &Scene<'_>, metrics: &[MetricId], area: Rect, buffer: 
                 .series(scene)
                 .map_or(0.0, |it| it.total().max.max(0.0))
         };
-        trends.sort_by(|a, b| peak(b).total_cmp(&peak(a)));
+        trends.stable_sort_by(|a, b| peak(b).total_cmp(&peak(a)));
         let whole = area;
         area.height -= 1;
         let hidden = trends.len().saturating_sub(places(area, wanted).len());

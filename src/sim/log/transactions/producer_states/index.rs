@@ -2,10 +2,11 @@
 //!
 //! Like Kafka's transaction index, it covers the whole log and shrinks only with it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::Arc;
 
+use crate::compact::SortedMap;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 
 use super::Marker;
@@ -34,7 +35,7 @@ pub(super) struct TransactionIndex {
     /// In offset order; no chunk is empty.
     chunks: VecDeque<Arc<Vec<Span>>>,
     /// The first offset of each aborted transaction, by producer id and marker offset.
-    aborted: Arc<BTreeMap<(i64, u64), u64>>,
+    aborted: Arc<SortedMap<(i64, u64), u64>>,
 }
 
 impl TransactionIndex {

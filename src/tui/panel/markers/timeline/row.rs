@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use ratatui::text::Span;
 
+use crate::compact::Sort;
 use crate::insight::names;
 use crate::insight::transaction_history::{Activity, Lane};
 use crate::kafka::transaction::TransactionState;
@@ -64,7 +65,7 @@ pub(super) fn groups<'a>(scene: &Scene<'a>) -> [Vec<Row<'a>>; 3] {
     });
     let mut coordinators: Vec<_> = coordinators.collect();
     // `fares-2` comes before `fares-10`.
-    coordinators.sort_by_key(|row| row.name.len());
+    coordinators.stable_sort_by_key(|row| row.name.len());
     [producers.collect(), coordinators, partitions.collect()]
 }
 
@@ -74,7 +75,7 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
     let mut ranked = Vec::new();
     for (group, mut rows) in groups.into_iter().enumerate() {
         if overflows {
-            rows.sort_by_key(|row| {
+            rows.stable_sort_by_key(|row| {
                 let trouble = [
                     Activity::Fenced,
                     Activity::Abort,
@@ -98,10 +99,10 @@ pub(super) fn arrange(groups: [Vec<Row<'_>>; 3], page: usize) -> Vec<Row<'_>> {
                 .map(|(rank, row)| (rank, group, row)),
         );
     }
-    ranked.sort_by_key(|&(rank, ..)| rank);
+    ranked.stable_sort_by_key(|&(rank, ..)| rank);
     let page = page.min(ranked.len());
-    ranked[..page].sort_by_key(|&(_, group, _)| group);
-    ranked[page..].sort_by_key(|&(_, group, _)| group);
+    ranked[..page].stable_sort_by_key(|&(_, group, _)| group);
+    ranked[page..].stable_sort_by_key(|&(_, group, _)| group);
     ranked.into_iter().map(|(.., row)| row).collect()
 }
 

@@ -6,6 +6,7 @@ use ratatui::style::{Modifier, Style};
 use ratatui::text::{Line, Span};
 use strum::VariantArray;
 
+use crate::compact::Sort;
 use crate::insight::transaction_history::{Activity, Lane, Run};
 use crate::sim::time::SimTime;
 use crate::tui::glyph::ASCII;
@@ -128,7 +129,7 @@ fn place(columns: Vec<Vec<(SimTime, Activity)>>, cells: &mut [Option<Symbol>]) {
     for (x, mut events) in columns.into_iter().enumerate() {
         free = free.max(x);
         events.drain(..events.len().saturating_sub(x + SHIFT_MAX + 1 - free));
-        events.sort_unstable();
+        events.stable_sort();
         for (_, event) in events {
             placed.push((free, event));
             free += 1;

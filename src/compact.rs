@@ -1,0 +1,14 @@
+//! Sorting and ordered collections that compile to little code.
+//!
+//! The standard library generates about 8 KB of machine code for every call of `sort_by` or
+//! `collect` into a `BTreeMap`, and about as much for every combination of key and value types.
+//! With hundreds of each, that is a fifth of kdrill's build time. Public interfaces keep the
+//! standard types, and hot loops keep the standard sorts.
+
+mod map;
+mod set;
+mod sort;
+
+pub(crate) use map::SortedMap;
+pub(crate) use set::SortedSet;
+pub(crate) use sort::Sort;
