@@ -11,6 +11,7 @@ use clap::{Args, ValueEnum};
 
 use super::monitor_options::MonitorOptions;
 use crate::command::units;
+use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};
 use crate::os::{Exit, open_output, paint_for, print_error};
 use crate::scenario::{Loaded, Overrides, Source, library, open, select};
@@ -122,10 +123,10 @@ fn load(options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
             .chain(["prometheus.rules=[]".to_owned()]),
     );
     let sources = if options.scenarios.is_empty() {
-        let incidents = library::list()
-            .into_iter()
-            .filter(|it| it.category == "incidents");
-        incidents.map(|it| Ok(Source::Embedded(it.name))).collect()
+        let incidents = library::incidents().iter();
+        incidents
+            .map(|it| Ok(Source::Embedded(it.name.clone())))
+            .collect()
     } else {
         select::select(&options.scenarios)
     };
@@ -178,6 +179,6 @@ fn run_all(drills: &[Drill], interrupted: &AtomicBool) -> Option<Vec<Outcome>> {
             .collect()
     });
     let mut outcomes: Vec<_> = outcomes?.into_iter().flatten().collect();
-    outcomes.sort_by_key(|(index, _)| *index);
+    outcomes.stable_sort_by_key(|(index, _)| *index);
     Some(outcomes.into_iter().map(|(_, it)| it).collect())
 }

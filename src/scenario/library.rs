@@ -2,8 +2,11 @@
 //!
 //! Invariant: a name is a file's stem, and no two files share one (a test checks it).
 
+use std::sync::LazyLock;
+
 use include_dir::{Dir, include_dir};
 
+use crate::compact::Sort;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 
@@ -30,7 +33,20 @@ pub struct Entry {
 
 /// All scenarios, by category and then by name.
 pub fn list() -> Vec<Entry> {
-    paths().iter().filter_map(|path| describe(path)).collect()
+    // Describing a scenario loads it.
+    static ENTRIES: LazyLock<Vec<Entry>> =
+        LazyLock::new(|| paths().iter().filter_map(|path| describe(path)).collect());
+    ENTRIES.clone()
+}
+
+/// The scenarios of the `incidents` category, by name. No other scenario is loaded.
+pub(crate) fn incidents() -> &'static [Entry] {
+    static ENTRIES: LazyLock<Vec<Entry>> = LazyLock::new(|| {
+        let paths = paths().into_iter();
+        let incidents = paths.filter(|path| folder(path) == "incidents");
+        incidents.filter_map(|path| describe(&path)).collect()
+    });
+    &ENTRIES
 }
 
 /// The names of all scenarios, by category and then by name.
@@ -121,7 +137,7 @@ fn paths() -> Vec<String> {
             is_scenario.then(|| path.to_string_lossy().replace('\\', "/"))
         }));
     }
-    found.sort_by(|one, other| (folder(one), stem(one)).cmp(&(folder(other), stem(other))));
+    found.stable_sort_by(|one, other| (folder(one), stem(one)).cmp(&(folder(other), stem(other))));
     found
 }
 

@@ -1,9 +1,7 @@
 //! Picks a random incident.
 
-use crate::scenario::{Level, Overrides, Scenario, Source, library, load};
-
-/// The folder of the library that is picked from.
-const FOLDER: &str = "incidents";
+use crate::compact::Sort;
+use crate::scenario::{Level, Source, library};
 
 /// An incident of the library, drawn by `seed` among those of `level` (1 is the easiest); the one
 /// that came `last` only where there is no other.
@@ -22,32 +20,24 @@ pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> 
 pub(super) fn shuffled(seed: u64, level: Option<u8>) -> Vec<String> {
     let draws = (0..).map(|index| mixed(mixed(seed).wrapping_add(index)));
     let mut drawn: Vec<_> = draws.zip(names(level)).collect();
-    drawn.sort();
+    drawn.stable_sort();
     drawn.into_iter().map(|(_, name)| name).collect()
 }
 
 fn names(level: Option<u8>) -> Vec<String> {
-    let entries = library::list().into_iter();
-    let incidents = entries.filter(|entry| entry.category == FOLDER);
+    let incidents = library::incidents().iter();
     incidents
-        .map(|entry| entry.name)
-        .filter(|name| level.is_none_or(|level| level_of(name) == Some(level)))
+        .filter(|entry| level.is_none() || entry.level.map(number) == level)
+        .map(|entry| entry.name.clone())
         .collect()
 }
 
-/// 1 to 3.
-fn level_of(name: &str) -> Option<u8> {
-    let source = Source::Embedded(name.to_owned());
-    let scenario = load(source, &Overrides::default()).ok()?;
-    number(&scenario)
-}
-
-fn number(scenario: &Scenario) -> Option<u8> {
-    Some(match scenario.level? {
+const fn number(level: Level) -> u8 {
+    match level {
         Level::Beginner => 1,
         Level::Intermediate => 2,
         Level::Advanced => 3,
-    })
+    }
 }
 
 /// The finalizer of `SplitMix64`: neighbouring seeds lead to different incidents.
@@ -61,6 +51,7 @@ const fn mixed(seed: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scenario::{Overrides, open};
 
     fn name(source: Option<Source>) -> Option<String> {
         match source? {
@@ -74,9 +65,7 @@ mod tests {
         let drawn: std::collections::BTreeSet<_> = (0..40)
             .filter_map(|seed| name(pick(seed, None, None)))
             .collect();
-        let all = library::list().into_iter();
-        let all = all.filter(|entry| entry.category == FOLDER).count();
-        assert!(3 <= drawn.len() && drawn.len() <= all);
+        assert!(3 <= drawn.len() && drawn.len() <= library::incidents().len());
         let last = name(pick(7, None, None)).unwrap();
         assert_ne!(name(pick(7, None, Some(&last))), Some(last));
     }
@@ -85,7 +74,8 @@ mod tests {
     fn a_level_is_kept() {
         for seed in 0..10 {
             let drawn = name(pick(seed, Some(1), None)).unwrap();
-            assert_eq!(level_of(&drawn), Some(1), "{drawn}");
+            let scenario = open(Source::Embedded(drawn.clone()), &Overrides::default());
+            assert_eq!(scenario.unwrap().level, Some(Level::Beginner), "{drawn}");
         }
     }
 }
