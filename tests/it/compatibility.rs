@@ -1,6 +1,6 @@
-//! Files and interfaces of the released commit 0f09e35 keep working.
+//! Files and interfaces of the released commits 0f09e35 and 06968a0 keep working.
 //!
-//! `tests/fixtures/format-1/README.md` says how the fixtures were made.
+//! Each folder of fixtures has a `README.md` that says how they were made.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -11,10 +11,16 @@ use kdrill::home::State;
 use kdrill::tui::settings::{Settings, file};
 use serde_json::Value;
 
+use crate::plays::{Play, Way};
 use crate::sandbox::{Sandbox, fixtures};
 
+/// The fixtures of 0f09e35.
+const FIRST: &str = "format-1";
+/// The fixtures of 06968a0.
+const LATEST: &str = "format-1-extended";
+
 /// Commands whose JSON fields, CSV columns and metric names are part of the interface.
-const REPORTS: &[&str] = &[
+const FIRST_REPORTS: &[&str] = &[
     "run saved.toml --until 35s --format json",
     "run zombie --format json",
     "run readers --format json",
@@ -26,6 +32,23 @@ const REPORTS: &[&str] = &[
     "keys a b --grow 9 --format json",
     "keys a --format csv",
     "rehearse slow-acks --script rehearsal.script --format json",
+    "schema",
+    "config schema",
+];
+const LATEST_REPORTS: &[&str] = &[
+    "run saved.toml --format json",
+    "run imported.toml --until 2s --format json",
+    "run saved.toml --trace -",
+    "run down.toml --until 60s --trace -",
+    "run imported.toml --until 2s --metric * --format openmetrics",
+    "run saved.toml --until 2s --metric * --format openmetrics",
+    "rehearse down.toml --script down.script --mode operator --format json",
+    "runbook down.md down.toml --format json",
+    "alerts builtin down.toml --format json",
+    "merge sweep.jsonl --format json",
+    "merge sweep.jsonl --format csv",
+    "merge search.jsonl --format json",
+    "merge search.jsonl --format csv",
     "schema",
     "config schema",
 ];
@@ -56,11 +79,11 @@ fn fields(path: &str, value: &Value, found: &mut BTreeSet<String>) {
     }
 }
 
-fn interface(binary: &OsStr) -> BTreeSet<String> {
+fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String> {
     let run = |line: &str| {
         let output = Command::new(binary)
             .args(line.split(' '))
-            .current_dir(fixtures("format-1"))
+            .current_dir(fixtures(folder))
             .output()
             .expect("it runs");
         assert!(!output.stdout.is_empty(), "{line}: {output:?}");
@@ -90,7 +113,7 @@ fn interface(binary: &OsStr) -> BTreeSet<String> {
             );
         }
     }
-    for line in REPORTS {
+    for line in reports {
         let (text, name) = (run(line), line.split(' ').next().unwrap_or_default());
         if line.ends_with("csv") {
             found.extend(text.lines().next().map(|header| format!("csv {header}")));
@@ -117,28 +140,25 @@ fn interface(binary: &OsStr) -> BTreeSet<String> {
 
 #[test]
 fn released_flags_report_fields_and_metric_names_still_exist() {
-    let path = fixtures("format-1/interface.txt");
     if let Some(released) = std::env::var_os("KDRILL_RELEASED_BINARY") {
-        std::fs::write(
-            &path,
-            Vec::from_iter(interface(&released)).join("\n") + "\n",
-        )
-        .unwrap();
+        let lines = Vec::from_iter(interface(&released, LATEST, LATEST_REPORTS));
+        let path = fixtures(LATEST).join("interface.txt");
+        std::fs::write(path, lines.join("\n") + "\n").unwrap();
     }
-    let (released, current) = (
-        std::fs::read_to_string(path).unwrap(),
-        interface(env!("CARGO_BIN_EXE_kdrill").as_ref()),
-    );
-    let missing: Vec<_> = released
-        .lines()
-        .filter(|it| !current.contains(*it))
-        .collect();
-    assert!(missing.is_empty(), "{missing:#?}");
+    for (folder, reports) in [(FIRST, FIRST_REPORTS), (LATEST, LATEST_REPORTS)] {
+        let released = std::fs::read_to_string(fixtures(folder).join("interface.txt")).unwrap();
+        let current = interface(env!("CARGO_BIN_EXE_kdrill").as_ref(), folder, reports);
+        let missing: Vec<_> = released
+            .lines()
+            .filter(|it| !current.contains(*it))
+            .collect();
+        assert!(missing.is_empty(), "{folder}: {missing:#?}");
+    }
 }
 
 #[test]
 fn a_scenario_and_a_saved_session_load_whole() {
-    let saved = Sandbox::of("format-1").open("saved.toml", &[]);
+    let saved = Sandbox::of(FIRST).open("saved.toml", &[]);
     let config = &saved.config;
     let timeline: Vec<_> = config
         .timeline
@@ -184,7 +204,7 @@ fn a_scenario_and_a_saved_session_load_whole() {
 
 #[test]
 fn scripts_play_to_their_last_line() {
-    let sandbox = Sandbox::of("format-1");
+    let sandbox = Sandbox::of(FIRST);
     sandbox
         .run("rehearse slow-acks --script rehearsal.script", 0)
         .has("`kafka-topics.sh --describe --topic orders`")
@@ -200,28 +220,134 @@ fn scripts_play_to_their_last_line() {
 
 #[test]
 fn settings_attempts_and_history_load_whole() {
-    let sandbox = Sandbox::of("format-1");
-    let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
-    assert_eq!(format!("{:?}", settings.theme), "Dark");
-    // Every action, preset and style that the template offers in a comment.
-    let template = sandbox.read("config.toml");
-    let lines = template.lines().map(|line| {
-        if line.contains(" = ") {
-            line.trim_start_matches("# ")
-        } else {
-            line
+    for (folder, theme) in [(FIRST, "Dark"), (LATEST, "Terminal")] {
+        let sandbox = Sandbox::of(folder);
+        let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
+        assert_eq!(format!("{:?}", settings.theme), theme);
+        // Every action, preset and style that the template offers in a comment.
+        let template = sandbox.read("config.toml");
+        let lines = template.lines().map(|line| {
+            if line.contains(" = ") {
+                line.trim_start_matches("# ")
+            } else {
+                line
+            }
+        });
+        file::parse("all", &lines.collect::<Vec<_>>().join("\n"), settings).unwrap();
+        let attempts = attempts::read(&sandbox.path("rehearsals.json"));
+        assert_eq!(
+            serde_json::to_string_pretty(&attempts).unwrap() + "\n",
+            sandbox.read("rehearsals.json")
+        );
+        assert_eq!(
+            State::open(Some(sandbox.path(""))).history().join("\n") + "\n",
+            sandbox.read("history")
+        );
+    }
+}
+
+#[test]
+fn a_saved_session_applies_each_newer_command_at_its_time() {
+    let sandbox = Sandbox::of(LATEST);
+    let trace = sandbox.run("run saved.toml --trace -", 0).out;
+    let events = serde_json::Deserializer::from_str(&trace).into_iter::<Value>();
+    let events: Vec<_> = events.map(Result::unwrap).collect();
+    let saved = table(&format!("{LATEST}/saved.toml"));
+    let timeline = saved["timeline"].as_array().unwrap();
+    assert_eq!(timeline.len(), 12);
+    let seconds = |text: &str| text.trim_end_matches('s').parse::<f64>().unwrap();
+    for entry in timeline {
+        let (at, command) = (entry["at"].as_str().unwrap(), entry["do"].as_str().unwrap());
+        // A fault that ends on time also began on time.
+        let (kind, due) = match command.split_once(" --for ") {
+            Some((_, duration)) => ("fault-ended", seconds(at) + seconds(duration)),
+            None => ("command-applied", seconds(at)),
+        };
+        let is_due = |event: &Value| {
+            event["kind"] == kind && event["command"] == command && event["at_seconds"] == due
+        };
+        assert!(events.iter().any(is_due), "{command} at {at}");
+    }
+}
+
+#[test]
+fn an_import_loads_whole() {
+    let imported = Sandbox::of(LATEST).open("imported.toml", &[]);
+    let config = &imported.config;
+    let ids: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();
+    assert_eq!(ids, [11, 12, 13, 14]);
+    let orders = config.topics[1].existing.as_ref().unwrap();
+    assert_eq!(
+        (orders.replicas.len(), orders.settings.min_insync_replicas),
+        (4, 2)
+    );
+    let client = config.producers[0].client.java().unwrap();
+    assert_eq!((client.linger_ms, client.buffer_memory), (20, 8_388_608));
+    assert_eq!(client.transactional_id.as_deref(), Some("shop-0"));
+    assert_eq!(
+        (
+            config.consumers.len(),
+            config.timeline.len(),
+            imported.expectations.len()
+        ),
+        (2, 2, 1)
+    );
+}
+
+#[test]
+fn results_files_give_their_reports_and_resume_without_new_runs() {
+    let sandbox = Sandbox::of(LATEST);
+    let (results, report) = (sandbox.read("sweep.jsonl"), sandbox.read("sweep.csv"));
+    assert_eq!(sandbox.run("merge sweep.jsonl --format csv", 0).out, report);
+    let sweep = "sweep outage.toml --vary producer.app.config.buffer.memory=32KiB,1MiB --seeds 2 \
+                 --metric ledger.records-refused --results sweep.jsonl --format csv";
+    assert_eq!(sandbox.run(sweep, 0).out, report);
+    assert_eq!(sandbox.read("sweep.jsonl"), results);
+    let search = sandbox.run("merge search.jsonl --format csv", 0);
+    assert_eq!(search.out, sandbox.read("search.csv"));
+    // Its three lines have 510 + 420 + 180 records.
+    sandbox
+        .run("merge swarm.jsonl", 0)
+        .has("3 runs, seeds 1 to 3: 1110 records, 0 failures");
+}
+
+fn table(file: &str) -> toml::Table {
+    let text = std::fs::read_to_string(fixtures(file)).expect("a fixture");
+    text.parse().expect("TOML")
+}
+
+fn script(lines: &toml::Value) -> String {
+    let lines = lines.as_array().expect("a list").iter();
+    let lines: Vec<_> = lines.map(|line| line.as_str().expect("text")).collect();
+    lines.join("\n")
+}
+
+#[test]
+fn practice_scripts_keep_their_verdicts() {
+    let incidents = table("incidents/released-scripts.toml");
+    assert_eq!(incidents.len(), 12);
+    for (name, scripts) in &incidents {
+        for (key, wins) in [("solution", true), ("trap", false)] {
+            let play = Play::of(name, Way::Practice, &script(&scripts[key]));
+            assert_eq!(play.is_won(), wins, "{name}: {key}");
         }
-    });
-    file::parse("all", &lines.collect::<Vec<_>>().join("\n"), settings).unwrap();
-    let attempts = attempts::read(&sandbox.path("rehearsals.json"));
-    assert_eq!(
-        serde_json::to_string_pretty(&attempts).unwrap() + "\n",
-        sandbox.read("rehearsals.json")
-    );
-    assert_eq!(
-        State::open(Some(sandbox.path(""))).history().join("\n") + "\n",
-        sandbox.read("history")
-    );
+    }
+}
+
+#[test]
+fn operator_scripts_keep_their_verdicts() {
+    let file = table(&format!("{LATEST}/operator-scripts.toml"));
+    let scripts = file["script"].as_array().unwrap();
+    assert_eq!(scripts.len(), 42);
+    for released in scripts {
+        let incident = released["incident"].as_str().unwrap();
+        let play = Play::of(incident, Way::Operator, &script(&released["lines"]));
+        assert_eq!(
+            Some(play.debrief().verdict),
+            released["verdict"].as_str(),
+            "{released}"
+        );
+    }
 }
 
 #[test]

@@ -23,7 +23,7 @@ pub const ZOMBIE: &str = "scenario = { extends = 'zombie' }";
 fn open(base: &str, more: &str) -> Result<Loaded, String> {
     let (name, text) = ("test".to_owned(), format!("{base}\n{more}"));
     scenario::open(Source::Text { name, text }, &Overrides::default())
-        .map_err(|problems| problems.render(Paint::Plain))
+        .map_err(|problems| crate::support::messages(&problems.render(Paint::Plain)))
 }
 
 fn run_until(base: &str, more: &str, until: f64) -> Session {

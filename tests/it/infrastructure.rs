@@ -171,10 +171,13 @@ fn why_leads_from_a_denied_write_to_the_command() {
 fn invalid_faults_are_rejected_with_the_reason() {
     for (line, reason) in [
         ("broker kill 1 --for 0s", "greater than 0"),
-        ("broker start 1 --for 5s", "--for"),
+        ("broker start 1 --for 5s", "unexpected argument `--for`"),
         ("request delay Prodce 1s", "Produce"),
         ("address refuse somewhere", "bootstrap"),
-        ("credentials expire nobody", "nobody"),
+        (
+            "credentials expire nobody",
+            "no client uses SASL as User:nobody",
+        ),
         ("link cut app app", "no link"),
     ] {
         let problem = rejection(&cluster(&at("1s", line)));

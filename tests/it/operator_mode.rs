@@ -3,11 +3,11 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use crossterm::event::KeyCode;
-use kdrill::headless::rehearse::{begin, open_rehearsal, play};
+use kdrill::headless::rehearse::{begin, play};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
 use kdrill::rehearsal::{Mode, Verdict};
-use kdrill::scenario::{self, Loaded, Overrides, Source, library};
+use kdrill::scenario::{self, Loaded, Overrides, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::fact::BrokerState;
 use kdrill::sim::ids::BrokerIndex;
@@ -120,84 +120,6 @@ fn stage(session: Session, size: (u16, u16)) -> Stage {
 fn enter(stage: Stage, line: &str) -> Stage {
     let stage = stage.press(&[KeyCode::Esc]).type_in(":").type_in(line);
     stage.press(&[KeyCode::Enter])
-}
-
-fn incidents() -> Vec<String> {
-    let all = library::list().into_iter();
-    all.filter(|it| it.category == "incidents")
-        .map(|it| it.name)
-        .collect()
-}
-
-/// Asserts that `check` has no complaint about any incident, for the default seed and a drawn one.
-fn each_incident(check: impl Fn(&Loaded) -> Option<String>) {
-    let mut complaints = Vec::new();
-    for (name, seed) in incidents().iter().zip(1..) {
-        for seed in [None, Some(seed)] {
-            let scenario = open_rehearsal(&Source::Embedded(name.clone()), seed).unwrap();
-            complaints.extend(check(&scenario).map(|it| format!("{name} {seed:?}: {it}")));
-        }
-    }
-    assert!(complaints.is_empty(), "{}", complaints.join("\n"));
-}
-
-#[test]
-fn library_incidents_are_won_by_their_solutions() {
-    assert_eq!(incidents().len(), 20);
-    each_incident(|scenario| {
-        let debrief = graded(scenario, &scenario.plan.as_ref().unwrap().solution);
-        let is_clean = debrief.deeds.iter().all(|it| !it.line.starts_with("link "));
-        let summary = || {
-            format!(
-                "{} {:?} {:?}",
-                debrief.verdict_text, debrief.costs, debrief.goals
-            )
-        };
-        (debrief.verdict != "won" || debrief.score < 70 || !is_clean).then(summary)
-    });
-}
-
-#[test]
-fn library_incidents_are_lost_by_doing_nothing_and_by_their_traps() {
-    each_incident(|scenario| {
-        let trap = &scenario.plan.as_ref().unwrap().trap;
-        let verdicts = [&[][..], trap].map(|lines| graded(scenario, lines).verdict);
-        (trap.is_empty() || verdicts != ["lost"; 2]).then(|| format!("{verdicts:?}"))
-    });
-}
-
-#[test]
-fn library_incidents_give_restarting_everything_less_than_half_the_points() {
-    let lines = script::parse("at page+5s docker compose restart").unwrap();
-    each_incident(|scenario| {
-        let debrief = graded(scenario, &lines);
-        let restarts = debrief.deeds.iter().filter(|it| it.kind == "acted").count();
-        let brokers = scenario.config.brokers.len();
-        (debrief.score >= 50 || restarts <= brokers).then(|| format!("{:?}", debrief.costs))
-    });
-}
-
-#[test]
-fn library_incidents_are_paged_by_real_metrics_and_share_first_pages() {
-    let mut first_pages = Vec::new();
-    for name in incidents() {
-        let scenario = open_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
-        let plan = scenario.plan.as_ref().unwrap();
-        for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
-            let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
-            assert!(is_real || alert.contains("up{"), "{name}: {alert}");
-        }
-        assert!(plan.steps.len() >= 3, "{name}");
-        let session = begin(&scenario, None).unwrap();
-        assert_eq!(session.mode(), Mode::Operator, "{name}");
-        let page = session.rehearsal().unwrap().pages()[0];
-        first_pages.push(plan.alerts[page.alert].name.clone());
-    }
-    first_pages.sort();
-    let shared = first_pages
-        .chunk_by(|a, b| a == b)
-        .filter(|it| it.len() >= 3);
-    assert!(shared.count() >= 2, "{first_pages:?}");
 }
 
 #[test]
@@ -465,7 +387,7 @@ fn mistakes_in_a_playbook_are_reported() {
         (
             "do = \"link heal audit 3\"",
             "do = \"link heal nobody 3\"",
-            "nobody",
+            "unknown link endpoint `nobody`",
         ),
     ] {
         assert!(rejection(&NIGHT.replace(from, to)).contains(words), "{to}");

@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use kdrill::headless::rehearse::{own_cluster, play};
 use kdrill::rehearsal::Verdict;
 use kdrill::rehearsal::script::ScriptLine;
-use kdrill::scenario::{Loaded, Source, library};
+use kdrill::scenario::{Loaded, Source};
 use kdrill::session::{Memory, Session};
 
 use crate::docs::code_blocks;
+use crate::plays::incidents;
 use crate::sandbox::Sandbox;
 
 /// A transactional Java producer and a group; four brokers, two replicas, both required.
@@ -40,13 +41,12 @@ fn wins(scenario: &Loaded, lines: &[ScriptLine]) -> bool {
     matches!(session.verdict(), Verdict::Won { .. })
 }
 
-/// Checks every incident, with seeds 1 to 3 in turn. Exactly those of `unfit` must not apply, each
-/// for a reason that has the given words.
-fn check_library(sandbox: &Sandbox, unfit: &[(&str, &str)]) {
-    let entries = library::list().into_iter();
-    let incidents = entries.filter(|it| it.category == "incidents");
+/// Checks the incidents that get one of `seeds` when seeds 1 to 3 are dealt out in turn. Exactly
+/// those of `unfit` must not apply, each for a reason that has the given words.
+fn check_library(sandbox: &Sandbox, seeds: &[u64], unfit: &[(&str, &str)]) {
+    let incidents = incidents().into_iter().zip((1..=3).cycle());
     let mut problems = Vec::new();
-    for (name, seed) in incidents.map(|it| it.name).zip((1..=3).cycle()) {
+    for (name, seed) in incidents.filter(|(_, seed)| seeds.contains(seed)) {
         let mut unfit = unfit.iter().chain(&[("two-addresses", "`kdrill keys`")]);
         let reason = unfit.find(|it| it.0 == name).map(|it| it.1);
         match (on(sandbox, &name, seed), reason) {
@@ -64,13 +64,13 @@ fn check_library(sandbox: &Sandbox, unfit: &[(&str, &str)]) {
     assert!(problems.is_empty(), "{problems:#?}");
 }
 
-#[test]
-fn incidents_apply_to_a_transactional_producer_or_say_why_not() {
+fn check_a_transactional_producer(seeds: &[u64]) {
     let sandbox = imported(SPRING, |text| {
         text.replace("members = 2", "members = 2\nisolation = \"read_committed\"")
     });
     check_library(
         &sandbox,
+        seeds,
         &[
             ("failed-checkouts", "authenticates with SASL"),
             ("failed-invoices", "an authorizer"),
@@ -85,10 +85,10 @@ fn incidents_apply_to_a_transactional_producer_or_say_why_not() {
     );
 }
 
-#[test]
-fn incidents_apply_to_librdkafka_or_say_why_not() {
+fn check_librdkafka(seeds: &[u64]) {
     check_library(
         &imported(RDKAFKA, |text| text),
+        seeds,
         &[
             ("fighting-replicas", "a transactional producer"),
             ("frozen-settlement", "a transactional producer"),
@@ -103,8 +103,7 @@ fn incidents_apply_to_librdkafka_or_say_why_not() {
     );
 }
 
-#[test]
-fn incidents_apply_with_racks_acls_and_a_naming_profile_or_say_why_not() {
+fn check_racks_acls_and_a_naming_profile(seeds: &[u64]) {
     let sasl = "config.security.protocol = 'SASL_SSL'\nconfig.sasl.mechanism = 'PLAIN'\n";
     let more = r#"
         [[acl]]
@@ -132,6 +131,7 @@ fn incidents_apply_with_racks_acls_and_a_naming_profile_or_say_why_not() {
     });
     check_library(
         &sandbox,
+        seeds,
         &[
             ("fighting-replicas", "a transactional producer"),
             ("frozen-settlement", "a transactional producer"),
@@ -140,6 +140,21 @@ fn incidents_apply_with_racks_acls_and_a_naming_profile_or_say_why_not() {
             ("double-orders", "without any action"),
         ],
     );
+}
+
+#[test]
+fn each_incident_applies_to_one_of_three_clusters_or_says_why_not() {
+    check_a_transactional_producer(&[1]);
+    check_librdkafka(&[3]);
+    check_racks_acls_and_a_naming_profile(&[2]);
+}
+
+#[test]
+#[ignore = "a large grid; .ci/run runs it"]
+fn each_incident_applies_to_the_other_two_clusters_or_says_why_not() {
+    check_a_transactional_producer(&[2, 3]);
+    check_librdkafka(&[1, 2]);
+    check_racks_acls_and_a_naming_profile(&[1, 3]);
 }
 
 #[test]

@@ -3,16 +3,15 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use crate::support::{run_to, seconds, written};
+use crate::support::{messages, run_to, seconds, written};
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use kdrill::headless::rehearse::{load_rehearsal, play};
-use kdrill::rehearsal::script::ScriptLine;
 use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
-use kdrill::scenario::{Overrides, Paint, Source, library, load};
-use kdrill::session::{Memory, Session};
+use kdrill::scenario::{Overrides, Paint, Source, load};
+use kdrill::session::Session;
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::model::{Layer, Origin, Sheet};
 use kdrill::tui::msg::Msg;
@@ -97,82 +96,6 @@ fn played(text: &str, lines: &str) -> Session {
     let mut session = session(text);
     play(&mut session, &script::parse(lines).unwrap()).unwrap();
     session
-}
-
-fn incidents() -> Vec<String> {
-    let entries = library::list().into_iter();
-    let incidents = entries.filter(|entry| entry.category == "incidents");
-    incidents.map(|entry| entry.name).collect()
-}
-
-/// An incident played by `lines` of its own plan.
-fn rehearsed(
-    name: &str,
-    seed: Option<u64>,
-    lines: impl Fn(&kdrill::rehearsal::plan::Plan) -> Vec<ScriptLine>,
-) -> Session {
-    let scenario = load_rehearsal(&Source::Embedded(name.to_owned()), seed).unwrap();
-    let lines = lines(scenario.plan.as_ref().unwrap());
-    let mut session = Session::with_memory(Arc::new(scenario), Memory::ForwardsOnly);
-    play(&mut session, &lines).unwrap();
-    session
-}
-
-fn is_won(session: &Session) -> bool {
-    matches!(session.verdict(), Verdict::Won { .. })
-}
-
-#[test]
-fn every_incident_is_won_by_its_reference_solution_whatever_is_drawn() {
-    for name in incidents() {
-        for seed in [None, Some(1), Some(2), Some(3)] {
-            let session = rehearsed(&name, seed, |plan| plan.solution.clone());
-            let debrief = session.debrief().unwrap();
-            assert!(is_won(&session), "{name} {seed:?}:\n{}", debrief.markdown());
-            assert!(50 <= debrief.score, "{name} {seed:?}: {}", debrief.score);
-            assert!(debrief.times.page.is_some(), "{name} pages nobody");
-        }
-    }
-}
-
-#[test]
-fn every_incident_is_lost_by_doing_nothing() {
-    for name in incidents() {
-        for seed in [None, Some(1)] {
-            let session = rehearsed(&name, seed, |_| Vec::new());
-            assert!(!is_won(&session), "{name} {seed:?}");
-            assert_eq!(session.debrief().unwrap().score, 0);
-        }
-    }
-}
-
-#[test]
-fn every_incident_is_lost_by_the_usual_wrong_thing() {
-    for name in incidents() {
-        let session = rehearsed(&name, None, |plan| {
-            assert!(!plan.trap.is_empty(), "{name} has no trap");
-            plan.trap.clone()
-        });
-        let debrief = session.debrief().unwrap();
-        assert!(!is_won(&session), "{name}:\n{}", debrief.markdown());
-    }
-}
-
-#[test]
-fn every_incident_is_blind_and_has_briefing_alerts_hints_and_a_cause() {
-    for name in incidents() {
-        let scenario = load_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
-        let plan = scenario.plan.as_ref().unwrap();
-        let is_blind = plan.secrecy == kdrill::rehearsal::plan::Secrecy::Blind;
-        let hints: usize = plan.steps.iter().map(|step| step.hints.len()).sum();
-        let is_told = !plan.briefing.is_empty() && !plan.cause.is_empty();
-        assert!(is_blind && is_told && 2 <= hints, "{name}");
-        assert!(
-            !plan.alerts.is_empty() && !plan.solution.is_empty(),
-            "{name}"
-        );
-        assert!(scenario.level.is_some(), "{name} has no level");
-    }
 }
 
 #[test]
@@ -302,8 +225,7 @@ fn unknown_names_in_conditions_are_found_with_carets() {
             name: "small.toml".into(),
             text: SMALL.replacen(from, to, 1),
         };
-        let problems = load(source, &Overrides::default()).unwrap_err();
-        problems.render(Paint::Plain)
+        messages(&load(source, &Overrides::default()).unwrap_err().to_string())
     };
     let text = problems("alert = \"Old\"", "alert = \"Odl\"");
     assert!(text.contains("alert `Odl`") && text.contains("did you mean `Old`?"));

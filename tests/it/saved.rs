@@ -312,14 +312,11 @@ fn an_incident_whose_numbers_were_drawn_is_saved_with_them() {
         vary: Some(11),
         ..Overrides::default()
     };
-    for entry in library::list()
-        .iter()
-        .filter(|entry| entry.category == "incidents")
-    {
-        let scenario = scenario::load(Source::Embedded(entry.name.clone()), &drawn).unwrap();
+    for name in crate::plays::incidents() {
+        let scenario = scenario::load(Source::Embedded(name.clone()), &drawn).unwrap();
         // Nothing is saved that was not read back as the same run.
         let saved = Session::new(Arc::new(scenario)).save(Some(&folder.path().join("saved")));
-        assert!(saved.is_ok(), "{}: {saved:?}", entry.name);
+        assert!(saved.is_ok(), "{name}: {saved:?}");
     }
 }
 

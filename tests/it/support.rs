@@ -58,11 +58,11 @@ pub fn printed(words: &str) -> String {
     String::from_utf8(kdrill_run(words).output().expect("it runs").stdout).expect("text")
 }
 
-/// Why `kdrill run` refuses these words.
+/// The [`messages`] with which `kdrill run` refuses these words.
 pub fn complaint(words: &str) -> String {
     let output = kdrill_run(words).output().expect("it runs");
     assert_eq!(output.status.code(), Some(2));
-    String::from_utf8(output.stderr).expect("text")
+    messages(&String::from_utf8(output.stderr).expect("text"))
 }
 
 /// A moment.
@@ -113,14 +113,38 @@ pub fn run_text(text: &str) -> Session {
     session
 }
 
-/// Why `scenario::open` rejects a scenario.
+/// Rendered problems without the input lines that they quote, which would match any word of the input.
+pub fn messages(rendered: &str) -> String {
+    let is_quoted = |line: &&str| {
+        let margin = line.split_once(" |");
+        margin.is_some_and(|(number, _)| number.trim().parse::<usize>().is_ok())
+    };
+    let lines = rendered.lines().filter(|line| !is_quoted(line));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+/// The [`messages`] with which `scenario::open` rejects a scenario.
 pub fn rejection(text: &str) -> String {
+    messages(&rendered_rejection(text))
+}
+
+/// A rejection as users see it, with the input lines that it quotes.
+pub fn rendered_rejection(text: &str) -> String {
     let source = Source::Text {
         name: "test".to_owned(),
         text: text.to_owned(),
     };
     let problems = scenario::open(source, &Overrides::default()).expect_err("it is rejected");
     problems.render(Paint::Plain)
+}
+
+#[test]
+fn a_rejection_does_not_contain_its_input() {
+    let text = rejection("scenario = { title = 'quoted', duraton = '1s' }");
+    assert!(
+        text.contains("`duraton`") && !text.contains("quoted"),
+        "{text}"
+    );
 }
 
 /// The chains that explain the active warnings, one link per line.

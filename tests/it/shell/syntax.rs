@@ -3,7 +3,7 @@
 use kdrill::session::Session;
 
 use super::Shell;
-use crate::support::rejection;
+use crate::support::{messages, rendered_rejection};
 
 #[test]
 fn expansions_and_control_flow_follow_bash() {
@@ -147,14 +147,15 @@ fn open_inputs_are_incomplete() {
 #[test]
 fn a_declared_host_must_exist() {
     let text = std::fs::read_to_string(super::scenario_file()).expect("it exists");
-    let problem = rejection(
+    let rendered = rendered_rejection(
         &text
             .replace("ash=4", "ash=9")
             .replace("DB_PASSWORD", "DB PASSWORD"),
     );
+    let problem = messages(&rendered);
     assert!(
         problem.contains("`hosts`") && problem.contains("`variables`"),
         "{problem}"
     );
-    assert!(!problem.contains("hunter2"), "{problem}");
+    assert!(!rendered.contains("hunter2"), "{rendered}");
 }

@@ -1,0 +1,283 @@
+//! Which responses win the library's incidents: their solutions and other safe fixes do, and
+//! traps, partial fixes and doing nothing do not.
+
+use kdrill::headless::rehearse::{begin, load_rehearsal};
+use kdrill::rehearsal::debrief::Debrief;
+use kdrill::rehearsal::plan::Secrecy;
+use kdrill::rehearsal::{Mode, script};
+use kdrill::scenario::{Loaded, Source};
+
+use crate::plays::{Play, Way, incidents, open};
+
+/// A response that exists for every incident.
+#[derive(Clone, Copy, Debug)]
+enum Response {
+    Solution,
+    Trap,
+    Nothing,
+    RestartEverything,
+}
+
+/// The seeds of a row in addition to the incident's own.
+#[derive(Clone, Copy)]
+enum MoreSeeds {
+    These(&'static [u64]),
+    /// 1 for the first incident, 2 for the second, and so on.
+    ByPosition,
+}
+
+struct Row {
+    way: Way,
+    response: Response,
+    more_seeds: MoreSeeds,
+    holds: fn(&Debrief, &Loaded) -> bool,
+}
+
+/// What must hold for every incident.
+const TABLE: [Row; 7] = [
+    Row {
+        way: Way::Operator,
+        response: Response::Solution,
+        more_seeds: MoreSeeds::ByPosition,
+        holds: |debrief, _| {
+            let is_real = debrief.deeds.iter().all(|it| !it.line.starts_with("link "));
+            debrief.verdict == "won" && debrief.score >= 70 && is_real
+        },
+    },
+    Row {
+        way: Way::Operator,
+        response: Response::Trap,
+        more_seeds: MoreSeeds::ByPosition,
+        holds: |debrief, _| debrief.verdict == "lost" && !debrief.trap.is_empty(),
+    },
+    Row {
+        way: Way::Operator,
+        response: Response::Nothing,
+        more_seeds: MoreSeeds::ByPosition,
+        holds: |debrief, _| debrief.verdict == "lost",
+    },
+    Row {
+        way: Way::Operator,
+        response: Response::RestartEverything,
+        more_seeds: MoreSeeds::ByPosition,
+        holds: |debrief, scenario| {
+            let restarts = debrief.deeds.iter().filter(|it| it.kind == "acted").count();
+            debrief.score < 50 && restarts > scenario.config.brokers.len()
+        },
+    },
+    Row {
+        way: Way::ReleasedLoader,
+        response: Response::Solution,
+        more_seeds: MoreSeeds::These(&[1, 2, 3]),
+        holds: |debrief, _| {
+            debrief.verdict == "won" && debrief.score >= 50 && debrief.times.page.is_some()
+        },
+    },
+    Row {
+        way: Way::ReleasedLoader,
+        response: Response::Trap,
+        more_seeds: MoreSeeds::These(&[]),
+        holds: |debrief, _| debrief.verdict != "won" && !debrief.trap.is_empty(),
+    },
+    Row {
+        way: Way::ReleasedLoader,
+        response: Response::Nothing,
+        more_seeds: MoreSeeds::These(&[1]),
+        holds: |debrief, _| debrief.verdict != "won" && debrief.score == 0,
+    },
+];
+
+impl Row {
+    /// The debrief, if it does not hold.
+    fn failure(&self, incident: &str, seed: Option<u64>) -> Option<String> {
+        let scenario = open(incident, seed);
+        let plan = scenario.plan.as_ref().expect("a rehearsal");
+        let lines = match self.response {
+            Response::Solution => plan.solution.clone(),
+            Response::Trap => plan.trap.clone(),
+            Response::Nothing => Vec::new(),
+            Response::RestartEverything => {
+                script::parse("at page+5s docker compose restart").expect("a script")
+            }
+        };
+        let play = Play {
+            incident: incident.to_owned(),
+            seed,
+            way: self.way,
+            lines,
+        };
+        let (debrief, response) = (play.debrief(), self.response);
+        let describe = || format!("{incident}, {response:?}:\n{}", debrief.markdown());
+        (!(self.holds)(debrief, &scenario)).then(describe)
+    }
+}
+
+/// Checks the rows of `way`. `seeds` gets each row and the incident's position, from 1.
+fn check_table(way: Way, seeds: impl Fn(&Row, u64) -> Vec<Option<u64>>) {
+    let mut failures = Vec::new();
+    for (incident, position) in incidents().iter().zip(1..) {
+        for row in TABLE.iter().filter(|row| row.way == way) {
+            let seeds = seeds(row, position).into_iter();
+            failures.extend(seeds.filter_map(|seed| row.failure(incident, seed)));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+fn more_seeds(row: &Row, position: u64) -> Vec<Option<u64>> {
+    match row.more_seeds {
+        MoreSeeds::These(seeds) => seeds.iter().copied().map(Some).collect(),
+        MoreSeeds::ByPosition => vec![Some(position)],
+    }
+}
+
+#[test]
+fn only_the_solution_wins_in_operator_mode() {
+    assert_eq!(incidents().len(), 20);
+    check_table(Way::Operator, |_, _| vec![None]);
+}
+
+#[test]
+fn only_the_solution_wins_in_practice_mode() {
+    check_table(Way::ReleasedLoader, |_, _| vec![None]);
+}
+
+#[test]
+#[ignore = "more seeds; .ci/run runs it"]
+fn only_the_solution_wins_in_operator_mode_with_more_seeds() {
+    check_table(Way::Operator, more_seeds);
+}
+
+#[test]
+#[ignore = "more seeds; .ci/run runs it"]
+fn only_the_solution_wins_in_practice_mode_with_more_seeds() {
+    check_table(Way::ReleasedLoader, more_seeds);
+}
+
+#[test]
+fn incidents_are_paged_by_real_metrics_and_share_first_pages() {
+    let mut first_pages = Vec::new();
+    for name in incidents() {
+        let scenario = open(&name, None);
+        let plan = scenario.plan.as_ref().unwrap();
+        for alert in plan.alerts.iter().map(|it| &it.sustained.words) {
+            let is_real = alert.contains("kafka_") && !alert.contains("kdrill");
+            assert!(is_real || alert.contains("up{"), "{name}: {alert}");
+        }
+        assert!(plan.steps.len() >= 3, "{name}");
+        let session = begin(&scenario, None).unwrap();
+        assert_eq!(session.mode(), Mode::Operator, "{name}");
+        let page = session.rehearsal().unwrap().pages()[0];
+        first_pages.push(plan.alerts[page.alert].name.clone());
+    }
+    first_pages.sort();
+    let shared = first_pages
+        .chunk_by(|a, b| a == b)
+        .filter(|it| it.len() >= 3);
+    assert!(shared.count() >= 2, "{first_pages:?}");
+}
+
+#[test]
+fn every_incident_is_blind_and_has_briefing_alerts_hints_and_a_cause() {
+    for name in incidents() {
+        let scenario = load_rehearsal(&Source::Embedded(name.clone()), None).unwrap();
+        let plan = scenario.plan.as_ref().unwrap();
+        let is_blind = plan.secrecy == Secrecy::Blind;
+        let hints: usize = plan.steps.iter().map(|step| step.hints.len()).sum();
+        let is_told = !plan.briefing.is_empty() && !plan.cause.is_empty();
+        assert!(is_blind && is_told && 2 <= hints, "{name}");
+        assert!(
+            !plan.alerts.is_empty() && !plan.solution.is_empty(),
+            "{name}"
+        );
+        assert!(scenario.level.is_some(), "{name} has no level");
+    }
+}
+
+fn wins(name: &str, script: &str) -> bool {
+    Play::of(name, Way::Practice, script).is_won()
+}
+
+/// A script that enters the commands 10 s after the page.
+fn after_page(commands: &[&str]) -> String {
+    let lines = commands.iter().map(|it| format!("at page+10s {it}"));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn an_incident_pages_through_the_released_loader() {
+    let script = "at page+10s broker start 1";
+    assert!(Play::of("rejected-writes", Way::ReleasedLoader, script).is_won());
+}
+
+#[test]
+fn a_fix_before_the_producer_starts_prevents_the_incident() {
+    let fix = "at 1s set producer web-python partitioner=murmur2_random";
+    assert!(wins("two-addresses", fix));
+    let fix = "at 1s deploy replica-2 transactional.id=fares-2";
+    assert!(wins("fighting-replicas", fix));
+}
+
+#[test]
+fn safe_fixes_other_than_the_solution_win() {
+    let quota = "kafka-configs.sh --alter --entity-type clients --add-config";
+    let fixes = [
+        (
+            "frozen-settlement",
+            "kafka-transactions.sh forceTerminateTransaction --transactionalId fares-1",
+        ),
+        ("fighting-replicas", "producer crash replica-1"),
+        ("late-cache", "producer crash backfill"),
+        ("one-lagging-reader", "deploy acme rate=500"),
+        (
+            "slow-reports",
+            &format!("{quota} producer_byte_rate=100000000 --entity-name reports"),
+        ),
+        ("two-addresses", "deploy web-python partitioner=murmur2"),
+    ];
+    for (name, fix) in fixes {
+        assert!(wins(name, &after_page(&[fix])), "{name}: {fix}");
+    }
+}
+
+#[test]
+fn no_incident_is_won_with_a_broker_left_dead() {
+    let responses: [(&str, &[&str]); 5] = [
+        ("dark-brokers", &["broker start 3"]),
+        ("dark-brokers", &["broker start 3", "broker start 1"]),
+        ("rejected-writes", &["broker kill 2", "broker start 2"]),
+        (
+            "frozen-settlement",
+            &["producer restart fares-1", "broker stop 1"],
+        ),
+        (
+            "double-orders",
+            &["deploy shop enable.idempotence=true", "broker stop 1"],
+        ),
+    ];
+    for (name, commands) in responses {
+        assert!(!wins(name, &after_page(commands)), "{name}: {commands:?}");
+    }
+}
+
+#[test]
+fn hiding_the_symptom_loses() {
+    let responses = [
+        ("double-orders", "deploy shop rate=0"),
+        (
+            "frozen-settlement",
+            "deploy settlement isolation.level=read_uncommitted",
+        ),
+        (
+            "stuck-payroll",
+            "deploy payroll isolation.level=read_uncommitted",
+        ),
+        (
+            "two-addresses",
+            "deploy web-python partitioner=fnv1a_random",
+        ),
+    ];
+    for (name, command) in responses {
+        assert!(!wins(name, &after_page(&[command])), "{name}: {command}");
+    }
+}
