@@ -427,7 +427,7 @@ mod tests {
                 match step {
                     // Empties whole chunks.
                     0 => {
-                        map.retain(|other, _| other.abs_diff(key) > KEYS / 4);
+                        map.retain(|other: &u16, _| other.abs_diff(key) > KEYS / 4);
                         expected.retain(|other: &u16, _| other.abs_diff(key) > KEYS / 4);
                     }
                     1..80 => prop_assert_eq!(map.remove(&key), expected.remove(&key)),

@@ -113,7 +113,7 @@ impl Writer<'_> {
             });
             message += rest;
         }
-        debug_assert!(arguments.next().is_none(), "too many arguments for {text}");
+        assert!(arguments.next().is_none(), "too many arguments for {text}");
         let (message, exception) = message.split_once('\n').unwrap_or((&message, ""));
         let millis = self.epoch_ms(self.entry.at);
         let (mut text, is_java) = (String::new(), level.len() > 1);

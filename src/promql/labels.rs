@@ -178,7 +178,8 @@ impl Labels {
     }
 
     fn text(&self, pair: &Pair) -> (&str, &str) {
-        let [start, middle, end] = pair.bounds.map(|it| it as usize);
+        let [start, middle, end] = pair.bounds;
+        let (start, middle, end) = (start as usize, middle as usize, end as usize);
         (&self.set.text[start..middle], &self.set.text[middle..end])
     }
 }

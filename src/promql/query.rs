@@ -95,7 +95,7 @@ impl Query {
         let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS)?;
         match &mut value {
             Value::Vector(vector) if !self.root.orders() => {
-                vector.stable_sort_by(|a, b| a.0.cmp(&b.0))
+                vector.stable_sort_by(|a, b| a.0.cmp(&b.0));
             }
             Value::Matrix(matrix) => matrix.stable_sort_by(|a, b| a.0.cmp(&b.0)),
             _ => {}

@@ -26,7 +26,7 @@ pub(crate) struct Fields<'a> {
 impl<'a> Fields<'a> {
     /// The value of a key, when the file has it, whatever it is.
     pub(crate) fn node(&self, name: &str) -> Option<&'a Node> {
-        debug_assert!(
+        assert!(
             self.spec.field(name).is_some(),
             "{} has no field {name}",
             self.spec.name

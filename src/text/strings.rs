@@ -24,6 +24,10 @@ pub fn is_harmless(c: char) -> bool {
 
 /// The known word that a mistyped one was most likely meant to be.
 pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    nearest_of(written, &mut known.into_iter())
+}
+
+fn nearest_of<'a>(written: &str, known: &mut dyn Iterator<Item = &'a str>) -> Option<&'a str> {
     // Longer texts are not typing mistakes, and comparing them would cost time.
     const WRITTEN_MAX: usize = 64;
     if written.len() > WRITTEN_MAX {
@@ -31,10 +35,18 @@ pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> O
     }
     let plain = |text: &str| text.to_lowercase().replace(['_', '.'], "-");
     let target = plain(written);
-    let best = known
-        .into_iter()
-        .map(|word| (strsim::damerau_levenshtein(&target, &plain(word)), word))
-        .min_by_key(|(distance, _)| *distance);
+    let mut best: Option<(usize, &str)> = None;
+    for word in known {
+        let candidate = plain(word);
+        let is_nearer = |distance| best.is_none_or(|(least, _)| distance < least);
+        // The distance is slow to compute, and at least the difference in length.
+        if is_nearer(candidate.chars().count().abs_diff(target.chars().count())) {
+            let distance = strsim::damerau_levenshtein(&target, &candidate);
+            if is_nearer(distance) {
+                best = Some((distance, word));
+            }
+        }
+    }
     best.filter(|(distance, word)| *distance <= word.len().max(written.len()) / 3 + 1)
         .map(|(_, word)| word)
         .filter(|word| *word != written)

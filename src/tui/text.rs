@@ -43,7 +43,7 @@ fn escape(out: &mut String, code: u32) {
     } else {
         write!(out, "\\u{{{code:04x}}}")
     };
-    debug_assert!(written.is_ok(), "a String takes everything");
+    assert!(written.is_ok(), "a String takes everything");
 }
 
 /// Bytes of a key or value as text, with what is not text shown as `\xff`.

@@ -131,7 +131,7 @@ pub fn draw(seed: u64) -> Plan {
     };
     features::add(&mut rng(Stream::Features), &world, &mut plan);
     environment::add(&mut rng(Stream::Environment), &world, &mut plan);
-    (plan.episodes)
+    plan.episodes
         .stable_sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
     plan
 }

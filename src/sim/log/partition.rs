@@ -422,14 +422,16 @@ impl Partition {
             return only.known_end_offset;
         }
         let pending = self.pending_isr.as_deref().unwrap_or_default();
-        let isr = self.isr.iter().chain(pending);
-        let isr = isr.fold(0_u128, |all, broker| all | 1 << broker.0);
-        let members = self
-            .replicas
-            .iter()
-            .filter(|it| isr >> it.broker.0 & 1 == 1);
-        let candidate = members.map(|replica| replica.known_end_offset).min();
-        candidate.flatten()
+        let add = |all: u128, broker: &BrokerIndex| all | 1 << broker.0;
+        let isr = pending.iter().fold(self.isr.iter().fold(0, add), add);
+        let mut lowest = None;
+        for replica in self.replicas.as_slice() {
+            if isr >> replica.broker.0 & 1 == 1 {
+                let end = replica.known_end_offset?;
+                lowest = Some(lowest.map_or(end, |lowest| end.min(lowest)));
+            }
+        }
+        lowest
     }
 
     /// In-sync replicas, those among them that the controller has still to confirm (the maximal

@@ -241,11 +241,9 @@ impl Application {
 
     /// When something happens here by itself.
     pub fn next_at(&self) -> SimTime {
-        let threads = self.threads.iter().map(|thread| thread.next_at).min();
-        threads
-            .unwrap_or(SimTime::NEVER)
-            .min(self.throttle_at)
-            .min(self.poller.at)
+        let others = self.throttle_at.min(self.poller.at);
+        let threads = self.threads.iter();
+        threads.fold(others, |first, thread| first.min(thread.next_at))
     }
 
     /// Does what is due at `ctx.now`, and as much more as nobody else can notice before `limit`.

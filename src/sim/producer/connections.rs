@@ -235,8 +235,9 @@ impl Connections {
     /// When the oldest request without response was sent, or the oldest connect without outcome.
     pub fn oldest_question(&mut self) -> Option<SimTime> {
         self.settle();
-        let oldest = self.busy.iter().map(|it| it.1).min();
-        oldest.filter(|&asked| asked != SimTime::NEVER)
+        let busy = self.busy.iter();
+        let oldest = busy.fold(SimTime::NEVER, |oldest, it| oldest.min(it.1));
+        (oldest != SimTime::NEVER).then_some(oldest)
     }
 
     /// The connections of which one times out first: the busy ones, and the longest idle one.

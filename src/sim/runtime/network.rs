@@ -324,11 +324,8 @@ impl Network {
     /// When the first message on its way to this producer arrives.
     #[inline]
     pub fn first_inbound(&self, producer: ProducerIndex) -> SimTime {
-        self.inbound[producer.index()]
-            .iter()
-            .copied()
-            .min()
-            .unwrap_or(SimTime::NEVER)
+        let arrivals = self.inbound[producer.index()].iter();
+        arrivals.fold(SimTime::NEVER, |first, &at| first.min(at))
     }
 
     /// The shortest time in which anything new can reach this producer: how far it may run alone,

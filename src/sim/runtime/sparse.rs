@@ -43,7 +43,11 @@ impl IndexSet {
     /// All indexes from `start` on, then those before it.
     pub(crate) fn rotated(&self, start: u32) -> SmallVec<[u32; 16]> {
         let (before, after) = self.0.split_at(self.0.partition_point(|&it| it < start));
-        after.iter().chain(before).copied().collect()
+        let mut all = SmallVec::from_slice(after);
+        if !before.is_empty() {
+            all.extend_from_slice(before);
+        }
+        all
     }
 }
 
@@ -82,7 +86,7 @@ impl<V, const N: usize> Sparse<V, N> {
             Ok(position) => position,
             Err(position) => self.insert_at(position, index, new),
         };
-        &mut self.values[position]
+        &mut self.values.as_mut_slice()[position]
     }
 
     #[cold]

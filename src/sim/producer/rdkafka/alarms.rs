@@ -27,10 +27,22 @@ impl Alarms {
 
     /// The first thread from `from` on that is due, and the earliest alarm of those before it.
     pub(super) fn next_due(&self, from: u16, now: SimTime) -> (Option<BrokerIndex>, SimTime) {
-        let rest = || self.0.iter().filter(|it| it.0.0 >= from);
-        let due = rest().filter(|it| it.1 <= now).map(|it| it.0).min();
-        let passed = rest().filter(|it| due.is_none_or(|due| it.0 < due));
-        (due, passed.map(|it| it.1).min().unwrap_or(SimTime::NEVER))
+        let alarms = self.0.as_slice();
+        let (mut due, mut earliest) = (None, SimTime::NEVER);
+        let precedes = |broker: BrokerIndex, due: Option<BrokerIndex>| {
+            broker.0 >= from && due.is_none_or(|due| broker < due)
+        };
+        for &(broker, at) in alarms {
+            if at <= now && precedes(broker, due) {
+                due = Some(broker);
+            }
+        }
+        for &(broker, at) in alarms {
+            if precedes(broker, due) {
+                earliest = earliest.min(at);
+            }
+        }
+        (due, earliest)
     }
 
     pub(super) fn of(&self, broker: BrokerIndex) -> SimTime {
