@@ -18,12 +18,14 @@ enum Response {
     RestartEverything,
 }
 
-/// The seeds of a row in addition to the incident's own.
+/// The seeds of a row that only the ignored tests play.
 #[derive(Clone, Copy)]
 enum MoreSeeds {
     These(&'static [u64]),
     /// 1 for the first incident, 2 for the second, and so on.
     ByPosition,
+    /// Seed 1, and the incident's own: `scenarios.rs` already checks that play on the dashboard.
+    OwnAndFirst,
 }
 
 struct Row {
@@ -82,7 +84,7 @@ const TABLE: [Row; 7] = [
     Row {
         way: Way::ReleasedLoader,
         response: Response::Nothing,
-        more_seeds: MoreSeeds::These(&[1]),
+        more_seeds: MoreSeeds::OwnAndFirst,
         holds: |debrief, _| debrief.verdict != "won" && debrief.score == 0,
     },
 ];
@@ -128,18 +130,26 @@ fn more_seeds(row: &Row, position: u64) -> Vec<Option<u64>> {
     match row.more_seeds {
         MoreSeeds::These(seeds) => seeds.iter().copied().map(Some).collect(),
         MoreSeeds::ByPosition => vec![Some(position)],
+        MoreSeeds::OwnAndFirst => vec![None, Some(1)],
+    }
+}
+
+fn own_seed(row: &Row, _position: u64) -> Vec<Option<u64>> {
+    match row.more_seeds {
+        MoreSeeds::OwnAndFirst => Vec::new(),
+        _ => vec![None],
     }
 }
 
 #[test]
 fn only_the_solution_wins_in_operator_mode() {
     assert_eq!(incidents().len(), 20);
-    check_table(Way::Operator, |_, _| vec![None]);
+    check_table(Way::Operator, own_seed);
 }
 
 #[test]
 fn only_the_solution_wins_in_practice_mode() {
-    check_table(Way::ReleasedLoader, |_, _| vec![None]);
+    check_table(Way::ReleasedLoader, own_seed);
 }
 
 #[test]

@@ -4,7 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use kdrill::scenario::library;
 use kdrill::scenario::{self, Overrides, Paint, Scenario, Source};
 use kdrill::session::Session;
 use kdrill::sim::time::{SimSpan, SimTime};

@@ -1,5 +1,5 @@
 //! Runs every library scenario: its expectations hold, its record counts balance, its captions
-//! fire, no pane shows NaN, and its report matches the regression snapshot in
+//! fire, no pane shows NaN, doing nothing loses an incident, and its report matches the regression snapshot in
 //! `tests/golden/scenarios`.
 
 use crate::narration::caption_problems;
@@ -73,9 +73,13 @@ fn run_on_screen(name: &str, problems: &mut Vec<String>) -> Session {
 
 #[test]
 fn every_scenario_meets_its_expectations_and_matches_its_snapshot() {
-    let mut problems = Vec::new();
+    let (incidents, mut problems) = (crate::plays::incidents(), Vec::new());
     for name in library::names() {
         let session = run_on_screen(&name, &mut problems);
+        if incidents.contains(&name) {
+            let debrief = session.debrief().unwrap();
+            assert_eq!((debrief.verdict, debrief.score), ("lost", 0), "{name}");
+        }
         problems.extend(caption_problems(&session));
         assert_kept(&session);
         let mut settings = insta::Settings::clone_current();

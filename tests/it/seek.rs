@@ -72,6 +72,8 @@ fn moment() -> impl Strategy<Value = SimTime> {
 }
 
 proptest! {
+    #![proptest_config(crate::support::cases(256))]
+
     #[test]
     fn wherever_one_goes_it_is_the_run_that_it_was(moments in prop::collection::vec(moment(), 1..6)) {
         let mut session = eventful();

@@ -126,7 +126,7 @@ fn a_reset_during_a_transactional_backoff_loses_no_record() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(32))]
+    #![proptest_config(crate::support::cases(32))]
 
     #[test]
     fn any_improvised_run_is_reported_rewound_and_saved_to_the_same_digest(
