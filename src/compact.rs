@@ -2,8 +2,8 @@
 //!
 //! The standard library generates about 8 KB of machine code for every call of `sort_by` or
 //! `collect` into a `BTreeMap`, and about as much for every combination of key and value types.
-//! With hundreds of each, that is a fifth of kdrill's build time. Public interfaces keep the
-//! standard types, and hot loops keep the standard sorts.
+//! kdrill has hundreds of each. Public interfaces keep the standard types, and hot loops keep the
+//! standard sorts.
 
 mod map;
 mod set;

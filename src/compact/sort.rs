@@ -1,4 +1,4 @@
-//! Stable sorts that share one copy of the algorithm, at the cost of an indirect call per comparison.
+//! Stable sorts that share one copy of the algorithm. Each comparison is an indirect call.
 
 use std::cmp::Ordering;
 
@@ -34,7 +34,7 @@ impl<T> Sort<T> for [T] {
     }
 }
 
-/// The indices below `len` in sorted order. Empty, without allocating, if they are in order already.
+/// The indices below `len` in sorted order. Empty if they are in order already.
 #[inline(never)]
 fn sorted_indices(len: usize, compare: &mut dyn FnMut(usize, usize) -> Ordering) -> Vec<usize> {
     if (1..len).all(|index| compare(index - 1, index).is_le()) {

@@ -58,7 +58,7 @@ pub struct Scene<'a> {
     producer: usize,
 }
 
-/// Omits the run. The vtable of every `dyn Panel` would otherwise compile `Debug` for the whole engine.
+/// Omits the run, or the vtables of `dyn Panel` would compile `Debug` for the whole engine.
 impl fmt::Debug for Scene<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Scene")
