@@ -44,12 +44,12 @@ def output(*command: str | Path) -> str:
     return subprocess.check_output(command, cwd=ROOT, encoding="utf-8")
 
 
-def build(target: str) -> Path:
+def build(target: str, profile: str) -> Path:
     # These flags apply to the binary alone, so an earlier release build is reused.
     flags = ["-Cstrip=symbols"]
     if "linux" in target:
         flags.append("-Ctarget-feature=+crt-static")
-    command = ["cargo", "rustc", "--release", "--locked", "--bin", "kdrill"]
+    command = ["cargo", "rustc", f"--profile={profile}", "--locked", "--bin=kdrill"]
     messages = output(
         *command, "--message-format=json-render-diagnostics", "--", *flags
     )
@@ -118,10 +118,10 @@ def pack(folder: Path, target: str) -> Path:
     return archive
 
 
-def release(destination: Path) -> Path:
+def release(destination: Path, profile: str) -> Path:
     target = output("rustc", "--print", "host-tuple").strip()
     destination.mkdir(parents=True, exist_ok=True)
-    binary = build(target)
+    binary = build(target, profile)
     own, others = linked_packages(target)
     notices = "kdrill contains Rust's standard library (MIT OR Apache-2.0).\n"
     if target.endswith("linux-gnu"):
@@ -149,8 +149,12 @@ def main() -> None:
         default=ROOT / "target" / "dist",
         help="where to write the two files (default: target/dist)",
     )
+    parser.add_argument(
+        "--profile", default="release", help="the Cargo profile (default: release)"
+    )
+    args = parser.parse_args()
     try:
-        print(release(parser.parse_args().folder.resolve()))
+        print(release(args.folder.resolve(), args.profile))
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"error: {error}")
 
