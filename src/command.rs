@@ -14,7 +14,6 @@ mod names;
 mod parse;
 pub mod pipe;
 mod problem;
-pub(crate) mod redact;
 mod reference;
 pub(crate) mod render;
 pub mod screen;

@@ -4,7 +4,7 @@
 
 use std::sync::LazyLock;
 
-use crate::command::{self, Names, redact};
+use crate::command::{self, Names};
 use crate::import::cluster::{Cluster, offsets};
 use crate::import::config::{self, Selection};
 use crate::import::keys::KeyReader;
@@ -89,7 +89,7 @@ pub fn commands(text: &str) {
     let _others = (
         command::screen::parse(text),
         command::pipe::split(text),
-        redact::masked(text),
+        crate::secrets::masked(text),
     );
 }
 

@@ -49,6 +49,7 @@ pub mod rehearsal;
 pub mod report;
 mod runbook;
 pub mod scenario;
+mod secrets;
 pub mod session;
 mod shell;
 pub mod sim;

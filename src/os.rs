@@ -5,6 +5,7 @@ mod destination;
 mod exit;
 pub mod home;
 pub(crate) mod input;
+pub(crate) mod interrupt;
 pub mod output;
 pub(crate) mod progress;
 

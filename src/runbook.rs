@@ -5,13 +5,10 @@ mod markdown;
 mod placeholder;
 
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
-
-use regex::{Captures, Regex};
 
 use crate::kafka::config::MASK;
 use crate::os::input::{self, FileKind};
-use crate::shell::secrets;
+use crate::secrets::{Secrets, Syntax, TooMany};
 use crate::text::strings::{escaped, nearest};
 
 pub(crate) use code::is_assignment;
@@ -19,27 +16,28 @@ pub(crate) use placeholder::Variable;
 
 const ENTRIES_MAX: usize = 10_000;
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Runbook {
     pub(crate) path: PathBuf,
     pub(crate) entries: Vec<Entry>,
     /// Variables that were given and that no command has.
     pub(crate) unused: Vec<String>,
+    variables: Vec<Variable>,
 }
 
 /// A heading, paragraph, list item, command, or one line of any other code.
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
     /// Its first line in the file, from 1.
     pub(crate) line: usize,
     /// The number of lists around it.
     pub(crate) depth: usize,
-    /// What is shown. Secrets in code are masked.
+    /// What is shown, after [`Runbook::mask`].
     pub(crate) text: String,
     pub(crate) kind: Kind,
 }
 
-#[derive(Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) enum Kind {
     /// With its level.
     Heading(usize),
@@ -52,7 +50,7 @@ pub(crate) enum Kind {
     Command(Command),
 }
 
-#[derive(Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Command {
     /// A complete shell input, possibly of several lines.
     pub(crate) input: String,
@@ -105,22 +103,60 @@ impl Runbook {
         }
         let mut is_used = vec![false; variables.len()];
         for entry in &mut entries {
-            match &mut entry.kind {
-                Kind::Command(command) => {
-                    (command.input, command.missing) =
-                        placeholder::fill(&command.input, variables, &mut is_used);
-                    entry.text = masked(&command.input);
-                }
-                Kind::Listing => entry.text = masked(&entry.text),
-                Kind::Heading(_) | Kind::Text | Kind::Item(_) => {}
+            if let Kind::Command(command) = &mut entry.kind {
+                (command.input, command.missing) =
+                    placeholder::fill(&command.input, variables, &mut is_used);
+                entry.text.clone_from(&command.input);
             }
         }
         let unused = variables.iter().zip(is_used).filter(|(_, it)| !it);
-        Ok(Self {
+        let runbook = Self {
+            variables: variables.to_vec(),
             path: path.to_owned(),
             entries,
             unused: unused.map(|(it, _)| it.name.clone()).collect(),
-        })
+        };
+        (runbook.teach(&mut Secrets::default())).map_err(|it| problem(it.into()))?;
+        Ok(runbook)
+    }
+
+    /// Adds the credentials in its variables and its code to `secrets`.
+    fn teach(&self, secrets: &mut Secrets) -> Result<(), TooMany> {
+        for variable in &self.variables {
+            secrets.learn_variable(&variable.name, &variable.value)?;
+        }
+        // A listing has one entry per line, and a value may be on the line below its name.
+        for group in self
+            .entries
+            .chunk_by(|a, b| a.kind == Kind::Listing && b.kind == a.kind)
+        {
+            let text = group
+                .iter()
+                .map(|it| it.text.as_str())
+                .collect::<Vec<_>>()
+                .join("\n");
+            match group[0].kind {
+                Kind::Command(_) => secrets.learn(&text, Syntax::Command)?,
+                Kind::Listing => secrets.learn(&text, Syntax::Data)?,
+                Kind::Heading(_) | Kind::Text | Kind::Item(_) => {
+                    let mut code = text.split('`').skip(1).step_by(2);
+                    code.try_for_each(|it| secrets.learn(it, Syntax::Command))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Teaches `secrets`, and masks what they know in the text of every entry.
+    pub(crate) fn mask(&mut self, secrets: &mut Secrets) {
+        let is_learned = self.teach(secrets).is_ok();
+        for entry in &mut self.entries {
+            entry.text = if is_learned {
+                secrets.mask(&entry.text)
+            } else {
+                MASK.to_owned()
+            };
+        }
     }
 
     /// Where the files that its commands name are.
@@ -129,17 +165,9 @@ impl Runbook {
         (!input::is_inherited(&self.path)).then(|| folder.unwrap_or(Path::new(".")))
     }
 
-    pub(crate) fn commands(&self) -> impl Iterator<Item = (&Entry, &Command)> {
+    pub(crate) fn commands(&self) -> impl Iterator<Item = (&Entry, &Command)> + Clone {
         (self.entries.iter()).filter_map(|it| Some((it, it.command()?)))
     }
-}
-
-/// Code without its secrets, including the password in `curl -u NAME:PASSWORD`.
-fn masked(text: &str) -> String {
-    static LOGIN: LazyLock<Regex> =
-        LazyLock::new(|| code::pattern(r"(\s(?:-u|--user)[ =]?[^\s:]+:)\S+"));
-    let hide = |found: &Captures<'_>| format!("{}{MASK}", &found[1]);
-    secrets::scrub(&LOGIN.replace_all(text, hide))
 }
 
 /// The entries under the wanted headings, with their subsections.

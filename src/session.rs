@@ -24,12 +24,12 @@ mod save;
 mod script;
 mod shell;
 mod snapshot;
-mod tools;
+pub(crate) mod until;
 
 use std::sync::Arc;
 
 use crate::command::tools::output;
-use crate::command::{self, CommandProblem, Names, completed, redact};
+use crate::command::{self, CommandProblem, Names, completed};
 use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
@@ -41,6 +41,7 @@ use crate::insight::metrics::sampler;
 use crate::insight::metrics::sampler::TooManySeries;
 use crate::insight::monitor::Monitor;
 use crate::logs::Logs;
+use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::attempt::Attempt;
 use crate::rehearsal::meaning::Meaning;
@@ -48,6 +49,7 @@ use crate::rehearsal::narration::Narrator;
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::continued::TypedAction;
 use crate::scenario::{Loaded, Scenario};
+use crate::secrets;
 use crate::sim::command::Command;
 use crate::sim::extension::Action;
 use crate::sim::fact::Stamped;
@@ -347,7 +349,7 @@ impl Session {
             }
         };
         // The parsed action has no secrets, so its rendering is safe to store.
-        let line = if redact::spans(line).is_empty() {
+        let line = if secrets::spans(line).is_empty() {
             line.to_owned()
         } else {
             command::render_action(&action, &self.names)
@@ -370,6 +372,7 @@ impl Session {
             let meaning = Meaning::read(&command::render(command, &self.names));
             self.note_read(line.trim().to_owned(), meaning);
         }
+        interrupt::check().map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
         let reply = reply.inspect_err(|problem| {
             self.remember(line, DeedKind::Refused(problem.message.clone()));
         })?;

@@ -14,10 +14,10 @@ pub(crate) mod input;
 mod machine;
 mod options;
 mod redirect;
-pub(crate) mod secrets;
 mod tool;
 mod wrappers;
 
+use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -26,6 +26,7 @@ use brush_parser::ast::CompoundCommand;
 use crate::command::{CommandProblem, Names};
 use crate::compact::SortedMap;
 use crate::logs::processes::Processes;
+use crate::secrets::{Secrets, Syntax};
 use crate::sim::Simulation;
 use crate::sim::log_event::Process;
 use crate::sim::time::{SimSpan, SimTime};
@@ -79,8 +80,8 @@ pub(crate) struct Watch {
     pub(crate) follows_from: Option<SimTime>,
 }
 
-/// What lasts from one input to the next. It holds no secrets, and rewinding does not change it.
-#[derive(Clone, Debug, Default)]
+/// What lasts from one input to the next. Rewinding does not change it.
+#[derive(Clone, Default)]
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
     host: Option<String>,
@@ -93,28 +94,41 @@ pub(crate) struct State {
     pub(crate) folders: Vec<PathBuf>,
     /// When each process was last asked to start.
     starts: SortedMap<Process, SimTime>,
+    /// The credentials in everything that has entered the shell.
+    pub(crate) secrets: Secrets,
     pub(crate) status: u8,
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.
     pub(crate) partial_output: Option<String>,
 }
 
+/// Without the variables and files, which may hold credentials.
+impl fmt::Debug for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("State").finish_non_exhaustive()
+    }
+}
+
 impl State {
     pub(crate) fn new(profile: &Profile, scenario_file: Option<&Path>) -> Self {
-        let variables = profile.variables.iter();
-        let aliases = profile.aliases.iter();
+        let mut secrets = Secrets::default();
+        // What cannot be masked stays unset.
+        let variables = profile.variables.iter().filter_map(|(name, value)| {
+            secrets.learn_variable(name, value).ok()?;
+            Some((name.clone(), value.as_str().into()))
+        });
+        let variables = variables.collect();
+        let mut aliases = profile.aliases.clone();
+        aliases.retain(|(_, value)| secrets.learn(value, Syntax::Command).is_ok());
         let folder = scenario_file
             .filter(|it| !crate::os::input::is_inherited(it))
             .and_then(Path::parent);
         Self {
             hosts: profile.hosts.clone(),
             host: profile.host.clone(),
-            variables: variables
-                .map(|(name, value)| (name.clone(), secrets::variable(name, value).into()))
-                .collect(),
-            aliases: aliases
-                .map(|(name, value)| (name.clone(), secrets::scrub(value)))
-                .collect(),
+            variables,
+            aliases: aliases.into_iter().collect(),
+            secrets,
             folders: folder.map(Path::to_owned).into_iter().collect(),
             ..Self::default()
         }
@@ -127,6 +141,7 @@ impl State {
         text: &str,
     ) -> Result<String, CommandProblem> {
         self.watch = None;
+        self.secrets.set_public(backend.names().all());
         Machine::new(self, backend, text).run(None)
     }
 

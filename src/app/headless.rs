@@ -32,7 +32,7 @@ use crate::os::open_output;
 
 pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
 
-use crate::os::progress::{ProgressLine, interrupt_flag, loading};
+use crate::os::progress::{ProgressLine, interrupt_flag, loading, termination_flag};
 use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
@@ -76,7 +76,7 @@ pub fn run_with(request: &Request, options: &RunOptions) -> Exit {
         print_error("error: --logs takes one scenario");
         return Exit::Usage;
     }
-    let interrupted = listen_for_signals(&request.outputs);
+    let interrupted = listen_for_signals(&request.outputs, options);
     let destination = match open_output(request.output.as_deref(), &request.scenarios) {
         Ok(destination) => destination,
         Err(exit) => return exit,
@@ -124,14 +124,12 @@ pub fn run_with(request: &Request, options: &RunOptions) -> Exit {
     }
 }
 
-/// A flag that Ctrl+C sets, and SIGTERM where there is a server to stop or half a trace to remove.
-fn listen_for_signals(outputs: &OutputArgs) -> Arc<AtomicBool> {
-    use signal_hook::consts::SIGTERM;
-    let flag = interrupt_flag();
-    if outputs.serve_metrics.is_some() || outputs.trace.is_some() {
-        let _registered = signal_hook::flag::register(SIGTERM, Arc::clone(&flag));
+/// A flag that Ctrl+C sets, and SIGTERM if there is a server to stop or partial output to remove.
+fn listen_for_signals(outputs: &OutputArgs, options: &RunOptions) -> Arc<AtomicBool> {
+    if outputs.serve_metrics.is_some() || outputs.trace.is_some() || options.logs.is_some() {
+        return termination_flag();
     }
-    flag
+    interrupt_flag()
 }
 
 /// Runs one scenario: what it amounts to (nothing when broken off), and its exit code.

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
+use crate::os::progress::supervise;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::typed::DeedKind;
@@ -119,7 +120,14 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
     };
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode.unwrap_or_default());
+    let progress = supervise(&session.scenario().name, None);
     play(&mut session, &lines).map_err(|problem| Failure::usage(format!("error: {problem}")))?;
+    let review = mode.and_then(|_| session.review());
+    drop(progress);
+    // The files that commands read are known only now.
+    if let Err(exit) = super::headless::protect_inputs(request.debrief.as_deref(), []) {
+        return Ok(exit);
+    }
     let published = if mode.is_some() {
         for deed in session.deeds() {
             if let DeedKind::Refused(why) = &deed.kind {
@@ -129,9 +137,7 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
                 )));
             }
         }
-        session
-            .review()
-            .map(|it| publish_review(&it, file, request.format))
+        review.map(|it| publish_review(&it, file, request.format))
     } else {
         session
             .debrief()
@@ -153,7 +159,7 @@ pub fn begin(scenario: &Loaded, mode: Option<Mode>) -> Result<Session, String> {
         (Some(Mode::Practice), _) => return Ok(open()),
         (None, Some(_)) => "its solution uses a command that no operator has",
         _ => {
-            let mut session = open();
+            let (mut session, _progress) = (open(), supervise("starting", None));
             if session.go_on_call() {
                 return Ok(session);
             }
@@ -185,8 +191,9 @@ fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) 
         Format::Text => markdown,
         Format::Json => json,
     };
+    // The debrief is printed even if its file cannot be written.
     let written = file.map_or(Ok(()), |file| file.write(markdown));
-    match written.and_then(|()| Destination::stdout().write(text)) {
+    match written.and(Destination::stdout().write(text)) {
         Ok(()) => Exit::Held,
         Err(error) => {
             print_error(&format!("error: {error}"));

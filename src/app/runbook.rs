@@ -10,7 +10,8 @@ use clap::{Args, ValueEnum};
 use super::monitor_options::MonitorOptions;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
 use crate::command::units;
-use crate::os::progress::interrupt_flag;
+use crate::os::interrupt::Interrupted;
+use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::runbook::{Runbook, Variable};
@@ -163,7 +164,12 @@ impl RunbookOptions {
         let scenario = self.load(commands).map_err(usage)?;
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
         let destination = open_output(self.output.as_deref(), inputs)?;
-        let report = play::play(&runbook, scenario, self, &interrupt_flag())?;
+        let supervision = supervise(&scenario.name, Some(termination_flag()));
+        let report =
+            play::play(runbook, scenario, self).map_err(|Interrupted| Exit::Interrupted)?;
+        drop(supervision);
+        // The files that commands read are known only now.
+        protect_inputs(self.output.as_deref(), [])?;
         let text = match self.format {
             Format::Text => render::text(&report, self.verbose),
             Format::Json => format!("{:#}\n", serde_json::to_value(&report).unwrap_or_default()),

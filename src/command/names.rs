@@ -309,6 +309,11 @@ impl Names {
         self.topics.iter().map(|topic| topic.name.as_str())
     }
 
+    /// The names of all topics, groups and producers.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &str> {
+        self.topics().chain(self.groups()).chain(self.producers())
+    }
+
     /// All partitions by name.
     pub fn partitions(&self) -> impl Iterator<Item = String> {
         self.topics

@@ -21,10 +21,10 @@ use super::grammar::{
 use super::names::Names;
 use super::problem::CommandProblem;
 use super::reference::usage;
+use super::setting;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
 use super::words::{self, Word};
-use super::{redact, setting};
 use crate::text::strings::{listed, nearest};
 
 /// The longest line that is read, in bytes.
@@ -71,7 +71,7 @@ pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Action, CommandP
 
 /// Parses one line typed at the prompt.
 pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
-    resolve(line, names).map_err(|problem| redact::problem(problem, line))
+    resolve(line, names).map_err(|problem| problem.masked(line))
 }
 
 fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {

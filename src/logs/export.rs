@@ -1,12 +1,14 @@
 //! Streams every entry of a run to one file per process.
 //!
-//! Text is buffered up to [`BUFFER_BYTES`] in all, and only one file is open at a time.
+//! Text is buffered up to [`BUFFER_BYTES`] in all, and only one file is open at a time. The
+//! files are written in a hidden folder, and replace earlier ones only when the run is complete.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use same_file::is_same_file;
+use tempfile::TempDir;
 
 use super::fold::Fold;
 use super::{processes, render};
@@ -27,11 +29,12 @@ pub(crate) struct Export {
     /// Each file, and the text that it does not have yet.
     files: SortedMap<Process, (PathBuf, String)>,
     buffered: usize,
+    staging: TempDir,
 }
 
 impl Export {
-    /// Creates `directory` and an empty file for each process in `config`, replacing files of the
-    /// same names. If one of those is among `inputs`, it fails before it changes anything.
+    /// Creates `directory`, for one file per process in `config`. Fails if such a file would
+    /// replace a folder or one of `inputs`.
     pub(crate) fn create(
         directory: &Path,
         config: &Config,
@@ -52,15 +55,18 @@ impl Export {
             }
         }
         fs::create_dir_all(directory).map_err(failed(directory))?;
+        let staging = TempDir::with_prefix_in(".kdrill-", directory).map_err(failed(directory))?;
         for (path, _) in files.values() {
-            // Removing it first keeps a link from being followed. If that fails, so does creating.
-            let _absent = fs::remove_file(path);
-            File::create_new(path).map_err(failed(path))?;
+            if path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
+                return Err(failed(path)(io::Error::other("it is a folder")));
+            }
+            File::create_new(staged(&staging, path)).map_err(failed(path))?;
         }
         Ok(Self {
             fold: Fold::default(),
             files,
             buffered: 0,
+            staging,
         })
     }
 
@@ -85,17 +91,29 @@ impl Export {
         Ok(())
     }
 
-    /// Writes what is buffered. Call it at the end of the run.
-    pub(crate) fn flush(&mut self) -> Result<(), WriteError> {
+    /// Puts the files in place. A link is replaced, not followed.
+    pub(crate) fn commit(mut self) -> Result<(), WriteError> {
+        self.flush()?;
+        let mut paths = self.files.values().map(|(path, _)| path);
+        paths.try_for_each(|it| fs::rename(staged(&self.staging, it), it).map_err(failed(it)))
+    }
+
+    fn flush(&mut self) -> Result<(), WriteError> {
         self.buffered = 0;
         for (path, text) in self.files.values_mut().filter(|(_, it)| !it.is_empty()) {
             let text = std::mem::take(text);
-            let file = File::options().append(true).open(&*path);
+            let file = File::options()
+                .append(true)
+                .open(staged(&self.staging, path));
             file.and_then(|mut it| it.write_all(text.as_bytes()))
                 .map_err(failed(path))?;
         }
         Ok(())
     }
+}
+
+fn staged(staging: &TempDir, path: &Path) -> PathBuf {
+    staging.path().join(path.file_name().unwrap_or_default())
 }
 
 fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use same_file::Handle;
 
-use crate::os::output::Destination;
+use crate::os::output::{Destination, is_protected};
 use crate::os::{Exit, print_error};
 use crate::text::strings::escaped;
 
@@ -29,7 +29,7 @@ pub fn protect_inputs<'a>(
             handle(input)
         }
     });
-    if handles.any(|input| input == target) {
+    if handles.any(|input| input == target) || is_protected(output) {
         print_error(&format!(
             "error: the output {} is also an input and would be overwritten\n\nchoose \
              another output file",

@@ -8,9 +8,27 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind, Seek, Write};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::{Mutex, PoisonError};
 
 /// Symbolic links that are followed to an output file, as on Linux.
 const LINKS_MAX: usize = 40;
+
+/// The canonical paths of the files that commands have read. They are not known before a run.
+static PROTECTED: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
+
+/// Keeps every output of this process from replacing the file at a canonical path.
+pub(crate) fn protect(path: &Path) {
+    let mut paths = PROTECTED.lock().unwrap_or_else(PoisonError::into_inner);
+    if !paths.iter().any(|it| it == path) {
+        paths.push(path.to_owned());
+    }
+}
+
+pub(crate) fn is_protected(path: &Path) -> bool {
+    let paths = PROTECTED.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_same = |it: &PathBuf| same_file::is_same_file(it, path).unwrap_or(false);
+    path.is_file() && paths.iter().any(is_same)
+}
 
 /// Where to write.
 #[derive(Debug)]
@@ -225,6 +243,9 @@ fn replace(mut file: File, path: &Path, text: &str) -> io::Result<()> {
 }
 
 fn persist(mut content: File, path: &Path) -> io::Result<()> {
+    if is_protected(path) {
+        return Err(io::Error::other("a command has read it as an input"));
+    }
     let mut builder = tempfile::Builder::new();
     builder.prefix(".kdrill-");
     let permissions = path.metadata().ok().map(|metadata| metadata.permissions());

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
+use super::interrupt::{self, Interrupted, Supervision};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -34,6 +35,34 @@ pub(crate) fn interrupt_flag() -> Arc<AtomicBool> {
     // Without a handler Ctrl+C still ends the process, only less gracefully.
     let _registered = signal_hook::flag::register(signal_hook::consts::SIGINT, Arc::clone(&flag));
     flag
+}
+
+/// [`interrupt_flag`] for SIGTERM too.
+pub(crate) fn termination_flag() -> Arc<AtomicBool> {
+    let flag = interrupt_flag();
+    let _registered = signal_hook::flag::register(signal_hook::consts::SIGTERM, Arc::clone(&flag));
+    flag
+}
+
+/// Shows the progress of this thread's long work under `name`, until the result is dropped. The
+/// work stops when `interrupted` is set. Without that flag, a signal ends the process as usual.
+pub(crate) fn supervise(name: &str, interrupted: Option<Arc<AtomicBool>>) -> Supervision {
+    const STEPS: u64 = 1_000;
+    let (name, bar) = (escaped(name), bar(Some(STEPS)));
+    // The number of waits is not known, so there is no estimate of the time left.
+    if let Ok(style) = ProgressStyle::with_template("{bar:16} {wide_msg} {elapsed}") {
+        bar.set_style(style.progress_chars("━╸─"));
+    }
+    interrupt::supervise(move |status| {
+        if !bar.is_hidden() && bar.elapsed() >= DELAY {
+            bar.set_message(format!("{name}: {}, at {}", status.activity, status.now));
+            bar.set_position((status.share() * STEPS as f64) as u64);
+        }
+        match &interrupted {
+            Some(flag) if flag.load(Ordering::Relaxed) => Err(Interrupted),
+            _ => Ok(()),
+        }
+    })
 }
 
 /// Runs `load` on another thread behind a spinner. If `interrupted` is set first, returns `None`

@@ -183,7 +183,7 @@ impl Reader {
             let skip = skip.or(is_warning(&self.prose.text).then_some(WARNED));
             self.prose.commands.push((line, command.to_owned(), skip));
         }
-        self.append(line, &format!("`{}`", super::masked(text)));
+        self.append(line, &format!("`{text}`"));
     }
 
     fn end_prose(&mut self) {

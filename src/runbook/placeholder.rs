@@ -26,10 +26,10 @@ const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserv
 const LOOK_BACK: usize = 100;
 
 /// `NAME=VALUE`.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Variable {
     pub(super) name: String,
-    value: String,
+    pub(super) value: String,
 }
 
 impl FromStr for Variable {

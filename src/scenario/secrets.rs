@@ -8,10 +8,10 @@ use std::sync::LazyLock;
 
 use toml::de::DeTable;
 
-use crate::command::redact;
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
 use crate::kafka::config::{MASK, is_secret, shown};
+use crate::secrets::masked;
 
 use super::fields::{Kind, ROOT};
 use super::tree::{Node, SourceId, Table, Value, from_toml};
@@ -71,8 +71,8 @@ fn replacement(path: &str, value: &str) -> Option<String> {
         Some((_, key)) => shown(key, value).to_owned(),
         None if !path.split('.').all(is_field) => shown(misplaced_key(path), value).to_owned(),
         None if field == "set" && value.contains('=') => redact_override(value),
-        None if matches!(field, "variables" | "aliases") => redact::masked(value),
-        None if COMMAND_FIELDS.contains(&field) && !is_call => redact::masked(value),
+        None if matches!(field, "variables" | "aliases") => masked(value),
+        None if COMMAND_FIELDS.contains(&field) && !is_call => masked(value),
         None => return None,
     };
     (safe != value).then_some(safe)
@@ -222,7 +222,7 @@ pub(super) fn redact_toml(text: &str) -> String {
 /// `--set PATH=VALUE` without its secrets. It gives the same run.
 pub(crate) fn redact_override(set: &str) -> String {
     let Some((path, value)) = set.split_once('=') else {
-        return redact::masked(set);
+        return masked(set);
     };
     let plain = path.replace(['"', '\'', ' '], "");
     // The path also holds the user's names for producers and topics, so only its end counts.

@@ -1,5 +1,6 @@
 //! Operator mode in a session: real actions and their delays, `wait`, `escalate` and `diagnose`.
 
+use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
@@ -9,11 +10,16 @@ use crate::rehearsal::operator::{self, BROKER_START, CAUSES, ESCALATION, STOP_TI
 use crate::rehearsal::typed::{DEEDS_MAX, DeedKind};
 use crate::rehearsal::{Loss, Mode, Verdict};
 use crate::sim::extension::Action;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::strings::{append, escaped, listed, nearest};
 
 use super::Session;
+use super::until::Stride;
+
+/// How often a tool in the foreground is checked.
+const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
 
 /// Actions with their delays.
 type Schedule = Vec<(SimSpan, Action)>;
@@ -64,10 +70,21 @@ impl Session {
 
     /// Runs until the operator is called. `false` if the run ends without a page.
     pub fn skip_to_page(&mut self) -> bool {
-        while self.called_at().is_none() && !self.is_over() {
-            let _reached = self.advance_to(self.next_sample, u64::MAX);
-        }
-        self.called_at().is_some()
+        let is_called = |it: &Self| it.called_at().is_some();
+        let activity = "waiting for the first page";
+        let _stopped = self.advance_until(activity, SimTime::NEVER, Stride::Samples, &is_called);
+        is_called(self)
+    }
+
+    /// Lets time pass until a tool's producer exits or goes to the background, as in a terminal.
+    pub(super) fn await_tool(&mut self, producer: ProducerIndex) {
+        let from = self.now();
+        // An earlier run of the tool has left its state behind.
+        let has_exited = |it: &Self| {
+            from < it.now() && it.simulation.producer(producer).state == ProcessState::Exited
+        };
+        let (latest, stride) = (from + FOREGROUND_MAX, Stride::Every(TOOL_STRIDE));
+        let _stopped = self.advance_until("running the tool", latest, stride, &has_exited);
     }
 
     /// Runs the line if it is `wait`, `escalate` or `diagnose`.
@@ -97,9 +114,9 @@ impl Session {
         let (from, verdict) = (self.now(), self.verdict());
         self.perform_read(&format!("wait {}", show_duration(span)), "wait");
         let target = (from + span.min(self.end().since(from))).min(self.end());
-        while self.now() < target && self.verdict() == verdict {
-            let _reached = self.advance_to(self.next_sample.min(target), u64::MAX);
-        }
+        let is_decided = |it: &Self| it.verdict() != verdict;
+        // The shell reports an interruption.
+        let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
         let mut text = format!("waited until {}", self.now());
         for (_, message) in self.completions().filter(|(at, _)| from < *at) {
             append(&mut text, format_args!("\n{}", escaped(message)));
@@ -379,7 +396,7 @@ impl Session {
 
     /// Records a read that has no released command, by the line as typed and its canonical form.
     pub(super) fn perform_read(&mut self, line: &str, canonical: &str) {
-        let line = command::redact::masked(line.trim());
+        let line = crate::secrets::masked(line.trim());
         self.remember(&line, DeedKind::Viewed);
         self.note_read(line, Meaning::read(canonical));
     }

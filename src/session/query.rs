@@ -9,7 +9,9 @@ use crate::command::CommandProblem;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
+use crate::os::interrupt::Interrupted;
 use crate::promql::{Labels, Query, Store, Value};
+use crate::shell::input;
 use crate::sim::time::{SimSpan, SimTime};
 
 const USAGE: &str =
@@ -56,7 +58,7 @@ impl Session {
             }
             names.retain(|name| !name.starts_with(SIMULATOR_PREFIX));
         }
-        let since = self.scrape_history(&names);
+        let since = self.scrape_history(&names).map_err(|it| it.to_string())?;
         let (monitor, now) = (self.insight.monitor(), self.now());
         let (at_ms, mut store) = (monitor.timestamp(now), monitor.store().clone());
         if now < since {
@@ -85,7 +87,7 @@ impl Session {
 
     /// Starts scraping these metrics, and replays the run for their history if that is quick.
     /// Returns the time of the first scrape that has all of them.
-    fn scrape_history(&mut self, names: &SortedSet<String>) -> SimTime {
+    fn scrape_history(&mut self, names: &SortedSet<String>) -> Result<SimTime, Interrupted> {
         let is_quick = !self.snapshots.are_kept()
             || self.replay_time(self.now().since(SimTime::ZERO)) <= REPLAY_TIME_MAX;
         if self.insight.monitor().scraped_since(names).is_none() && is_quick {
@@ -93,12 +95,36 @@ impl Session {
             let wanted = self.insight.monitor().wanted().chain(names);
             replay.insight.monitor_mut().want(wanted.cloned());
             replay.typed = self.typed[..self.given].to_vec();
-            let _reached = replay.advance_to(self.now(), u64::MAX);
+            replay.run_to("replaying for the query", self.now())?;
             std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
         }
         let monitor = self.insight.monitor_mut();
         monitor.want(names.iter().cloned());
-        monitor.scraped_since(names).unwrap_or(SimTime::ZERO)
+        Ok(monitor.scraped_since(names).unwrap_or(SimTime::ZERO))
+    }
+
+    /// Starts scraping the metrics that these inputs will query, so that they need no replay.
+    pub(crate) fn prepare_queries<'a>(&mut self, inputs: impl Iterator<Item = &'a str> + Clone) {
+        if !inputs.clone().any(|it| it.contains("query")) {
+            return;
+        }
+        // A name may reach a query through a variable or a loop.
+        let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '_' && c != ':';
+        let words: SortedSet<_> = inputs
+            .clone()
+            .flat_map(|it| it.split(is_separator))
+            .collect();
+        let patterns = inputs
+            .filter(|it| it.contains("__name__"))
+            .filter_map(|input| {
+                let expr = input::query(input.trim())?.0.strip_prefix("query")?.trim();
+                Query::parse(unquoted(expr.trim_start_matches("--chart").trim())).ok()
+            });
+        let setup = self.insight.monitor().setup();
+        let selected: SortedSet<_> = patterns.flat_map(|it| setup.inputs(&it)).collect();
+        let is_used = |name: &String| words.contains(name.as_str()) || selected.contains(name);
+        let names: Vec<_> = self.query_names().filter(is_used).collect();
+        self.insight.monitor_mut().want(names);
     }
 
     /// The names of all metrics that `query` knows.
@@ -142,4 +168,27 @@ fn history(
         }
     }
     series.into_iter().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::os::interrupt;
+    use crate::scenario::{Overrides, Source, open};
+
+    #[test]
+    fn a_prepared_query_needs_no_replay_and_gives_the_same_result() {
+        let loaded = open(Source::Embedded("zombie".to_owned()), &Overrides::default());
+        let mut plain = Session::open(loaded.unwrap(), Memory::ForwardsOnly);
+        let mut prepared = plain.clone();
+        let inputs = ["M=kafka_brokers", "query $M", "query {__name__=~'u.'}"];
+        prepared.prepare_queries(inputs.into_iter());
+        for session in [&mut plain, &mut prepared] {
+            session.run_to("", SimTime::from_seconds(2)).unwrap();
+        }
+        let expected = inputs.map(|it| plain.command(it).unwrap());
+        // A replay would pass a checkpoint, and fail.
+        let _supervision = interrupt::supervise(|_| Err(Interrupted));
+        assert_eq!(inputs.map(|it| prepared.command(it).unwrap()), expected);
+    }
 }

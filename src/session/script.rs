@@ -5,19 +5,17 @@ use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Verdict};
 use crate::sim::time::SimTime;
 
+use super::until::Stride;
 use super::{Memory, Session};
 
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
     pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
-        let sample = self.scenario.config.sample;
+        let stride = Stride::Every(self.scenario.config.sample);
+        self.prepare_queries(lines.iter().map(|it| it.command.as_str()));
         let mut left: Vec<&ScriptLine> = lines.iter().collect();
         while self.verdict() == Verdict::UnderWay {
-            let page = self
-                .rehearsal()
-                .and_then(|it| it.pages().first())
-                .map(|it| it.fired);
-            let page = page.or(self.called_at().filter(|_| self.mode() == Mode::Operator));
+            let page = self.paged_at();
             let due_at = |line: &ScriptLine| match line.when {
                 Moment::At(at) => Some(at),
                 Moment::AfterPage(span) => page.map(|page| page + span),
@@ -28,12 +26,16 @@ impl Session {
                 self.type_line(left.remove(index))?;
                 continue;
             }
-            if self.is_over() {
+            if self.end() <= now {
                 break;
             }
             let due = left.iter().filter_map(|line| due_at(line)).min();
-            let next = (now + sample).min(due.unwrap_or(SimTime::NEVER));
-            let _reached = self.advance_to(next, u64::MAX);
+            let has_news = |it: &Self| it.verdict() != Verdict::UnderWay || it.paged_at() != page;
+            self.advance_until("playing", due.unwrap_or(SimTime::NEVER), stride, &has_news)
+                .map_err(|interrupted| ScriptProblem {
+                    line: left.first().map_or(0, |it| it.number),
+                    text: interrupted.to_string(),
+                })?;
         }
         // The cause can be named until the debrief.
         for line in left.iter().filter(|it| it.command.starts_with("diagnose ")) {
@@ -41,6 +43,12 @@ impl Session {
         }
         self.finish();
         Ok(())
+    }
+
+    /// The time from which `after page` counts.
+    fn paged_at(&self) -> Option<SimTime> {
+        let page = self.rehearsal()?.pages().first().map(|it| it.fired);
+        page.or(self.called_at().filter(|_| self.mode() == Mode::Operator))
     }
 
     /// A refused command is part of the attempt; one that cannot be parsed is an error.

@@ -6,6 +6,7 @@ use std::path::Path;
 use super::Session;
 use crate::command::{CommandProblem, Names};
 use crate::logs::processes::Processes;
+use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
 use crate::sim::Simulation;
 
@@ -67,9 +68,16 @@ impl Session {
         self.shell.status
     }
 
-    /// Allows the folders that another run of the scenario allowed.
-    pub(crate) fn allow_folders_of(&mut self, other: &Self) {
+    /// Keeps the allowed folders and the known credentials of another run of the scenario.
+    pub(crate) fn inherit_from(&mut self, other: &Self) {
         self.shell.folders.clone_from(&other.shell.folders);
+        self.shell.secrets = other.shell.secrets.clone();
+    }
+
+    /// The credentials that the run has seen, with the current names of the cluster.
+    pub(crate) fn secrets(&mut self) -> &mut Secrets {
+        self.shell.secrets.set_public(self.names.all());
+        &mut self.shell.secrets
     }
 
     /// The operator has read something that has no line in the grammar: `df 2`, `iostat 2`,

@@ -7,8 +7,9 @@ use super::filters::{self, printf};
 use super::input::is_in;
 use super::machine::{Machine, Status, Stop};
 use super::options::Options;
-use super::{clock, expand, secrets, tool};
+use super::{clock, expand, tool};
 use crate::command::units;
+use crate::secrets::Syntax;
 use crate::text::strings::{append, nearest};
 
 /// The commands that completion offers.
@@ -35,6 +36,10 @@ impl Machine<'_> {
         let Some(first) = words.first() else {
             return Err("a command is missing".into());
         };
+        // Expansion may have put a value behind a flag such as `--password`.
+        self.state
+            .secrets
+            .learn(&tool::join(words), Syntax::Command)?;
         if let Some(status) = self.declared(words) {
             return status;
         }
@@ -90,8 +95,8 @@ impl Machine<'_> {
             expand::check_set(arguments)?;
         }
         match name {
-            "echo" => self.print(&secrets::scrub(&echo(arguments))),
-            "printf" => self.print(&secrets::scrub(&printf::command(arguments)?)),
+            "echo" => self.print_literal(&echo(arguments)),
+            "printf" => self.print_literal(&printf::command(arguments)?),
             "sleep" => {
                 let [time] = arguments else {
                     return Err("usage: sleep SECONDS".into());
@@ -126,6 +131,12 @@ impl Machine<'_> {
             }
             _ => self.grammar(words).map_err(|stop| suggest(stop, name)),
         }
+    }
+
+    /// Prints text that the user wrote, which may hold credentials.
+    fn print_literal(&mut self, text: &str) -> Status {
+        self.state.secrets.learn(text, Syntax::Data)?;
+        self.print(text)
     }
 
     /// Runs an alias or a function, if the command is one.
@@ -198,8 +209,8 @@ impl Machine<'_> {
             }
         }
         for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
-            let value = secrets::scrub(value);
-            self.state.aliases.insert(name.to_owned(), value);
+            self.state.secrets.learn(value, Syntax::Command)?;
+            self.state.aliases.insert(name.to_owned(), value.to_owned());
         }
         self.print(&text)
     }

@@ -31,7 +31,7 @@ impl Machine<'_> {
             ExtendedTestExpr::Not(inner) => Ok(!self.extended_test(inner)?),
             ExtendedTestExpr::Parenthesized(inner) => self.extended_test(inner),
             ExtendedTestExpr::UnaryTest(test, word) => {
-                let word = expand::emptied(&self.word(&word.value)?);
+                let word = expand::emptied(&mut self.word(&word.value)?);
                 self.compare(&[&test.to_string(), &word])
             }
             // The right side would be a pattern.
@@ -39,14 +39,14 @@ impl Machine<'_> {
                 Err(UNSUPPORTED.into())
             }
             ExtendedTestExpr::BinaryTest(test, left, right) => {
-                let left = expand::emptied(&self.word(&left.value)?);
-                let right = expand::emptied(&self.word(&right.value)?);
+                let left = expand::emptied(&mut self.word(&left.value)?);
+                let right = expand::emptied(&mut self.word(&right.value)?);
                 self.compare(&[&left, &test.to_string(), &right])
             }
         }
     }
 
-    fn compare(&self, operands: &[&str]) -> Result<bool, Stop> {
+    fn compare(&mut self, operands: &[&str]) -> Result<bool, Stop> {
         let number = |text: &str| {
             let invalid = |_| format!("test: `{text}` is not an integer");
             text.trim().parse::<i64>().map_err(invalid)

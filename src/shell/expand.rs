@@ -16,7 +16,7 @@ use regex::Regex;
 
 use super::filters::printf;
 use super::machine::{Machine, Stop};
-use super::{TEXT_BYTES_MAX, input, secrets};
+use super::{TEXT_BYTES_MAX, input};
 
 /// Private-use characters around the name of an unset variable, or of a `<placeholder>`.
 const UNSET: char = '\u{e000}';
@@ -278,7 +278,8 @@ impl Machine<'_> {
                 Err(format!("{name} is not set").into())
             }
             (_, None) => {
-                let value = secrets::variable(&name, &self.word(word)?);
+                let value = self.word(word)?;
+                self.state.secrets.learn_variable(&name, &value)?;
                 if matches!(expr, Expr::AssignDefaultValues { .. }) {
                     self.assign(&name, &value)?;
                 }
@@ -314,8 +315,8 @@ impl Machine<'_> {
         if others + value.len() > TEXT_BYTES_MAX {
             return Err(super::filters::too_large().into());
         }
-        let value = secrets::variable(name, value).into();
-        self.state.variables.insert(name.to_owned(), value);
+        self.state.secrets.learn_variable(name, value)?;
+        self.state.variables.insert(name.to_owned(), value.into());
         Ok(())
     }
 

@@ -3,8 +3,9 @@
 use std::path::{Component, Path, PathBuf};
 
 use super::machine::{Machine, Stop, problem};
-use super::{TEXT_BYTES_MAX, expand, host, input::is_in, secrets};
+use super::{TEXT_BYTES_MAX, expand, host, input::is_in};
 use crate::os::input::{self, FileKind};
+use crate::os::output;
 
 const FILES_MAX: usize = 256;
 /// Files with these extensions hold nothing but secrets.
@@ -53,11 +54,9 @@ impl Machine<'_> {
             let size = TEXT_BYTES_MAX >> 20;
             return Err(format!("too many files (limit: {FILES_MAX} files, {size} MiB)").into());
         }
-        let text = if path.ends_with(".properties") {
-            secrets::file(path, &text)
-        } else {
-            text
-        };
+        if path.ends_with(".properties") {
+            self.state.secrets.learn_file(path, &text)?;
+        }
         files.insert(key.to_owned(), text.into());
         Ok(())
     }
@@ -96,7 +95,7 @@ impl Machine<'_> {
     }
 
     /// The text of a written or real file, if there is one.
-    pub(super) fn stored(&self, path: &str) -> Result<Option<String>, Stop> {
+    pub(super) fn stored(&mut self, path: &str) -> Result<Option<String>, Stop> {
         if path == "/dev/null" {
             return Ok(Some(String::new()));
         }
@@ -117,7 +116,11 @@ impl Machine<'_> {
         }
         let text = input::read(&file, FileKind::Script)
             .map_err(|error| format!("{path} cannot be read: {error}"))?;
-        Ok(Some(secrets::file(&file.to_string_lossy(), &text)))
+        output::protect(&file);
+        self.state
+            .secrets
+            .learn_file(&file.to_string_lossy(), &text)?;
+        Ok(Some(text))
     }
 }
 

@@ -210,7 +210,7 @@ pub(super) fn has_operator(command: &str) -> bool {
 }
 
 /// The expression of a `query` line and the pipeline after it. `PromQL` has no `|` operator.
-pub(super) fn query(command: &str) -> Option<(&str, &str)> {
+pub(crate) fn query(command: &str) -> Option<(&str, &str)> {
     if command.split_whitespace().next()? != "query" {
         return None;
     }

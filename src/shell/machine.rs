@@ -11,6 +11,8 @@ use brush_parser::ast::{
 use super::input::{self, Syntax};
 use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand};
 use crate::command::{CommandProblem, words};
+use crate::os::interrupt::{self, Interrupted};
+use crate::secrets::{self, TooMany};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -45,6 +47,18 @@ impl From<String> for Stop {
 impl From<&str> for Stop {
     fn from(message: &str) -> Self {
         Self::Refused(problem(message))
+    }
+}
+
+impl From<TooMany> for Stop {
+    fn from(error: TooMany) -> Self {
+        String::from(error).into()
+    }
+}
+
+impl From<Interrupted> for Stop {
+    fn from(error: Interrupted) -> Self {
+        format!("{error}; the rest of the input was not run").into()
     }
 }
 
@@ -121,17 +135,21 @@ impl<'a> Machine<'a> {
             Err(Stop::Exit(status @ 1..)) => self.fail(problem(&format!("exit status {status}"))),
             _ => {}
         }
-        let lines = self.transcript.split('\n');
+        let transcript = self.state.secrets.mask(&self.transcript);
+        let lines = transcript.split('\n');
         let lines = lines.map(|it| it.split('\t').map(escaped).collect::<Vec<_>>().join("\t"));
         let output = lines.collect::<Vec<_>>().join("\n");
         self.state.partial_output = None;
         let Some(mut failure) = self.failures.into_iter().next() else {
-            let sentence = self.sentence.filter(|it| format!("{it}\n") == output);
+            let sentence = self.sentence.map(|it| self.state.secrets.mask(&it));
+            let sentence = sentence.filter(|it| format!("{it}\n") == output);
             return Ok(sentence.unwrap_or(output));
         };
         if self.transcript != error_line(&failure) {
             self.state.partial_output = Some(output);
         }
+        failure.message = self.state.secrets.mask(&failure.message);
+        failure.hint = failure.hint.map(|it| self.state.secrets.mask(&it));
         if failure.range == WHOLE {
             failure.range = 0..self.input.trim_end().len();
         }
@@ -183,6 +201,7 @@ impl<'a> Machine<'a> {
     }
 
     pub(super) fn step(&mut self) -> Result<(), Stop> {
+        interrupt::check()?;
         self.steps += 1;
         if self.steps > STEPS_MAX {
             return Err(format!("stopped after {STEPS_MAX} commands").into());
@@ -248,6 +267,7 @@ impl<'a> Machine<'a> {
             return Err(format!("command is too long (limit: {lines} lines, {size} KiB)").into());
         }
         self.spend(text.len() * text.lines().count().max(16))?;
+        self.state.secrets.learn(text, secrets::Syntax::Command)?;
         let commands = input::split(text);
         if let Some(open) = commands.open {
             return Err(self.unfinished(&open));

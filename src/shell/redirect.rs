@@ -2,8 +2,9 @@
 
 use brush_parser::ast::{IoFileRedirectKind as Kind, IoFileRedirectTarget as Target, IoRedirect};
 
+use super::expand;
 use super::machine::{Machine, Status, Stop};
-use super::{expand, secrets};
+use crate::secrets::Syntax;
 
 /// What a command's standard output is redirected to.
 enum Sink {
@@ -93,10 +94,13 @@ impl Machine<'_> {
                 } else {
                     document.doc.value.clone()
                 };
-                Ok(secrets::scrub(&text))
+                self.state.secrets.learn(&text, Syntax::Data)?;
+                Ok(text)
             }
             IoRedirect::HereString(None | Some(0), word) => {
-                Ok(secrets::scrub(&self.word(&word.value)?) + "\n")
+                let text = self.word(&word.value)? + "\n";
+                self.state.secrets.learn(&text, Syntax::Data)?;
+                Ok(text)
             }
             _ => Err("this redirection is not supported".into()),
         }

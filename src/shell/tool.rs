@@ -7,6 +7,7 @@ use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::output::split_remarks;
 use crate::command::{self, CommandProblem, words};
+use crate::os::interrupt;
 use crate::sim::log_event::Process;
 
 /// Flags that name a client's properties file.
@@ -54,7 +55,9 @@ impl Machine<'_> {
         if self.watching.is_some() && line.starts_with("wait ") {
             return Err("a watched command cannot wait".into());
         }
+        let line = &self.state.secrets.mask_arguments(line);
         let result = self.backend.execute(line);
+        interrupt::check()?;
         result.map_err(|problem| {
             let is_unknown = problem.message.starts_with("unknown command");
             let problem = self.located(problem, line);

@@ -1,7 +1,10 @@
 //! The loop behind the screen. One line waits; everything after it is synchronous: input becomes a
 //! message, the message changes the model, effects go to the session, a frame is drawn.
 
+use std::collections::VecDeque;
 use std::io;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
@@ -18,7 +21,7 @@ use crate::tui::run::Run;
 use crate::tui::settings::{Settings, Switch};
 use crate::tui::shell::{Exit, Options, Outcome, Start};
 use crate::tui::terminal::Screen;
-use crate::tui::tour;
+use crate::tui::{busy, signals, tour};
 
 /// Takes the terminal until somebody leaves.
 pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
@@ -38,6 +41,7 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
     runtime.block_on(async {
         // Signals must find their handlers before there is a terminal to give back.
         let inputs = Inputs::open()?;
+        let is_ending = signals::ending_flag()?;
         let screen = Screen::enter()?;
         App {
             screen,
@@ -47,6 +51,8 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
             drawn: None,
             grip: Grip::Free,
             drag: None,
+            is_ending,
+            typed_ahead: VecDeque::new(),
         }
         .go(inputs)
         .await
@@ -89,6 +95,9 @@ struct App {
     grip: Grip,
     /// Where the pointer was dragged last. Only that is followed, once a frame: a seek takes time.
     drag: Option<MouseEvent>,
+    is_ending: Arc<AtomicBool>,
+    /// Input that arrived during a long command.
+    typed_ahead: VecDeque<Input>,
 }
 
 impl App {
@@ -96,7 +105,10 @@ impl App {
         // People see something before anything else takes time.
         self.draw()?;
         loop {
-            let input = inputs.next(self.next_frame()).await;
+            let input = match self.typed_ahead.pop_front() {
+                Some(input) => input,
+                None => inputs.next(self.next_frame()).await,
+            };
             if let Some(exit) = self.take(input)? {
                 return Ok(self.leave(exit));
             }
@@ -169,7 +181,7 @@ impl App {
                 Ok(None)
             }
             Input::Ended(signal) => Ok(Some(Exit::Signal(signal))),
-            Input::Lost => Ok(Some(Exit::Signal(super::signals::HANG_UP))),
+            Input::Lost => Ok(Some(Exit::Signal(signals::HANG_UP))),
         }
     }
 
@@ -210,7 +222,14 @@ impl App {
                 self.choose(choice)
             }
             Stage::Run(run) => {
-                let effects = run.apply(msg, &self.options.load);
+                let apply = || run.apply(msg, &self.options.load);
+                let (effects, meanwhile) = busy::supervised(&self.is_ending, apply);
+                self.typed_ahead.extend(meanwhile.inputs);
+                if meanwhile.has_drawn {
+                    // The run does not make up for the real time that the command took.
+                    self.clock = None;
+                    self.screen.clear()?;
+                }
                 // The next key may come before the next frame.
                 run.measure(self.screen.area());
                 self.perform(effects)

@@ -272,6 +272,7 @@ impl Run {
             if let Some(folder) = checklist.runbook.folder() {
                 self.session.allow_folder(folder);
             }
+            Arc::make_mut(&mut checklist.runbook).mask(self.session.secrets());
         }
     }
 

@@ -94,7 +94,7 @@ impl Inputs {
     }
 }
 
-fn translate(event: Event) -> Option<Input> {
+pub(super) fn translate(event: Event) -> Option<Input> {
     match event {
         Event::Key(key) if key.kind != KeyEventKind::Release => Some(Input::Key(key)),
         Event::Mouse(event) => Some(Input::Mouse(event)),

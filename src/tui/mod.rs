@@ -12,6 +12,7 @@
 //! - However the program ends, the terminal is given back ([`terminal`]).
 
 mod app;
+mod busy;
 mod checklist;
 pub mod cue;
 pub mod draw;

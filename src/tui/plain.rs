@@ -27,7 +27,7 @@ use crate::tui::settings::{Switch, meant, words};
 use crate::tui::shell::{Exit, Options, Outcome};
 use crate::tui::theme::Charset;
 use crate::tui::view::View;
-use crate::tui::{draw, panel, text};
+use crate::tui::{busy, draw, panel, text};
 
 use changes::Changes;
 
@@ -310,6 +310,7 @@ impl Teller<'_> {
     }
 
     fn apply(&mut self, msg: Msg) {
+        let _progress = matches!(msg, Msg::Accept).then(busy::announce_on_stderr);
         for effect in self.run.apply(msg, &self.options.load) {
             if let Effect::Remember(line) = effect {
                 self.options.remember(&self.run, &line);

@@ -1,6 +1,7 @@
 //! The command prompt: a line, what was typed before, and what its last word could become.
 
 use crate::os::home::HISTORY_LINES_MAX;
+use crate::secrets::Secrets;
 use crate::shell::input;
 use crate::tui::line_edit::{Edit, LINE_CHARS_MAX, LineEdit};
 use crate::tui::msg::{Completion, Trouble};
@@ -21,6 +22,8 @@ pub struct Prompt {
     back: usize,
     /// The new line, kept while older ones are looked at.
     draft: String,
+    /// What the prompt does not show, and the history file does not get.
+    pub(super) secrets: Secrets,
 }
 
 /// Words on offer, in place of the one before the cursor.
@@ -97,6 +100,12 @@ impl Prompt {
 
     fn whole(&self) -> String {
         [&self.earlier[..], &[self.line.text()]].concat().join("\n")
+    }
+
+    /// The lines of this input, with a `*` for each secret character.
+    pub(super) fn starred_lines(&self) -> Vec<String> {
+        let text = self.secrets.starred(&self.whole());
+        text.split('\n').map(str::to_owned).collect()
     }
 
     /// Starts another line if the input is incomplete, and returns whether it did.

@@ -22,6 +22,7 @@ use crate::os::progress::ProgressLine;
 use crate::rehearsal::operator::is_simulator_only;
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Scenario};
+use crate::secrets::{Secrets, Syntax};
 use crate::session::operator::wait_time;
 use crate::session::{Memory, Session};
 use crate::shell;
@@ -98,6 +99,7 @@ impl Run {
         };
         run.open_view();
         run.open_checklist();
+        run.model.prompt.secrets = run.session.secrets().clone();
         run
     }
 
@@ -257,9 +259,24 @@ fn typed(run: &mut Run, line: String) -> Msg {
         Some(Err(step)) => step,
         None => line,
     };
-    let outcome = rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line));
+    let outcome = match run.session.secrets().learn(&line, Syntax::Command) {
+        Ok(()) => rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line)),
+        Err(error) => rehearsing::failed(&String::from(error)),
+    };
+    run.model.prompt.secrets = run.session.secrets().clone();
+    let outcome = masked(outcome, &run.model.prompt.secrets);
     if run.session.partial_output().is_none() {
         run.model.tick_command(&line, &outcome);
+    }
+    outcome
+}
+
+/// The outcome of a command without credentials, since an error may quote the command.
+fn masked(mut outcome: Msg, secrets: &Secrets) -> Msg {
+    if let Msg::Answered(Err(trouble)) | Msg::Refused(trouble) = &mut outcome {
+        for text in std::iter::once(&mut trouble.text).chain(&mut trouble.hint) {
+            *text = secrets.mask(text);
+        }
     }
     outcome
 }
@@ -416,7 +433,7 @@ fn advance(run: &mut Run, elapsed: Duration) -> Msg {
             target
         };
         let way = moved(run, |session| {
-            while seek::slice(session, stop) == Progress::BudgetSpent && !is_late() {}
+            while session.advance_slice(stop) == Progress::BudgetSpent && !is_late() {}
         });
         let advanced = Msg::Advanced(Advanced {
             from,
@@ -506,7 +523,7 @@ fn restart(run: &mut Run, load: &Load) -> Msg {
                 &mut run.session,
                 Session::open(Loaded::restore(scenario), Memory::Snapshots),
             );
-            run.session.allow_folders_of(&before);
+            run.session.inherit_from(&before);
             if before.mode() == Mode::Operator {
                 // The operator has seen this incident already.
                 let _is_paged = run.session.go_on_call();

@@ -18,10 +18,6 @@ use crate::tui::widget::timeline::{Mark, MarkKind};
 
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);
-/// Things that may happen in the engine before the clock is looked at again.
-const EVENTS_SLICE: u64 = 2_000;
-/// Added for each producer, because every slice ends with a pass over all of them.
-const EVENTS_PER_PRODUCER: u64 = 3;
 
 /// Where to go.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -121,19 +117,12 @@ pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble>
         });
     }
     let began = Instant::now();
-    while slice(session, to) == Progress::BudgetSpent {
+    while session.advance_slice(to) == Progress::BudgetSpent {
         if wait == Wait::Short && AT_ONCE <= began.elapsed() {
             break;
         }
     }
     Ok(())
-}
-
-/// Advances towards `to` for a few milliseconds of real time.
-pub(super) fn slice(session: &mut Session, to: SimTime) -> Progress {
-    let producers = session.simulation().config().producers.len() as u64;
-    let events = EVENTS_SLICE + EVENTS_PER_PRODUCER * producers;
-    session.advance_to(to, events).progress
 }
 
 /// What is said on arrival.

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 
 use ratatui::buffer::Buffer;
 
-use crate::command::redact;
 use crate::insight::events::message::count;
 use crate::os::home::State;
 use crate::report::serve::Exporter;
@@ -91,6 +90,7 @@ impl Options {
             .map_or(0, |_| scenario.notes.len());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
         run.model.prompt = Prompt::after(self.state.history());
+        run.model.prompt.secrets = run.session.secrets().clone();
         if notes > 0 {
             run.model.notice = Some(Notice::Done(format!(
                 "this scenario has {}; `kdrill check` lists them",
@@ -119,7 +119,7 @@ impl Options {
     /// A line was typed at the prompt.
     pub(super) fn remember(&self, run: &Run, line: &str) {
         // The history file has one command per line.
-        if line.contains('\n') || !redact::spans(line).is_empty() {
+        if line.contains('\n') || !run.model.prompt.secrets.spans(line).is_empty() {
             return;
         }
         self.state.remember(line);

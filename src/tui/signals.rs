@@ -1,11 +1,32 @@
 //! The signals that the dashboard handles, by platform.
 
 use std::io;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use crate::tui::input::Input;
 
 /// `SIGHUP`. A lost terminal exits with this number on every platform.
 pub(super) const HANG_UP: i32 = 1;
+#[cfg(unix)]
+const ENDING: [i32; 4] = {
+    use signal_hook::consts::{SIGINT, SIGQUIT, SIGTERM};
+    [SIGTERM, HANG_UP, SIGINT, SIGQUIT]
+};
+
+/// A flag that the signals which end the dashboard set, for work that cannot await [`Signals`].
+#[cfg_attr(
+    windows,
+    expect(clippy::unnecessary_wraps, reason = "Ctrl+C is a key there")
+)]
+pub(super) fn ending_flag() -> io::Result<Arc<AtomicBool>> {
+    let flag = Arc::default();
+    #[cfg(unix)]
+    for number in ENDING {
+        signal_hook::flag::register(number, Arc::clone(&flag))?;
+    }
+    Ok(flag)
+}
 
 #[cfg(unix)]
 #[derive(Debug)]
@@ -14,10 +35,9 @@ pub(super) struct Signals(Vec<(tokio::signal::unix::Signal, Input)>);
 #[cfg(unix)]
 impl Signals {
     pub(super) fn open() -> io::Result<Self> {
-        use signal_hook::consts::{SIGCONT, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
+        use signal_hook::consts::{SIGCONT, SIGTSTP};
         use tokio::signal::unix::{SignalKind, signal};
-        let ending =
-            [SIGTERM, HANG_UP, SIGINT, SIGQUIT].map(|number| (number, Input::Ended(number)));
+        let ending = ENDING.map(|number| (number, Input::Ended(number)));
         let all = ending
             .into_iter()
             .chain([(SIGTSTP, Input::Suspended), (SIGCONT, Input::Continued)]);

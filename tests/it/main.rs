@@ -31,6 +31,7 @@ mod limits;
 mod lint;
 mod logs;
 mod looks;
+mod masking;
 mod metrics;
 mod monitoring;
 mod narration;

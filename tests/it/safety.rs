@@ -196,3 +196,25 @@ fn metadata_of_a_wide_topic_arrives_promptly() {
     );
     sandbox.run("run wide.toml", 0);
 }
+
+#[test]
+fn an_output_never_replaces_a_file_that_a_command_has_read() {
+    let sandbox = crate::sandbox::Sandbox::of("runbook");
+    sandbox.write("plan.json", "{}");
+    sandbox.write("r.md", "```sh\ncat plan.json\n```");
+    sandbox.write("script", "at 1s cat plan.json");
+    sandbox.write("keys", "type ':cat plan.json'\npress enter");
+    sandbox.write(
+        "s.toml",
+        "extends = 'base.toml'\nvictory = [{ metric = 'ledger.records-failed', equals = 1 }]\n\
+         rehearsal = { briefing = 'b', cause = 'c' }",
+    );
+    for (line, code) in [
+        ("runbook r.md base.toml -o ./plan.json", 2),
+        ("rehearse s.toml --script script --debrief plan.json", 2),
+        ("record base.toml --keys keys -o plan.json", 4),
+    ] {
+        sandbox.run(line, code).has("input");
+        assert_eq!(sandbox.read("plan.json"), "{}");
+    }
+}

@@ -437,3 +437,85 @@ fn a_cell_of_the_heat_map_opens_on_the_dashboard_which_returns_to_the_map() {
     pty.press(b"q");
     pty.assert_given_back(0);
 }
+
+/// Overrides that make `full-buffer` take many minutes of real time.
+const ENDLESS: [&str; 2] = ["--set", "scenario.duration=24h"];
+
+/// The dashboard, while it shows the progress of a command.
+fn busy_with(command: &str) -> Pty {
+    let mut pty = Pty::run(&[&["full-buffer"], &ENDLESS[..]].concat());
+    pty.wait_for_dashboard();
+    pty.press(format!(":{command}\r").as_bytes());
+    pty.wait_for("Esc stops");
+    pty
+}
+
+#[test]
+fn a_long_command_stops_at_a_key_and_its_rest_is_not_run() {
+    let perf_test = "kafka-producer-perf-test.sh --topic other --num-records 50000000 \
+                     --record-size 100 --throughput -1";
+    for (command, key) in [
+        ("sleep 80000", b"\x1b"),
+        ("for i in {1..400}; do sleep 200 || true; done", b"\x03"),
+        (perf_test, b"\x1b"),
+    ] {
+        let mut pty = busy_with(&format!("{command}; broker kill 1"));
+        pty.press(key);
+        pty.wait_for("interrupted;");
+        pty.signal("-TERM");
+        pty.assert_given_back(143);
+    }
+}
+
+#[test]
+fn a_signal_ends_a_long_command_and_gives_the_terminal_back() {
+    let pty = busy_with("sleep 80000");
+    pty.signal("-TERM");
+    pty.assert_given_back(143);
+}
+
+#[test]
+fn a_sleeping_runbook_shows_progress_and_stops_without_replacing_its_report() {
+    let folder = new_home();
+    let [runbook, report] = ["r.md", "report"].map(|it| folder.path().join(it));
+    std::fs::write(&runbook, "```sh\nsleep 80000\n```").unwrap();
+    std::fs::write(&report, "earlier").unwrap();
+    let [runbook, output] = [&runbook, &report].map(|it| it.to_str().unwrap());
+    for signal in ["-INT", "-TERM"] {
+        let arguments = [
+            "runbook",
+            runbook,
+            "full-buffer",
+            "--at",
+            "0s",
+            "-o",
+            output,
+        ];
+        let mut pty = Pty::run(&[&arguments, &ENDLESS[..]].concat());
+        pty.wait_for("waiting, at");
+        pty.signal(signal);
+        assert_eq!(pty.child.wait().unwrap().exit_code(), 130);
+        assert_eq!(std::fs::read_to_string(&report).unwrap(), "earlier");
+    }
+}
+
+#[test]
+fn an_interrupted_run_leaves_the_earlier_logs() {
+    let folder = new_home();
+    let log = folder.path().join("controller.log");
+    std::fs::write(&log, "earlier").unwrap();
+    for signal in ["-INT", "-TERM"] {
+        let arguments = [
+            "run",
+            "full-buffer",
+            "--logs",
+            folder.path().to_str().unwrap(),
+        ];
+        let mut pty = Pty::run(&[&arguments, &ENDLESS[..]].concat());
+        pty.wait_for("left");
+        pty.signal(signal);
+        assert_eq!(pty.child.wait().unwrap().exit_code(), 130);
+        assert_eq!(std::fs::read_to_string(&log).unwrap(), "earlier");
+        assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
+    }
+}

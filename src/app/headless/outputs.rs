@@ -59,8 +59,8 @@ impl<'a> Outputs<'a> {
     }
 
     pub(super) fn end_logs(&mut self) -> Result<(), Exit> {
-        let flushed = self.logs.take().map_or(Ok(()), |mut it| it.flush());
-        flushed.map_err(|error| fail(Exit::Unwritten, error))
+        let committed = self.logs.take().map_or(Ok(()), Export::commit);
+        committed.map_err(|error| fail(Exit::Unwritten, error))
     }
 
     /// [`Session::advance_to`], with all of them looking on.

@@ -15,6 +15,7 @@ use super::{Request, auto, moment};
 use crate::os::progress::ProgressLine;
 
 use crate::scenario::Scenario;
+use crate::secrets::Syntax;
 use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
@@ -90,13 +91,20 @@ pub(super) struct Director {
 impl Director {
     /// A run at the moment of the first frame, unless it is interrupted on the way.
     pub(super) fn new(
-        session: Session,
+        mut session: Session,
         mut journal: Journal,
         request: &Request,
         interrupted: &AtomicBool,
     ) -> Self {
         let again = session.scenario().clone();
         let end = session.end();
+        // A password is recognized only by what follows it in `https://me:PASSWORD@host`.
+        for typed in request.script.typed().lines() {
+            // Beyond the limit, the prompt refuses the line and stars what it recognizes.
+            let _is_known = session
+                .secrets()
+                .learn(typed.trim_start_matches(':'), Syntax::Command);
+        }
         let mut run = Run::new(
             session,
             request.settings.clone(),
@@ -289,7 +297,9 @@ impl Director {
                 }
                 Some(Action::Press(key)) => self.press(&key),
                 Some(Action::Tell(msg)) => self.tell(msg),
-                Some(Action::Say(words)) => self.run.model.caption = Some(words),
+                Some(Action::Say(words)) => {
+                    self.run.model.caption = Some(self.run.session.secrets().mask(&words));
+                }
                 Some(Action::Pause) => self.run.model.pace.motion = Motion::Paused,
                 Some(Action::Play(speed)) => {
                     self.run.model.pace = Pace::new(Motion::Running, speed);

@@ -91,6 +91,16 @@ impl Script {
         Ok(Self { actions })
     }
 
+    /// Everything that it types, with a line break for each other key.
+    pub(super) fn typed(&self) -> String {
+        let typed = self.actions().filter_map(|action| match action {
+            Action::Type(c) => Some(*c),
+            Action::Press(key) => Some(key.code.as_char().unwrap_or('\n')),
+            _ => None,
+        });
+        typed.collect()
+    }
+
     pub(super) fn actions(&self) -> impl Iterator<Item = &Action> {
         self.actions.iter()
     }

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use crate::insight::metrics::path::resolve;
+use crate::os::progress::supervise;
 use crate::rehearsal::script::ScriptLine;
 use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{Mode, Verdict};
@@ -23,6 +24,8 @@ use super::{open_rehearsal, open_rehearsal_with, picker, play};
 const MEASURED_SECONDS: u64 = 10;
 /// Choices of victims that are played before an incident is rejected.
 const TRIALS_MAX: u64 = 3;
+/// The progress line does not name the incident, which may be a blind one.
+const FITTING: &str = "fitting the incident";
 
 // clap would take a doc comment for the description of the command that this extends.
 #[cfg_attr(doc, doc = "The scenario that an incident happens in.")]
@@ -56,6 +59,7 @@ pub fn apply(
     set: &[String],
 ) -> Result<Source, String> {
     let loaded = open_rehearsal(incident, None)?;
+    let _progress = supervise(FITTING, None);
     let host = survey(on, seed, set)?;
     let name = escaped(&loaded.name);
     let trial = Trial { host, seed, set };
@@ -65,6 +69,7 @@ pub fn apply(
 
 /// [`apply`] for an incident of the library that the seed picks among those that apply.
 pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
+    let _progress = supervise(FITTING, None);
     let trial = Trial {
         host: survey(on, Some(seed), set)?,
         seed: Some(seed),
@@ -102,7 +107,8 @@ fn survey(on: &Path, seed: Option<u64>, set: &[String]) -> Result<Host, String> 
     };
     let mut session = Session::open(loaded.without_timeline(), Memory::ForwardsOnly);
     let [(acked_before, before), (acked, after)] = [1, 2].map(|it| {
-        let _reached = session.advance_to(SimTime::from_seconds(it * MEASURED_SECONDS), u64::MAX);
+        let until = SimTime::from_seconds(it * MEASURED_SECONDS);
+        let _never_stopped = session.run_to("measuring the load", until);
         (
             acknowledged(&session),
             session.insight().partitions().to_vec(),

@@ -1,7 +1,6 @@
 //! Plays a runbook's commands in order, and judges each line and the incident.
 
 use std::ops::Range;
-use std::sync::atomic::AtomicBool;
 
 use serde::Serialize;
 
@@ -9,12 +8,13 @@ use super::RunbookOptions;
 use crate::command::CommandProblem;
 use crate::command::tools::outdated;
 use crate::os::Exit;
-use crate::os::progress::ProgressLine;
+use crate::os::interrupt::{self, Interrupted};
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::grade::needless_disruptions;
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment};
 use crate::scenario::Loaded;
+use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -111,29 +111,24 @@ impl Report {
     }
 }
 
-struct Player<'a> {
+struct Player {
     session: Session,
-    progress: ProgressLine,
-    interrupted: &'a AtomicBool,
 }
 
 pub(super) fn play(
-    runbook: &Runbook,
+    mut runbook: Runbook,
     scenario: Loaded,
     options: &RunbookOptions,
-    interrupted: &AtomicBool,
-) -> Result<Report, Exit> {
+) -> Result<Report, Interrupted> {
     let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(options.mode);
     if let Some(folder) = runbook.folder() {
         session.allow_folder(folder);
     }
-    let mut player = Player {
-        progress: ProgressLine::new(&session.scenario().name, session.end()),
-        session,
-        interrupted,
-    };
+    runbook.mask(session.secrets());
+    session.prepare_queries(runbook.commands().map(|(_, it)| it.input.as_str()));
+    let mut player = Player { session };
     match options.at {
         Some(at) => player.wait(at)?,
         None if player.is_judged() => {
@@ -142,12 +137,18 @@ pub(super) fn play(
         None => player.wait(last_fault.unwrap_or(SimTime::ZERO).since(SimTime::ZERO) + SETTLING)?,
     }
     let (start, page) = (player.session.now(), page(&player.session));
-    let mut lines = player.play_all(runbook, options.pause)?;
+    let mut lines = player.play_all(&runbook, options.pause)?;
     let incident = player.is_judged().then(|| player.judge()).transpose()?;
     let rehearsal = player.session.rehearsal().filter(|_| incident.is_some());
     let needless = rehearsal.map(|it| needless_disruptions(it, player.session.attempt()));
     let needless = needless.unwrap_or_default();
+    let secrets = player.session.secrets();
     for line in &mut lines {
+        // A later command may have shown that an earlier value is a credential.
+        let texts = [&mut line.command, &mut line.output].into_iter();
+        for text in texts.chain(&mut line.message).chain(&mut line.section) {
+            *text = secrets.mask(text);
+        }
         line.is_needless_disruption = needless.iter().any(|it| line.actions.contains(it));
     }
     let scenario = player.session.scenario();
@@ -184,30 +185,27 @@ fn unmet_goals(session: &Session) -> Vec<String> {
     unmet.map(|(_, goal)| goal.name.clone()).collect()
 }
 
-impl Player<'_> {
+impl Player {
     fn is_judged(&self) -> bool {
         (self.session.rehearsal()).is_some_and(|it| !it.plan().victory.is_empty())
     }
 
-    fn wait(&mut self, span: SimSpan) -> Result<(), Exit> {
+    fn wait(&mut self, span: SimSpan) -> Result<(), Interrupted> {
         let left = self.session.end().since(self.session.now());
         self.wait_for(self.session.now() + span.min(left), |_| false)
     }
 
-    fn wait_for(&mut self, latest: SimTime, is_met: impl Fn(&Session) -> bool) -> Result<(), Exit> {
-        let latest = latest.min(self.session.end());
-        let stride = self.session.scenario().config.sample.min(STRIDE);
-        while self.session.now() < latest && !is_met(&self.session) {
-            let next = (self.session.now() + stride).min(latest);
-            let reached = self.session.advance_to(next, u64::MAX).reached;
-            if !self.progress.continues(reached, self.interrupted) {
-                return Err(Exit::Interrupted);
-            }
-        }
-        Ok(())
+    fn wait_for(
+        &mut self,
+        latest: SimTime,
+        is_met: impl Fn(&Session) -> bool,
+    ) -> Result<(), Interrupted> {
+        let stride = Stride::Every(self.session.scenario().config.sample.min(STRIDE));
+        self.session
+            .advance_until("playing", latest, stride, &is_met)
     }
 
-    fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Played>, Exit> {
+    fn play_all(&mut self, runbook: &Runbook, pause: SimSpan) -> Result<Vec<Played>, Interrupted> {
         let (mut lines, mut section, mut step) = (Vec::new(), None, None);
         for entry in &runbook.entries {
             if matches!(entry.kind, Kind::Heading(_)) {
@@ -228,6 +226,7 @@ impl Player<'_> {
                 }
                 if !self.session.is_over() {
                     self.play_one(&command.input, &mut line);
+                    interrupt::check()?;
                 }
             }
             lines.push(line);
@@ -255,7 +254,7 @@ impl Player<'_> {
     }
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
-    fn judge(&mut self) -> Result<Incident, Exit> {
+    fn judge(&mut self) -> Result<Incident, Interrupted> {
         if matches!(self.session.verdict(), Verdict::Won { .. }) {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {

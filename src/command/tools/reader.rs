@@ -4,6 +4,7 @@
 //! an operator would watch for a moment before pressing Ctrl+C.
 
 use crate::compact::SortedSet;
+use crate::os::interrupt::{self, Status};
 use crate::sim::config::{Config, LoadConfig};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::operation::Address;
@@ -92,7 +93,13 @@ impl Request {
             ahead.drain(&mut output);
             positions.retain(|(it, _)| ahead.find_partition(it.name()).is_some());
             self.poll(&ahead, &mut positions, &mut read);
-            if advance.progress != Progress::Reached {
+            let status = Status {
+                activity: "waiting for records",
+                from: simulation.now(),
+                now: ahead.now(),
+                until,
+            };
+            if advance.progress != Progress::Reached || interrupt::checkpoint(status).is_err() {
                 break;
             }
         }

@@ -16,6 +16,7 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
+use crate::os::interrupt::{self, Status};
 use crate::sim::config::{
     Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
 };
@@ -210,6 +211,13 @@ impl Trial {
             } else {
                 TRIAL_MAX
             };
+            let status = Status {
+                activity: "running the tool",
+                from: started,
+                now: ahead.now(),
+                until: started + most,
+            };
+            interrupt::checkpoint(status).map_err(|it| it.to_string())?;
             if advance.progress == Progress::Ended || ahead.now().since(started) >= most {
                 break;
             }

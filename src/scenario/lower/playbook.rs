@@ -39,7 +39,7 @@ pub(super) fn script(
             }
         };
         let meanings = reported(world, node, &line.command, |it| Meaning::parse(it, &names));
-        line.command = command::redact::masked(&line.command);
+        line.command = crate::secrets::masked(&line.command);
         if key == "solution" {
             let playbook = &mut world.playbook;
             playbook.solution.extend(meanings.into_iter().flatten());
@@ -79,7 +79,7 @@ pub(super) fn steps(
             terms.required = meanings(world, nodes, &names);
             let lines = || nodes.iter().filter_map(Node::as_text);
             let commands = lines().filter_map(|it| command::parse(it, &names).ok());
-            let words = lines().next().map(command::redact::masked);
+            let words = lines().next().map(crate::secrets::masked);
             words.map(|words| Requirement::Commands(commands.collect(), words))
         };
         check_step(world, &fields, &step_names);

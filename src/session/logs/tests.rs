@@ -40,7 +40,7 @@ fn export(session: &mut Session, directory: &Path) {
     let _ = session.advance_telling(session.end(), u64::MAX, &mut |session, facts| {
         export.push(facts, session.simulation()).unwrap();
     });
-    export.flush().unwrap();
+    export.commit().unwrap();
 }
 
 #[test]

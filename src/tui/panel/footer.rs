@@ -6,7 +6,6 @@ use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
-use crate::command::redact;
 use crate::tui::keymap::{self, Context};
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::{Layer, Model, Notice};
@@ -52,7 +51,7 @@ impl Footer<'_> {
     fn draw_typed(&self, area: Rect, sign: &str, line: &LineEdit, buffer: &mut Buffer) {
         let styles = self.model.theme.styles;
         let typed = if self.model.layer == Layer::Prompt {
-            redact::starred(&line.text())
+            self.model.prompt.starred_lines().pop().unwrap_or_default()
         } else {
             line.text()
         };
@@ -85,7 +84,8 @@ impl Footer<'_> {
 
     /// The last finished lines of an input that has several.
     fn earlier_lines(&self) -> Vec<Line<'static>> {
-        let (earlier, styles) = (self.model.prompt.earlier(), self.model.theme.styles);
+        let (mut earlier, styles) = (self.model.prompt.starred_lines(), self.model.theme.styles);
+        earlier.pop();
         let hidden = match earlier.len().saturating_sub(ABOVE_MAX.into()) {
             0 => 0,
             over => over + 1,
@@ -97,7 +97,7 @@ impl Footer<'_> {
             .enumerate()
             .skip(hidden)
             .map(|(index, line)| {
-                let line = redact::starred(&line.replace('\t', " "));
+                let line = line.replace('\t', " ");
                 Line::from(vec![
                     Span::styled(if index == 0 { " :" } else { " >" }, styles.text.accent),
                     Span::styled(text::visible(&line).into_owned(), styles.text.plain),

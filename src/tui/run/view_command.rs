@@ -16,7 +16,6 @@ use crate::sim::time::SimTime;
 use crate::tui::model::Detail;
 use crate::tui::msg::{Completion, Trouble};
 use crate::tui::pane::Pane;
-use crate::tui::seek;
 use crate::tui::view::View;
 
 /// Real time that replaying the history of a chart may take when it opens, and after a seek.
@@ -135,7 +134,7 @@ fn replay(session: &mut Session, deadline: Option<Instant>) -> bool {
     let Some(mut copy) = session.copy_near(SimTime::ZERO) else {
         return false;
     };
-    while seek::slice(&mut copy, session.now()) == Progress::BudgetSpent {
+    while copy.advance_slice(session.now()) == Progress::BudgetSpent {
         if deadline.is_some_and(|it| it <= Instant::now()) {
             return false;
         }

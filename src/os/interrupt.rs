@@ -1,0 +1,90 @@
+//! Lets long work report its progress and be stopped, however deep in a command it runs.
+//!
+//! A front end [`supervise`]s the work on its thread, and loops call [`checkpoint`]. Without a
+//! supervisor, as in a program that uses the library, nothing is drawn and nothing stops.
+
+use std::cell::RefCell;
+use std::fmt;
+
+use crate::sim::time::SimTime;
+
+/// How far a piece of work has come.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Status {
+    /// What is being done, such as "waiting".
+    pub(crate) activity: &'static str,
+    pub(crate) from: SimTime,
+    pub(crate) now: SimTime,
+    /// The work ends here at the latest.
+    pub(crate) until: SimTime,
+}
+
+impl Status {
+    /// The share that is done, from 0 to 1.
+    pub(crate) fn share(&self) -> f64 {
+        let all = self.until.since(self.from).as_nanos().max(1);
+        (self.now.since(self.from).as_nanos() as f64 / all as f64).min(1.0)
+    }
+}
+
+impl fmt::Display for Status {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {} of {}", self.activity, self.now, self.until)
+    }
+}
+
+/// The user has stopped the work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Interrupted;
+
+impl fmt::Display for Interrupted {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("interrupted")
+    }
+}
+
+type Callback = Box<dyn FnMut(Status) -> Result<(), Interrupted>>;
+
+struct Supervisor {
+    callback: Callback,
+    outcome: Result<(), Interrupted>,
+}
+
+thread_local! {
+    static SUPERVISOR: RefCell<Option<Supervisor>> = const { RefCell::new(None) };
+}
+
+/// Ends a supervision when it is dropped, and restores the one before.
+#[must_use]
+pub(crate) struct Supervision(Option<Supervisor>);
+
+impl Drop for Supervision {
+    fn drop(&mut self) {
+        SUPERVISOR.set(self.0.take());
+    }
+}
+
+/// Passes the checkpoints of this thread to `callback`, until it fails.
+pub(crate) fn supervise(
+    callback: impl FnMut(Status) -> Result<(), Interrupted> + 'static,
+) -> Supervision {
+    Supervision(SUPERVISOR.replace(Some(Supervisor {
+        callback: Box::new(callback),
+        outcome: Ok(()),
+    })))
+}
+
+/// Reports progress. Call it every few milliseconds. After one failure, every later call fails.
+pub(crate) fn checkpoint(status: Status) -> Result<(), Interrupted> {
+    SUPERVISOR.with_borrow_mut(|supervisor| {
+        supervisor.as_mut().map_or(Ok(()), |it| {
+            it.outcome = it.outcome.and_then(|()| (it.callback)(status));
+            it.outcome
+        })
+    })
+}
+
+/// Fails if a checkpoint of the current supervision has failed.
+pub(crate) fn check() -> Result<(), Interrupted> {
+    SUPERVISOR.with_borrow(|it| it.as_ref().map_or(Ok(()), |it| it.outcome))
+}

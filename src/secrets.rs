@@ -1,0 +1,346 @@
+//! Masks credentials in commands, their output and runbooks, at the time they are shown or stored.
+//!
+//! Pipes, variables and files carry their data unchanged. Instead, [`Secrets`] learns the
+//! credentials in everything that enters a run, and then masks those values wherever they appear.
+//! The simulation produces no credentials, so its own output is never taken for one.
+
+mod names;
+mod rules;
+
+use std::fmt;
+use std::ops::{Bound, Range};
+use std::sync::Arc;
+
+use crate::compact::{Sort, SortedMap, SortedSet};
+use crate::kafka::config::MASK;
+
+pub(crate) use rules::Syntax;
+
+/// The most values, or parts of long values, that one run can learn.
+const KNOWN_MAX: usize = 20_000;
+/// Longer values are learned in parts, which bounds the work of a search.
+const PART_BYTES: usize = 64;
+/// Shorter values are masked only as whole words: `test` is not masked in `latest`.
+const DISTINCTIVE_BYTES: usize = 6;
+/// While a known value is being typed, it is masked from this length on.
+const TYPED_BYTES: usize = 3;
+
+/// The credentials that a run has seen. A clone is cheap.
+#[derive(Clone, Default, PartialEq)]
+pub(crate) struct Secrets {
+    /// By their bytes, in ASCII lower case.
+    known: Arc<SortedMap<Vec<u8>, Known>>,
+    /// The names of topics, groups and clients, which are never credentials.
+    public: Arc<SortedSet<String>>,
+}
+
+impl Eq for Secrets {}
+
+impl fmt::Debug for Secrets {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Secrets({} known)", self.known.len())
+    }
+}
+
+#[derive(Clone, Copy, PartialEq)]
+struct Known {
+    /// Leading bytes that are not secret. A common value is known only with its name: `pin=12`.
+    label_bytes: usize,
+    is_word: bool,
+    /// Whether a variable or file holds it, so that an expansion can put it into any command.
+    is_data: bool,
+}
+
+/// A run has more than [`KNOWN_MAX`] secret values.
+#[derive(Debug)]
+pub(crate) struct TooMany;
+
+impl From<TooMany> for String {
+    fn from(_: TooMany) -> Self {
+        format!("too many secret values to mask (limit: {KNOWN_MAX})")
+    }
+}
+
+impl Secrets {
+    pub(crate) fn set_public<'a>(&mut self, names: impl Iterator<Item = &'a str>) {
+        self.public = Arc::new(names.map(str::to_owned).collect());
+    }
+
+    /// Learns the credentials in a text.
+    pub(crate) fn learn(&mut self, text: &str, syntax: Syntax) -> Result<(), TooMany> {
+        let is_data = syntax != Syntax::Command;
+        for found in self.find(text, syntax) {
+            let value = &text[found.value.clone()];
+            if is_reference(value) {
+                continue;
+            }
+            let line = value.lines().next().unwrap_or_default();
+            if !self.learn_value(value, found.is_certain, is_data)? {
+                let labelled = &text[found.label..found.value.start + line.len()];
+                self.insert(labelled, found.value.start - found.label, false)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Learns the value of a variable if its name suggests a credential, and any inside the value.
+    pub(crate) fn learn_variable(&mut self, name: &str, value: &str) -> Result<(), TooMany> {
+        if names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value) {
+            self.learn_value(value, true, true)?;
+            // An unquoted expansion splits it, and `env` prints it after its name.
+            for word in value.split_whitespace().filter(|it| it.len() > TYPED_BYTES) {
+                self.learn_value(word, true, true)?;
+            }
+            if value.len() <= TYPED_BYTES && !value.is_empty() {
+                self.insert(&format!("{name}={value}"), name.len() + 1, false)?;
+            }
+        }
+        self.learn(value, Syntax::Data)
+    }
+
+    /// Learns the credentials in a file. One line in a file such as `token.txt` is one itself.
+    pub(crate) fn learn_file(&mut self, path: &str, text: &str) -> Result<(), TooMany> {
+        let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
+        let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
+        if names::names_credential(stem) && !text.trim().contains(char::is_whitespace) {
+            self.learn_value(text, true, true)?;
+        }
+        let is_properties = extension.eq_ignore_ascii_case("properties");
+        self.learn(
+            text,
+            if is_properties {
+                Syntax::Properties
+            } else {
+                Syntax::Data
+            },
+        )
+    }
+
+    /// Learns the lines of a value, and the parts that a filter is likely to cut from it. Returns
+    /// whether its first line is distinctive enough to be masked without its name.
+    fn learn_value(
+        &mut self,
+        value: &str,
+        is_certain: bool,
+        is_data: bool,
+    ) -> Result<bool, TooMany> {
+        let mut is_known = None;
+        for line in value.lines() {
+            let line = line.trim_end_matches([' ', '\\']).trim();
+            let word = line
+                .split([' ', '\t', ',', '&', '<'])
+                .next()
+                .unwrap_or_default();
+            let word = word.trim_matches([';', ')', ']', '}', '"', '\'']);
+            let password = word.split_once(':').map_or(word, |it| it.1);
+            let plain = line.replace('\\', "");
+            let parts = [line, &plain, word, password].into_iter().enumerate();
+            for (index, part) in parts {
+                let is_whole = index < 2 || index == 3 && word.len() == line.len();
+                let is_distinct = is_certain && is_whole && !is_common(part) || is_opaque(part);
+                let is_learned = is_distinct && !self.public.contains(part);
+                if is_learned {
+                    self.insert(part, 0, is_data)?;
+                }
+                is_known.get_or_insert(is_learned);
+            }
+        }
+        Ok(is_known.unwrap_or(true))
+    }
+
+    fn insert(&mut self, text: &str, label_bytes: usize, is_data: bool) -> Result<(), TooMany> {
+        if text.contains(MASK) || text.len() <= label_bytes {
+            return Ok(());
+        }
+        let bytes = text.to_ascii_lowercase().into_bytes();
+        let is_word = bytes.len() - label_bytes < DISTINCTIVE_BYTES;
+        // The last part overlaps the one before, so that it is as distinctive.
+        let last = bytes.len().saturating_sub(PART_BYTES);
+        for start in (label_bytes.saturating_sub(PART_BYTES / 2).min(last)..last)
+            .step_by(PART_BYTES)
+            .chain([last])
+        {
+            let part = &bytes[start..bytes.len().min(start + PART_BYTES)];
+            let before = self.known.get(part).copied();
+            let known = Known {
+                label_bytes: before.map_or(usize::MAX, |it| it.label_bytes),
+                is_word,
+                is_data: is_data || before.is_some_and(|it| it.is_data),
+            };
+            let label_bytes = known.label_bytes.min(label_bytes.saturating_sub(start));
+            let known = Known {
+                label_bytes,
+                ..known
+            };
+            if before.is_none() && self.known.len() >= KNOWN_MAX {
+                return Err(TooMany);
+            }
+            if before != Some(known) {
+                Arc::make_mut(&mut self.known).insert(part.to_vec(), known);
+            }
+        }
+        Ok(())
+    }
+
+    fn find(&self, text: &str, syntax: Syntax) -> Vec<rules::Found> {
+        rules::find(text, syntax, &|name| self.public.contains(name))
+    }
+
+    /// The text without the values that have been learned.
+    pub(crate) fn mask(&self, text: &str) -> String {
+        replaced(text, self.occurrences(text, &|_, _| true))
+    }
+
+    /// A command for the engine, which stores it, without the values of variables and files. A
+    /// value that is an ordinary word, such as `kafka`, is masked only as a whole argument.
+    pub(crate) fn mask_arguments(&self, line: &str) -> String {
+        let first = line.match_indices(' ').nth(1).map_or(line.len(), |it| it.0);
+        let is_argument = |range: Range<usize>| {
+            let is_edge = |c: char| c.is_whitespace() || c == '\'';
+            let (before, after) = (line.get(..range.start), line.get(range.end..));
+            first < range.start
+                && before.is_some_and(|it| it.ends_with(is_edge))
+                && after.is_some_and(|it| it.is_empty() || it.starts_with(is_edge))
+        };
+        let is_wanted = |known: Known, range: Range<usize>| {
+            known.is_data && (line.get(range.clone()).is_none_or(is_opaque) || is_argument(range))
+        };
+        replaced(line, self.occurrences(line, &is_wanted))
+    }
+
+    /// Where a command has credentials: known ones, and those that its own text gives away.
+    pub(crate) fn spans(&self, command: &str) -> Vec<Range<usize>> {
+        // The argument of `follow` is a record key.
+        let is_key = command.trim_start().starts_with("follow ") && !command.contains('\n');
+        let found = self.find(if is_key { "" } else { command }, Syntax::Command);
+        let known = self.occurrences(command, &|_, _| true);
+        merged(
+            command,
+            found.into_iter().map(|it| it.value).chain(known).collect(),
+        )
+    }
+
+    /// A command that is being typed, with a `*` for each secret character.
+    pub(crate) fn starred(&self, command: &str) -> String {
+        let mut spans = self.spans(command);
+        let bytes = command.to_ascii_lowercase().into_bytes();
+        let unfinished = (bytes.len().saturating_sub(PART_BYTES)..bytes.len()).find_map(|at| {
+            let typed = &bytes[at..];
+            let from = (Bound::Included(typed), Bound::Unbounded);
+            let (key, known) = self.known.range::<[u8], _>(from).next()?;
+            let is_begun = key.starts_with(typed) && typed.len() >= TYPED_BYTES;
+            is_begun.then_some(at + known.label_bytes..bytes.len())
+        });
+        spans.extend(unfinished);
+        let spans = merged(command, spans);
+        let star = |(at, c): (usize, char)| {
+            let span = spans.get(spans.partition_point(|it| it.end <= at));
+            if c != '\n' && span.is_some_and(|it| it.start <= at) {
+                '*'
+            } else {
+                c
+            }
+        };
+        command.char_indices().map(star).collect()
+    }
+
+    /// The longest known value at each position of a text, among those that are wanted.
+    fn occurrences(
+        &self,
+        text: &str,
+        is_wanted: &dyn Fn(Known, Range<usize>) -> bool,
+    ) -> Vec<Range<usize>> {
+        let mut found: Vec<Range<usize>> = Vec::new();
+        let mut is_first = [false; 256];
+        for key in self.known.keys() {
+            is_first[usize::from(key[0])] = true;
+        }
+        let bytes = text.to_ascii_lowercase().into_bytes();
+        let is_inside = |at: usize| {
+            let pair = bytes.get(at.wrapping_sub(1)..=at);
+            pair.is_some_and(|it| it.iter().all(u8::is_ascii_alphanumeric))
+        };
+        for at in (0..bytes.len()).filter(|at| is_first[usize::from(bytes[*at])]) {
+            let mut rest = &bytes[at..bytes.len().min(at + PART_BYTES)];
+            // The greatest key up to `rest` shares the longest prefix with it.
+            while let Some((key, known)) = (self.known)
+                .range::<[u8], _>((Bound::Unbounded, Bound::Included(rest)))
+                .next_back()
+            {
+                let shared = key.iter().zip(rest).take_while(|(a, b)| a == b).count();
+                let range = at + known.label_bytes..at + key.len();
+                let is_cut = known.is_word && (is_inside(at) || is_inside(range.end));
+                if shared == key.len() && !is_cut && is_wanted(*known, range.clone()) {
+                    found.push(range);
+                    break;
+                }
+                rest = &rest[..shared.min(key.len() - 1)];
+            }
+        }
+        merged(text, found)
+    }
+}
+
+/// A command without the credentials that its own text gives away. Its quotes stay balanced.
+pub(crate) fn masked(command: &str) -> String {
+    replaced(command, spans(command))
+}
+
+/// Where [`masked`] finds credentials.
+pub(crate) fn spans(command: &str) -> Vec<Range<usize>> {
+    Secrets::default().spans(command)
+}
+
+/// Whether a value stands for a credential that is elsewhere: `$PASSWORD`, `$(…)` or `<token>`.
+fn is_reference(value: &str) -> bool {
+    let is_variable = value.strip_prefix('$').is_some_and(|name| {
+        name.starts_with(['(', '{']) || name.chars().all(|c| c.is_ascii_uppercase() || c == '_')
+    });
+    is_variable || value.starts_with('<') && value.ends_with('>')
+}
+
+/// Whether a value would match all over any output, as a counter or a switch does.
+fn is_common(value: &str) -> bool {
+    let is_number = value.bytes().all(|it| it.is_ascii_digit());
+    let word = value.to_ascii_lowercase();
+    is_number && value.len() < 4
+        || !value.contains(char::is_alphanumeric) && value.len() < DISTINCTIVE_BYTES
+        || names::is_in(&word, "true false yes no none null")
+}
+
+/// Whether a value looks like a credential, and not like a name or a number.
+fn is_opaque(value: &str) -> bool {
+    let is_name = value
+        .chars()
+        .all(|c| c.is_ascii_lowercase() || "-_. ".contains(c));
+    value.len() >= DISTINCTIVE_BYTES && !is_name && value.parse::<u64>().is_err()
+}
+
+/// The ranges in order, widened to whole characters, and joined where they touch.
+fn merged(text: &str, mut ranges: Vec<Range<usize>>) -> Vec<Range<usize>> {
+    ranges.stable_sort_by_key(|it| it.start);
+    let mut joined: Vec<Range<usize>> = Vec::new();
+    for range in ranges.into_iter().filter(|it| !it.is_empty()) {
+        let start = (0..=range.start).rfind(|it| text.is_char_boundary(*it));
+        let end = (range.end..text.len()).find(|it| text.is_char_boundary(*it));
+        let (start, end) = (start.unwrap_or(0), end.unwrap_or(text.len()));
+        match joined.last_mut() {
+            Some(last) if start <= last.end => last.end = last.end.max(end),
+            _ => joined.push(start..end),
+        }
+    }
+    joined
+}
+
+/// The text with a mask for each of these merged ranges.
+fn replaced(text: &str, ranges: Vec<Range<usize>>) -> String {
+    let (mut safe, mut done) = (String::new(), 0);
+    for range in ranges {
+        safe.extend([&text[done..range.start], MASK]);
+        done = range.end;
+    }
+    safe + &text[done..]
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,51 @@
+//! Decides from the name of a variable, flag or key whether its value is a credential.
+
+use crate::kafka::config::is_secret;
+
+/// Anywhere in a name.
+const PARTS: &str = "passw passphrase secret credential token jaas";
+/// At the end of a name, ignoring punctuation.
+const ENDINGS: &str = "accesskey accountkey apikey authorization clientkey connectionstring \
+    encryptionkey hmac keypass keystorekey licensekey masterkey passin passout privatekey \
+    signingkey sshpass sslkey storepass tlskey userinfo";
+/// As the last word.
+const WORDS: &str = "auth bearer cookie creds pass pin pw pwd";
+/// A last word that describes a credential without being one, as in `PASSWORD_FILE`.
+const DESCRIPTIONS: &str = "class count dir enabled endpoint file folder group length location \
+    mechanism ms name path ref seconds stdin topic type";
+
+pub(super) fn is_in(word: &str, list: &str) -> bool {
+    list.split(' ').any(|it| it == word)
+}
+
+/// In lower case. Words end at punctuation, and where `camelCase` changes to a capital.
+fn last_word(name: &str) -> String {
+    let word = name.rsplit(['_', '-', '.']).next().unwrap_or_default();
+    let is_hump = |pair: &[u8]| pair[0].is_ascii_lowercase() && pair[1].is_ascii_uppercase();
+    let hump = word.as_bytes().windows(2).rposition(is_hump);
+    word[hump.map_or(0, |it| it + 1)..].to_ascii_lowercase()
+}
+
+/// Whether a name suggests a credential, as `DB_PASSWORD_2` does.
+pub(super) fn suggests_credential(name: &str) -> bool {
+    let lower = name.to_ascii_lowercase();
+    let is_switch = ["--no-", "--ask-"].iter().any(|it| lower.starts_with(it));
+    let has_part = PARTS.split(' ').any(|it| lower.contains(it));
+    (has_part && !is_in(&last_word(name), DESCRIPTIONS) || names_credential(name))
+        && !is_switch
+        && is_secret(name)
+}
+
+/// Whether a name ends with the word for a credential, which `password-resets` does not.
+pub(super) fn names_credential(name: &str) -> bool {
+    let last = last_word(name);
+    let mut letters = name.to_ascii_lowercase();
+    letters.retain(|c| c.is_ascii_alphanumeric());
+    let mut endings = ENDINGS.split(' ').chain(["jaasconfig"]);
+    is_in(&last, WORDS)
+        || is_in(
+            &last,
+            "credential credentials passphrase passwd password secret token",
+        )
+        || endings.any(|it| letters.ends_with(it))
+}

@@ -1,0 +1,99 @@
+//! Where a value ends, and what is not a credential.
+
+use proptest::prelude::*;
+
+use super::*;
+
+fn knowing(variables: &[(&str, &str)]) -> Secrets {
+    let mut secrets = Secrets::default();
+    secrets.set_public(["orders", "tokens"].into_iter());
+    for (name, value) in variables {
+        secrets.learn_variable(name, value).unwrap();
+    }
+    secrets
+}
+
+#[test]
+fn a_command_keeps_everything_but_its_credentials() {
+    // `«` and `»` enclose what must be masked.
+    for marked in [
+        "set producer p linger.ms=5",
+        "set producer p our.key=«a b» linger.ms=5",
+        "x --topic=t my.pin=«12 34»",
+        "x 'sasl.jaas.config=«a --b»' --c",
+        "x --add-config ssl.key.password=«a,b»,retention.ms=5 --alter",
+        "x ssl.key.password «open»",
+        "set producer p bootstrap.servers=«me:pw@host»",
+        "PASSWORD=«a» kafka-topics.sh --list; echo done",
+        "keytool -storepass «a» -list",
+        "curl -H \"Authorization: Bearer «abc»\" http://host:8083/",
+        "curl -su admin:«abc» http://host",
+        "echo ${TOKEN:-«abc»} ${TOKEN:?missing}",
+        "echo \"Password: \" && true",
+        "kubectl set env deployment/p KAFKA_LINGER_MS=40",
+        "export PASSWORD_FILE=/run/pw TP=password-resets:0",
+        "kafka-consumer-groups.sh --topic refresh-token:0,1 --to-latest",
+        "docker run -u 1000:1000 image",
+        "follow token=5",
+        "echo \"topic $t has lag=5\"; kubectl get pods -n consumer -l app=web",
+        "openssl enc -k «abc» -in f",
+    ] {
+        let mut expected = marked.to_owned();
+        while let Some((start, end)) = expected.find('«').zip(expected.find('»')) {
+            expected.replace_range(start..end + '»'.len_utf8(), MASK);
+        }
+        assert_eq!(masked(&marked.replace(['«', '»'], "")), expected);
+    }
+}
+
+#[test]
+fn a_short_value_is_masked_only_where_it_stands_alone() {
+    let secrets = knowing(&[("API_KEY", "test"), ("PASS", "1"), ("TOKEN", "orders")]);
+    assert_eq!(
+        secrets.mask("test latest PASS=1 broker 1 orders"),
+        "[hidden] latest PASS=[hidden] broker 1 orders"
+    );
+}
+
+#[test]
+fn an_ordinary_word_as_a_password_does_not_change_a_command() {
+    let secrets = knowing(&[("PASSWORD", "kafka"), ("TOKEN", "hunter2")]);
+    assert_eq!(
+        secrets.mask_arguments("kafka-topics.sh -b kafka-1:9092 --topic x-hunter2 kafka"),
+        "kafka-topics.sh -b kafka-1:9092 --topic x-[hidden] [hidden]"
+    );
+}
+
+#[test]
+fn a_known_value_is_starred_while_it_is_typed() {
+    let secrets = knowing(&[("PASSWORD", "hunter2")]);
+    assert_eq!(secrets.starred("echo hunt"), "echo ****");
+    assert_eq!(secrets.starred("echo tokens:a"), "echo tokens:a");
+}
+
+#[test]
+fn a_long_value_is_masked_whole() {
+    let value: String = (0..150).map(|it| format!("é{it}")).collect();
+    let secrets = knowing(&[("TOKEN", &value)]);
+    assert_eq!(secrets.mask(&format!("a {value} b")), "a [hidden] b");
+}
+
+#[test]
+fn too_many_values_are_refused() {
+    let text: String = (0..=KNOWN_MAX).map(|it| format!("pw=a{it}\n")).collect();
+    assert!(Secrets::default().learn(&text, Syntax::Data).is_err());
+}
+
+proptest! {
+    #[test]
+    fn any_text_is_masked_within_its_bounds(
+        text in r#"(pw|--token|a\.b|name|value|config |\$\{|<<|</|é|[ =:,>|\\"'\n}-]|x1){0,30}"#,
+    ) {
+        let mut secrets = Secrets::default();
+        for syntax in [Syntax::Command, Syntax::Data, Syntax::Properties] {
+            secrets.learn(&text, syntax).unwrap();
+        }
+        prop_assert_eq!(secrets.starred(&text).chars().count(), text.chars().count());
+        prop_assert!(secrets.spans(&text).iter().all(|it| text.get(it.clone()).is_some()));
+    }
+}

@@ -1,0 +1,70 @@
+//! The one loop that lets time pass until a condition holds. It can be interrupted.
+
+use super::Session;
+use crate::os::interrupt::{self, Interrupted, Status};
+use crate::sim::Progress;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Events in one slice.
+const SLICE_EVENTS: u64 = 2_000;
+/// Added for each producer, because every slice ends with a pass over all of them.
+const EVENTS_PER_PRODUCER: u64 = 3;
+
+/// When a condition is tested. That decides the time at which a wait ends.
+#[derive(Clone, Copy)]
+pub(crate) enum Stride {
+    /// At each sample, which is when alerts, goals and verdicts change.
+    Samples,
+    Every(SimSpan),
+}
+
+impl Session {
+    /// Advances towards `to` for a few milliseconds of real time.
+    pub(crate) fn advance_slice(&mut self, to: SimTime) -> Progress {
+        let producers = self.simulation.config().producers.len() as u64;
+        let events = SLICE_EVENTS + EVENTS_PER_PRODUCER * producers;
+        self.advance_to(to, events).progress
+    }
+
+    /// Advances until `is_met`, `latest` or the end of the run, and reports that as `activity`.
+    pub(crate) fn advance_until(
+        &mut self,
+        activity: &'static str,
+        latest: SimTime,
+        stride: Stride,
+        is_met: &dyn Fn(&Self) -> bool,
+    ) -> Result<(), Interrupted> {
+        let (from, until) = (self.now(), latest.min(self.end()));
+        while self.now() < until && !is_met(self) {
+            let stop = match stride {
+                Stride::Samples => self.next_sample,
+                Stride::Every(span) => self.now() + span,
+            };
+            loop {
+                let progress = self.advance_slice(stop.min(until));
+                interrupt::checkpoint(Status {
+                    activity,
+                    from,
+                    now: self.now(),
+                    until,
+                })?;
+                if progress != Progress::BudgetSpent {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// [`Session::advance_until`] without a condition.
+    pub(crate) fn run_to(
+        &mut self,
+        activity: &'static str,
+        to: SimTime,
+    ) -> Result<(), Interrupted> {
+        self.advance_until(activity, to, Stride::Samples, &|_| false)?;
+        // Events at time zero.
+        let _reached = self.advance_to(to, u64::MAX);
+        Ok(())
+    }
+}

@@ -1,0 +1,206 @@
+//! Plants a different secret in every form that a runbook or prompt can hold one, and searches
+//! every output for it.
+
+use std::sync::mpsc::channel;
+
+use kdrill::home::State;
+use kdrill::session::{Memory, Session};
+use kdrill::tui::pace::Speed;
+use kdrill::tui::settings::Settings;
+use kdrill::tui::{Options, plain};
+use proptest::prelude::*;
+
+use crate::sandbox::Sandbox;
+
+/// Inputs, with `§` for the secret.
+const COMMANDS: &[&str] = &[
+    "keytool -list -keystore client.jks -storepass §",
+    "keytool -importkeystore -srcstorepass § -deststorepass '§'",
+    "openssl pkcs12 -passin pass:§",
+    "sshpass -p § ssh kafka-1 df -h",
+    "curl -su admin:§ http://connect.example/",
+    "curl -H \"Authorization: Bearer §\" http://connect.example/",
+    "curl -H 'X-Api-Key: §' https://connect.example/",
+    "curl https://admin:§@connect.example/",
+    "curl 'https://connect.example/?token=§&a=1'",
+    "curl -d '{\"connection.password\": \"§\"}' connect.example",
+    "docker login -u me -p § registry.example",
+    "echo § | docker login --password-stdin",
+    "confluent kafka topic list --api-secret §",
+    "export KAFKA_BASIC_AUTH_USER_INFO=key:§; env",
+    "export OPTS='-Djavax.net.ssl.keyStorePassword=§'; echo $OPTS | cut -d= -f2",
+    "PW=§; echo \"using $PW\" | tr a-z A-Z; kafka-topics.sh --describe --topic $PW",
+    "TOKEN=§; echo $TOKEN | kafka-console-producer.sh --topic t",
+    "echo ${API_KEY:-§}",
+    "kafka-console-consumer.sh --topic t --property basic.auth.user.info=key:§",
+    "kafka-configs.sh --alter --user u --add-config 'SCRAM-SHA-256=[password=§]'",
+    "kcat -L -X sasl.password=§",
+    "kubectl create secret generic a --from-literal=password=§",
+    "set producer p ssl.key.password=§",
+    "set producer p our.key=§",
+    "chart password=§",
+    "cat <<EOF\nKafkaServer { PlainLoginModule required user_admin=\"§\"; };\nEOF",
+];
+
+/// Files that the runbook prints, whole and through filters.
+const FILES: &[(&str, &str)] = &[
+    ("pair.yml", "env:\n- name: KAFKA_PASSWORD\n  value: §\n"),
+    ("reversed.yml", "env:\n- value: \"§\"\n  name: API_KEY\n"),
+    ("pair.json", r#"[{"name": "DB_PASSWORD", "value": "§"}]"#),
+    ("block.yml", "login:\n  password: |\n    §\n  user: me\n"),
+    ("below.yml", "password:\r\n  §\r\n"),
+    ("manifest.yml", "kind: Secret\nstringData:\n  kafka: §\n"),
+    ("registry.env", "REGISTRY_BASIC_AUTH_USER_INFO=key:§\n"),
+    ("client.properties", "acks=all\nour.key = §\n"),
+    ("spaced.properties", "ssl.key.password §\n"),
+    (
+        "jaas.properties",
+        "sasl.jaas.config=M required \\\n  pin=\"§\";\n",
+    ),
+    (
+        "jaas.conf",
+        "C { PlainLoginModule required\n password=\"§\"; };\n",
+    ),
+    ("settings.xml", "<server><password>§</password></server>\n"),
+    ("Client.java", "props.put(\"ssl.key.password\", \"§\");\n"),
+    (
+        "key.txt",
+        "-----BEGIN PRIVATE KEY-----\n§\n-----END PRIVATE KEY-----\n",
+    ),
+    ("token.txt", "§\n"),
+];
+
+/// Every secret starts with this, so that a partly typed one is found too. Case is ignored.
+const MARK: &str = "zq7";
+
+const SCENARIO: &str = r#"extends = "base.toml"
+set = ["scenario.duration=10m", "producer.p.load.1.rate=1", "scenario.sample=1s"]
+victory = [{ metric = "ledger.records-acked", above = 5, from = "5s" }]
+rehearsal = { briefing = "b", cause = "c" }
+"#;
+
+#[track_caller]
+fn assert_clean(output: &str, text: &str) {
+    let leak = text.lines().find(|it| it.to_lowercase().contains(MARK));
+    assert_eq!(leak, None, "in {output}");
+}
+
+fn check_reports(sandbox: &Sandbox, commands: &[String], secret: &str) {
+    let mut markdown =
+        "# Use `$PASSWORD`\n```sh\necho \"a${PASSWORD}b\" <password>\n```\n".to_owned();
+    let reads = FILES.iter().map(|(name, _)| {
+        format!("cat {name}; awk '{{print $NF}}' {name}; cut -d= -f2 {name}; cut -d: -f2 {name}")
+    });
+    for command in commands.iter().cloned().chain(reads) {
+        markdown.extend(["```sh\n", &command, "\n```\n"]);
+    }
+    sandbox.write("r.md", markdown);
+    for format in ["text", "json", "junit"] {
+        let options = format!("--pause 0s --var 'password={secret}' -v --format {format}");
+        let printed = sandbox.run(&format!("runbook r.md base.toml {options}"), 1);
+        assert!(printed.out.contains("user: me"), "{}", printed.out);
+        assert_clean(format, &(printed.out + &printed.err));
+    }
+}
+
+/// Returns the session in which the commands were typed.
+fn check_prompt(sandbox: &Sandbox, commands: &[String]) -> Session {
+    let (keys, keyboard) = channel();
+    let typed = commands.iter().flat_map(|it| it.lines());
+    for line in typed.chain(["echo harmless", "quit"]) {
+        keys.send(line.to_owned()).expect("it is open");
+    }
+    let options = Options {
+        settings: Settings::default(),
+        speed: Speed::REAL,
+        load: Box::new(|_| Err(String::new())),
+        state: State::open(Some(sandbox.path("state"))),
+        config_file: None,
+        exporter: None,
+    };
+    let session = Session::open(sandbox.open("s.toml", &[]), Memory::Snapshots);
+    let mut screen = Vec::new();
+    let outcome = plain::tell(session, &options, Some(&keyboard), &mut screen);
+    assert_clean("plain mode", &String::from_utf8_lossy(&screen));
+    assert_eq!(sandbox.read("state/history"), "echo harmless\n");
+    assert_clean("kdrill.log", &sandbox.read("state/kdrill.log"));
+    outcome.expect("it writes").run.expect("a run").session
+}
+
+fn check_cast(sandbox: &Sandbox, commands: &[String]) {
+    let mut script = "press space\n".to_owned();
+    for command in commands {
+        for line in format!(":{command}").lines() {
+            script.extend(["type ", &shell_words::quote(line), "\npress enter\n"]);
+        }
+        script += "press esc\n";
+    }
+    sandbox.write("keys", script + "press q\n");
+    let cast = sandbox
+        .run("record base.toml --keys keys --size 120x24", 0)
+        .out;
+    let (mut terminal, mut has_stars) = (vt100::Parser::new(24, 120, 0), false);
+    for line in cast.lines().skip(1) {
+        let event: (f64, String, String) = serde_json::from_str(line).expect("an event");
+        terminal.process(event.2.as_bytes());
+        let frame = terminal.screen().contents();
+        assert_clean("a frame", &frame);
+        has_stars |= frame.contains("****");
+    }
+    assert!(has_stars);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { max_shrink_iters: 0, ..crate::support::cases(4) })]
+
+    #[test]
+    fn no_output_has_a_planted_secret(
+        tails in prop::collection::vec("[A-Za-z0-9][A-Za-z0-9_.+-]{3,12}[a-z]", 50),
+    ) {
+        let sandbox = Sandbox::of("runbook");
+        sandbox.write("s.toml", SCENARIO);
+        let mut secrets = tails.iter().map(|tail| format!("{MARK}{tail}"));
+        let mut plant = |form: &str| form.replace('§', &secrets.next().expect("enough secrets"));
+        let commands: Vec<_> = COMMANDS.iter().map(|it| plant(it)).collect();
+        for (name, text) in FILES {
+            sandbox.write(name, plant(text));
+        }
+        check_reports(&sandbox, &commands, &plant("§"));
+        check_cast(&sandbox, &commands);
+        let mut session = check_prompt(&sandbox, &commands);
+        session.save(Some(&sandbox.path("saved.toml"))).expect("it is saved");
+        assert_clean("the saved run", &sandbox.read("saved.toml"));
+        session.give_up();
+        session.finish();
+        let debrief = session.debrief().expect("a rehearsal");
+        assert_clean("the debrief", &(debrief.markdown() + &debrief.json()));
+    }
+}
+
+#[test]
+fn data_is_not_masked_on_its_way() {
+    let sandbox = Sandbox::of("runbook");
+    sandbox.write("c.properties", "ssl.key.password=S3CRET\n");
+    let topics = r#"topic=[{name="t",partitions=1},{name="password-resets",partitions=2}]"#;
+    let mut session = Session::open(sandbox.open("base.toml", &[topics]), Memory::ForwardsOnly);
+    for (input, output) in [
+        (
+            "for it in $(kafka-get-offsets.sh --topic password-resets); do echo $it; done",
+            "password-resets:0:0\npassword-resets:1:0\n",
+        ),
+        (
+            "TP=password-resets:1; kafka-get-offsets.sh --topic-partitions $TP",
+            "password-resets:1:0\n",
+        ),
+        (
+            "TOKEN_TOPIC=password-resets; echo $TOKEN_TOPIC",
+            "password-resets\n",
+        ),
+        // Six characters and a line break.
+        ("PW=$(cut -d= -f2 c.properties); echo $PW | wc -c", "7\n"),
+        ("PASS=1; echo $((PASS + 1))", "2\n"),
+        ("[ $PW = other ] || echo $PW differs", "[hidden] differs\n"),
+    ] {
+        assert_eq!(session.command(input).as_deref(), Ok(output), "{input}");
+    }
+}
