@@ -181,7 +181,10 @@ mod tests {
         let loaded = open(Source::Embedded("zombie".to_owned()), &Overrides::default());
         let mut plain = Session::open(loaded.unwrap(), Memory::ForwardsOnly);
         let mut prepared = plain.clone();
-        let inputs = ["M=kafka_brokers", "query $M", "query {__name__=~'u.'}"];
+        let inputs = [
+            "for m in kafka_brokers; do query $m; done",
+            "query {__name__=~'u.'}",
+        ];
         prepared.prepare_queries(inputs.into_iter());
         for session in [&mut plain, &mut prepared] {
             session.run_to("", SimTime::from_seconds(2)).unwrap();

@@ -73,7 +73,8 @@ fn a_file_is_complete_although_the_session_keeps_a_tail() {
 #[test]
 fn names_that_differ_only_in_case_get_their_own_files() {
     let (session, directory) = (open(&["app", "App"]), tempfile::tempdir().unwrap());
-    Export::create(directory.path(), session.simulation().config(), &[]).unwrap();
+    let export = Export::create(directory.path(), session.simulation().config(), &[]);
+    export.unwrap().commit().unwrap();
     let files = fs::read_dir(directory.path()).unwrap();
     let mut names: Vec<_> = files.map(|it| it.unwrap().file_name()).collect();
     names.sort();
