@@ -8,7 +8,7 @@
 //! Invariant: nothing is taken on trust. [`is_same`] says whether a text that was read back means
 //! the same run; a text that does not is no continuation.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use crate::command::render_action;
@@ -18,6 +18,7 @@ use crate::sim::extension::{Action, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
 
+use super::relocate::{Relocation, reference};
 use super::{Loaded, Scenario, Source, library, secrets};
 
 pub use crate::os::output::folder_of;
@@ -62,6 +63,17 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[TypedAction], path: &Path) 
             .iter()
             .any(|name| folder.join(name) == folder.join(path.file_name().unwrap_or_default()))
     };
+    let relocation = Relocation {
+        from: scenario.path.as_deref(),
+        to: Some(folder),
+    };
+    let mut scenario = scenario.clone();
+    let moved = Arc::make_mut(&mut scenario.scenario);
+    moved.text = relocation.document(&moved.text);
+    for set in &mut moved.origin.overrides.set {
+        *set = relocation.set(set);
+    }
+    let scenario = &scenario;
     let mut texts = Vec::new();
     let timeline = Timeline::of(scenario, typed);
     let mut parents = parents(&scenario.origin.source, folder);
@@ -205,37 +217,8 @@ fn parents(source: &Source, folder: &Path) -> Vec<String> {
             let path = path.map(|path| path.trim_end_matches(".toml").to_owned());
             std::iter::once(name.clone()).chain(path).collect()
         }
-        Source::Path(path) => {
-            let absolute = |path: &Path| std::path::absolute(path).ok();
-            let Some(path) = absolute(path) else {
-                return Vec::new();
-            };
-            let near = absolute(folder).and_then(|folder| from_folder(&folder, &path));
-            let paths = near.into_iter().chain([path]);
-            paths
-                .filter_map(|path| path.to_str().map(str::to_owned))
-                .collect()
-        }
+        Source::Path(path) => Vec::from_iter(reference(folder, path)),
     }
-}
-
-/// The way from a folder to a file, both absolute.
-fn from_folder(folder: &Path, file: &Path) -> Option<PathBuf> {
-    let shared = folder
-        .components()
-        .zip(file.components())
-        .take_while(|(one, other)| one == other)
-        .count();
-    // Nothing but the root in common: the absolute path says it better.
-    if shared < 2 && folder.components().count() > 1 {
-        return None;
-    }
-    let up = folder
-        .components()
-        .skip(shared)
-        .map(|_| Component::ParentDir);
-    let down = file.components().skip(shared);
-    Some(up.chain(down).collect())
 }
 
 /// A file that extends the original.
@@ -332,13 +315,5 @@ mod tests {
             );
         }
         assert_eq!(moment(SimTime::from_millis(12_500)), "12.5s");
-    }
-
-    #[test]
-    fn a_file_is_named_from_its_neighbour() {
-        let way = |folder: &str, file: &str| from_folder(Path::new(folder), Path::new(file));
-        assert_eq!(way("/a/b", "/a/b/c.toml"), Some("c.toml".into()));
-        assert_eq!(way("/a/b", "/a/x/c.toml"), Some("../x/c.toml".into()));
-        assert_eq!(way("/a/b", "/x/c.toml"), None);
     }
 }

@@ -7,8 +7,9 @@
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::parse::{Parsed, parse};
 use super::problem::{Findings, Problem};
+use super::relocate::Relocation;
 use super::secrets;
-use super::sources::Sources;
+use super::sources::{Location, Sources};
 use super::tree::{Entry, Node, Place, SourceId, Table, Value};
 use crate::compact::{Sort, SortedMap};
 use crate::os::input::FileKind;
@@ -42,7 +43,17 @@ pub(crate) fn read(sources: &mut Sources, first: SourceId, findings: &mut Findin
         torn.extend(parsed.torn);
         let mut table = parsed.table;
         duplicates(&table, findings);
-        let sets = take_sets(&mut table);
+        let mut sets = take_sets(&mut table);
+        // Overrides resolve paths from the first file, which may be in another folder.
+        if let Location::File(path) = sources.location(source)
+            && source != first
+        {
+            let relocation = Relocation {
+                from: Some(&path),
+                to: None,
+            };
+            sets = sets.iter().map(|set| relocation.set(set)).collect();
+        }
         let extends = take_extends(&mut table, findings);
         chain.push(Link {
             source,

@@ -19,6 +19,7 @@ mod problem;
 
 mod read;
 mod reference;
+pub(crate) mod relocate;
 mod render;
 mod schema;
 pub(crate) mod secrets;
@@ -33,7 +34,7 @@ mod tree;
 mod vary;
 pub mod view;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crate::command::Names;
@@ -173,7 +174,19 @@ pub fn load(source: Source, overrides: &Overrides) -> Result<Scenario, Problems>
 
 /// Loads a scenario, or reports everything that is wrong with it.
 pub fn open(source: Source, overrides: &Overrides) -> Result<Loaded, Problems> {
-    let mut sources = Sources::default();
+    open_with(Sources::default(), source, overrides)
+}
+
+/// Like [`open`], for a text that will become a file in `folder`.
+pub(crate) fn open_in(folder: &Path, source: Source) -> Result<Loaded, Problems> {
+    open_with(Sources::in_folder(folder), source, &Overrides::default())
+}
+
+fn open_with(
+    mut sources: Sources,
+    source: Source,
+    overrides: &Overrides,
+) -> Result<Loaded, Problems> {
     let mut findings = Findings::default();
     let scenario = read(source, overrides, &mut sources, &mut findings);
     let sources = Arc::new(sources);

@@ -67,9 +67,18 @@ pub(crate) struct Sources {
     list: Vec<Text>,
     /// Every file that was opened, readable or not.
     files: Vec<PathBuf>,
+    /// Where the relative paths of a text without a file start.
+    folder: Option<PathBuf>,
 }
 
 impl Sources {
+    pub(crate) fn in_folder(folder: &Path) -> Self {
+        Self {
+            folder: Some(folder.to_owned()),
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn files(&self) -> Vec<PathBuf> {
         self.files.clone()
     }
@@ -168,16 +177,10 @@ impl Sources {
         kind: FileKind,
     ) -> Result<SourceId, Problem> {
         let location = match self.location(from) {
-            Location::File(path) => {
-                let folder = path.parent().unwrap_or(Path::new(""));
-                let candidates = [reference.to_owned(), format!("{reference}.toml")];
-                let mut paths = candidates.iter().map(|name| folder.join(name));
-                match paths.find(|path| path.exists()) {
-                    Some(path) => Location::File(path),
-                    None => in_library("", reference)
-                        .unwrap_or_else(|| Location::File(folder.join(reference))),
-                }
-            }
+            Location::File(path) => neighbour(&path, reference)
+                .map(Location::File)
+                .or_else(|| in_library("", reference))
+                .unwrap_or_else(|| Location::File(start_of(&path).join(reference))),
             Location::Library(path) => {
                 let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
                 in_library(folder, reference).ok_or_else(|| unknown_name(reference))?
@@ -186,7 +189,10 @@ impl Sources {
             Location::Given if Path::new(reference).is_absolute() => {
                 Location::File(PathBuf::from(reference))
             }
-            Location::Given => in_library("", reference).ok_or_else(|| unknown_name(reference))?,
+            Location::Given => match &self.folder {
+                Some(folder) => Location::File(folder.join(reference)),
+                None => in_library("", reference).ok_or_else(|| unknown_name(reference))?,
+            },
         };
         self.read(location, kind)
     }
@@ -259,6 +265,24 @@ impl Sources {
             .get(usize::from(source.0))
             .map_or(&[], |text| &text.secrets)
     }
+}
+
+/// Where the relative paths of a scenario file start: for a pipe, the working directory.
+fn start_of(file: &Path) -> &Path {
+    let folder = file.parent().filter(|_| !input::is_inherited(file));
+    folder.unwrap_or(Path::new(""))
+}
+
+/// The existing file that `reference` names in the scenario `file`, with or without `.toml`. If
+/// `file` is a symbolic link, the folder of its target is searched second.
+pub(super) fn neighbour(file: &Path, reference: &str) -> Option<PathBuf> {
+    let beside = |file: &Path| {
+        [reference.to_owned(), format!("{reference}.toml")]
+            .into_iter()
+            .map(|name| start_of(file).join(name))
+            .find(|path| path.exists())
+    };
+    beside(file).or_else(|| beside(&fs::canonicalize(file).ok()?))
 }
 
 /// A reference inside the library: a path from `folder`, from its root, or a scenario's name.
