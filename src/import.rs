@@ -2,12 +2,14 @@
 //!
 //! `document` flattens any configuration syntax to keys and values, and `config` picks one
 //! client's or broker's settings from them. `cluster` reads the output of Kafka's tools, and `keys`
-//! reads key lists. No error or note quotes a value from a configuration file.
+//! reads key lists. `unsupported` names what is refused. No error or note quotes a value from a
+//! configuration file.
 
 pub(crate) mod cluster;
 pub(crate) mod config;
 pub(crate) mod document;
 pub(crate) mod keys;
+pub(crate) mod unsupported;
 
 /// A regular expression that is compiled once.
 macro_rules! pattern {

@@ -1,20 +1,24 @@
 //! The options of `kdrill lint` and `kdrill new`.
 
+use std::ffi::OsStr;
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
+use clap::error::ErrorKind;
+use clap::{Arg, Args, Command, ValueEnum};
 
 use crate::command::units;
 use crate::import::config::{FORMATS, Selection};
+use crate::import::unsupported::client_advice;
 use crate::kafka::config::catalog::Component;
 use crate::sim::time::SimSpan;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ClientFileArgs {
     /// The client library; detected by default.
-    #[arg(long, value_name = "CLIENT", value_enum, ignore_case = true)]
+    #[arg(long, value_name = "CLIENT", value_parser = ClientParser, ignore_case = true)]
     pub(crate) client: Option<ClientName>,
-    /// The client's version, such as 3.9.
+    /// The client's version, such as 3.9; for a kafka-python file, its release.
     #[arg(long, value_name = "VERSION")]
     pub(crate) version: Option<String>,
     /// The format of the configuration file; detected by default.
@@ -41,7 +45,6 @@ impl ClientFileArgs {
 
     pub(crate) fn selection(&self) -> Selection {
         Selection {
-            role: Component::Producer,
             client: self.client.map(|client| match client {
                 ClientName::Java => Component::Producer,
                 ClientName::Librdkafka => Component::Librdkafka,
@@ -49,7 +52,36 @@ impl ClientFileArgs {
             format: self.config_format.clone(),
             profile: self.profile.clone(),
             section: self.section.clone(),
+            release: (self.version.as_ref())
+                .filter(|_| self.client.is_none())
+                .and_then(|it| it.parse().ok()),
+            ..Selection::of(Component::Producer)
         }
+    }
+}
+
+/// Parses a [`ClientName`], and names the nearest one for a library that is not simulated.
+#[derive(Clone)]
+struct ClientParser;
+
+impl TypedValueParser for ClientParser {
+    type Value = ClientName;
+
+    fn parse_ref(
+        &self,
+        command: &Command,
+        arg: Option<&Arg>,
+        value: &OsStr,
+    ) -> Result<ClientName, clap::Error> {
+        match value.to_str().and_then(client_advice) {
+            Some(advice) => Err(clap::Error::raw(ErrorKind::InvalidValue, advice + "\n")),
+            None => EnumValueParser::new().parse_ref(command, arg, value),
+        }
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        let names = ClientName::value_variants().iter();
+        Some(Box::new(names.filter_map(ValueEnum::to_possible_value)))
     }
 }
 

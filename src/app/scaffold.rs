@@ -12,9 +12,9 @@ use crate::app::import_options::{ClientFileArgs, NewOptions};
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::os::input::{self, FileKind};
-use crate::os::output::Destination;
+use crate::os::output::{Destination, folder_of};
 use crate::os::{Exit, paint_for, print_error};
-use crate::scenario::{Overrides, Source, open};
+use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
 
@@ -51,14 +51,13 @@ pub fn run(request: &Request) -> Exit {
 /// Writes a new scenario. Notes about its inputs go to standard error.
 pub fn generate(options: &NewOptions) -> Exit {
     let output = options.output.as_deref().unwrap_or(Path::new("-"));
-    let is_stream = input::is_inherited(output) || output == Path::new("/dev/stdout");
-    let text = if output.exists() && !is_stream {
+    let text = if output.exists() && !is_stream(output) {
         Err(about(
             output,
             "it already exists; choose another name, or remove it first",
         ))
     } else {
-        scenario(options)
+        scenario(options, &folder_of_output(output))
     };
     match text.map(|text| Destination::file(output)?.write(&text)) {
         Ok(Ok(())) => Exit::Held,
@@ -73,6 +72,28 @@ pub fn generate(options: &NewOptions) -> Exit {
     }
 }
 
+/// The folder that the scenario's paths start from. A stream counts as the file that it is
+/// redirected to or, where that is unknown, as a file in the working directory.
+fn folder_of_output(output: &Path) -> PathBuf {
+    if !is_stream(output) {
+        // A link's target is what gets written.
+        let file = output.read_link().map(|it| folder_of(output).join(it));
+        return folder_of(file.as_deref().unwrap_or(output)).to_owned();
+    }
+    let stream = if output == Path::new("-") {
+        Path::new("/dev/stdout")
+    } else {
+        output
+    };
+    let file = stream.canonicalize().ok();
+    let file = file.filter(|it| it.is_file() && !input::is_descriptor(it));
+    folder_of(&file.unwrap_or_default()).to_owned()
+}
+
+fn is_stream(output: &Path) -> bool {
+    input::is_inherited(output) || output == Path::new("/dev/stdout")
+}
+
 fn about(path: &Path, why: &str) -> String {
     escaped(&format!("error: {}: {why}", path.display()))
 }
@@ -83,7 +104,7 @@ fn read<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T, String>) -> Result
     parse(&text).map_err(|why| about(path, &why))
 }
 
-fn scenario(options: &NewOptions) -> Result<String, String> {
+fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
     let inputs = options
         .properties
         .iter()
@@ -100,6 +121,9 @@ fn scenario(options: &NewOptions) -> Result<String, String> {
             path.display()
         )));
     }
+    cluster
+        .count_brokers()
+        .map_err(|why| format!("error: {why}"))?;
     let traffic = match &options.offsets[..] {
         [] => Traffic::new(),
         [before, after] if options.interval > Some(SimSpan::ZERO) => offsets::traffic(
@@ -110,7 +134,7 @@ fn scenario(options: &NewOptions) -> Result<String, String> {
         .map_err(|why| about(after, &why))?,
         _ => return Err("error: --offsets takes two files, and an --interval above 0".to_owned()),
     };
-    let mut producers = clients::read(options)?;
+    let mut producers = clients::read(options, folder)?;
     clients::choose_topics(&mut producers, &mut cluster, &traffic, options)
         .map_err(|why| escaped(&format!("error: {why}")))?;
     let mut out = Writer {
@@ -136,8 +160,7 @@ fn scenario(options: &NewOptions) -> Result<String, String> {
         name: "the new scenario".to_owned(),
         text: out.text.clone(),
     };
-    open(source, &Overrides::default())
-        .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+    open_in(folder, source).map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
     Ok(out.text)
 }
 

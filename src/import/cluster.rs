@@ -19,7 +19,7 @@ pub(crate) type Pairs = Vec<(String, String)>;
 #[derive(Debug, Default)]
 pub(crate) struct Cluster {
     pub(crate) brokers: SortedSet<u32>,
-    /// How many brokers manifests ask for, without giving their ids.
+    /// How many brokers manifests ask for, without giving their ids; set by `count_brokers`.
     pub(crate) broker_count: usize,
     /// Each broker file's settings, with its broker id if it has one.
     pub(crate) broker_configs: Vec<(Option<u32>, Pairs)>,
@@ -29,6 +29,7 @@ pub(crate) struct Cluster {
     pub(crate) groups: SortedMap<String, Group>,
     /// How the scenario will differ from the description.
     pub(crate) notes: Vec<String>,
+    nodes: manifests::Nodes,
     /// Where each topic is in `topics`.
     index: SortedMap<String, usize>,
 }

@@ -1,21 +1,25 @@
 //! Picks one client's or broker's settings from a configuration file, and reports what it ignored.
 
+mod binder;
 mod layout;
 mod names;
 mod placeholders;
 mod profiles;
+mod python_clients;
 mod sections;
 mod values;
 
-use crate::compact::{Sort, SortedSet};
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::nearest_name;
 use crate::kafka::config::secrets::is_plausible_key;
 use crate::kafka::version::KafkaVersion;
 
 use super::document::{self, Entry, Syntax};
+use super::unsupported::{self, Client};
 use super::{abridged, pattern};
 use layout::Layout;
+use python_clients::PythonClient;
 use sections::Section;
 
 /// Keys in one configuration file at most, Kafka's or not.
@@ -44,6 +48,10 @@ pub(crate) struct Selection {
     pub(crate) format: Option<String>,
     pub(crate) profile: Option<String>,
     pub(crate) section: Option<String>,
+    /// A version that was given without a client. It is kafka-python's if the file uses that.
+    pub(crate) release: Option<KafkaVersion>,
+    /// Settings that will override the file's. Some defaults are derived from them.
+    pub(crate) overrides: Vec<(String, String)>,
 }
 
 impl Selection {
@@ -54,7 +62,15 @@ impl Selection {
             format: None,
             profile: None,
             section: None,
+            release: None,
+            overrides: Vec::new(),
         }
+    }
+
+    /// The value that will override the file's.
+    fn get(&self, key: &str) -> Option<&str> {
+        let found = self.overrides.iter().find(|(name, _)| name == key);
+        found.map(|(_, value)| value.as_str())
     }
 }
 
@@ -74,6 +90,8 @@ pub(crate) struct Imported {
     pub(crate) format: String,
     pub(crate) component: Component,
     pub(crate) version: Option<KafkaVersion>,
+    /// The library that the Java client stands in for.
+    pub(crate) python: Option<PythonClient>,
     /// In ascending precedence.
     pub(crate) settings: Vec<Setting>,
     pub(crate) topic: Option<String>,
@@ -84,15 +102,90 @@ pub(crate) struct Imported {
     pub(crate) mismatch: Option<String>,
 }
 
-/// Reads a file. `profile_file` returns the name and text of a profile's own file, if it has one.
+/// Returns the name and text of a profile's own file, if it has one.
+type ProfileFile<'a> = &'a mut dyn FnMut(&str) -> Option<(String, String)>;
+
+/// Reads the selected client or broker from a file.
 pub(crate) fn read(
     (name, text): (&str, &str),
     selection: &Selection,
-    profile_file: &mut dyn FnMut(&str) -> Option<(String, String)>,
+    profile_file: ProfileFile<'_>,
 ) -> Result<Imported, String> {
     let syntax = syntax_of(name, text, selection);
+    if selection.format.is_none()
+        && let Some(why) = unsupported::format((name, text), syntax, log_class(selection.role))
+    {
+        return Err(why);
+    }
     let mut entries = flatten(text, syntax, selection.role)?;
-    let active = profiles::active(&entries, selection.profile.as_deref());
+    let mut notes = Vec::from_iter(apply_profiles(&mut entries, selection, profile_file)?);
+    let refusal = remove_unsupported(&mut entries, selection.role);
+    let sections = sections::find(&entries, syntax, selection)?;
+    let section = match &selection.section {
+        Some(wanted) if refusal.is_none() || !sections.is_empty() => {
+            Some(sections::named(&sections, wanted)?)
+        }
+        _ => sections.first(),
+    };
+    let is_python = syntax == Syntax::Python
+        && selection.role == Component::Producer
+        && selection.client != Some(Component::Librdkafka);
+    let python = section.and_then(|it| PythonClient::of(text, it, selection).filter(|_| is_python));
+    if let (Some(why), Some(_)) = (&refusal, section) {
+        notes.push(format!("in part of the file, {why}"));
+    }
+    let mut imported = Imported {
+        format: match section.and_then(|it| it.layout.framework()) {
+            Some(framework) => format!("{framework} {}", syntax.name()),
+            None => syntax.name().to_owned(),
+        },
+        component: selection
+            .client
+            .or(python.map(|_| Component::Producer))
+            .or(section.map(|it| client_of(it, syntax, selection.role)))
+            .unwrap_or(selection.role),
+        version: None,
+        python,
+        settings: Vec::new(),
+        topic: None,
+        sections: sections.iter().map(|it| it.name.clone()).collect(),
+        notes,
+        mismatch: None,
+    };
+    // An empty file stands for the defaults of a client that is named, a consumer or a broker.
+    let allows_empty = selection.client.is_some() || selection.role != Component::Producer;
+    match section {
+        Some(section) => {
+            if syntax == Syntax::Log {
+                imported.version = document::client_version(text, section.bindings[0].entry.line);
+            }
+            imported.take(section, &entries, syntax, selection);
+        }
+        None if refusal.is_some() => imported.mismatch = refusal,
+        None if entries.is_empty() && syntax == Syntax::Properties && allows_empty => {}
+        None => imported.mismatch = Some(mismatch(&entries, syntax, selection.role)),
+    }
+    Ok(imported)
+}
+
+/// Removes the configurations of clients that are not simulated, and explains one of them.
+fn remove_unsupported(entries: &mut Vec<Entry>, role: Component) -> Option<String> {
+    let clients: SortedMap<_, _> = entries
+        .iter()
+        .filter(|_| role == Component::Producer)
+        .filter_map(|it| Some(((it.document, it.group.clone()), Client::of_key(&it.key)?)))
+        .collect();
+    entries.retain(|it| !clients.contains_key(&(it.document, it.group.clone())));
+    clients.into_values().next().map(Client::advice)
+}
+
+/// Adds the active profiles' files and removes the other profiles' entries. Returns a note.
+fn apply_profiles(
+    entries: &mut Vec<Entry>,
+    selection: &Selection,
+    profile_file: ProfileFile<'_>,
+) -> Result<Option<String>, String> {
+    let active = profiles::active(entries, selection.profile.as_deref());
     let (mut found, mut file) = (SortedSet::new(), 0);
     for profile in &active {
         if let Some((name, text)) = profile_file(profile) {
@@ -103,7 +196,7 @@ pub(crate) fn read(
             found.insert(profile.clone());
         }
     }
-    found.extend(profiles::apply(&mut entries, &active));
+    found.extend(profiles::apply(entries, &active));
     let mut chosen = selection
         .profile
         .iter()
@@ -116,57 +209,21 @@ pub(crate) fn read(
             abridged(&Vec::from_iter(found))
         ));
     }
-    let sections = sections::find(&entries, syntax, selection)?;
-    let names: Vec<_> = sections.iter().map(|it| it.name.clone()).collect();
-    let section =
-        match &selection.section {
-            Some(wanted) => Some(sections.iter().find(|it| it.name == *wanted).ok_or_else(
-                || {
-                    format!(
-                        "unknown section `{wanted}`; the file has {}",
-                        abridged(&names)
-                    )
-                },
-            )?),
-            None => sections.first(),
-        };
-    let mut imported = Imported {
-        format: match section.and_then(|it| it.layout.framework()) {
-            Some(framework) => format!("{framework} {}", syntax.name()),
-            None => syntax.name().to_owned(),
-        },
-        component: selection
-            .client
-            .or(section.map(|it| client_of(it, syntax, selection.role)))
-            .unwrap_or(selection.role),
-        version: None,
-        settings: Vec::new(),
-        topic: None,
-        sections: names,
-        notes: Vec::from_iter(profiles::note(&active, &found)),
-        mismatch: None,
-    };
-    match section {
-        Some(section) => {
-            if syntax == Syntax::Log {
-                imported.version = document::client_version(text, section.bindings[0].entry.line);
-            }
-            imported.take(section, &entries, syntax, selection);
-        }
-        None if entries.is_empty() && syntax == Syntax::Properties => {}
-        None => imported.mismatch = Some(mismatch(&entries, syntax, selection.role)),
+    Ok(profiles::note(&active, &found))
+}
+
+/// The class whose name heads a component's settings in a log.
+fn log_class(role: Component) -> &'static str {
+    match role {
+        Component::Broker => "KafkaConfig",
+        Component::Consumer => "ConsumerConfig",
+        _ => "ProducerConfig",
     }
-    Ok(imported)
 }
 
 /// Parses a file, and joins lists of scalars with commas.
 fn flatten(text: &str, syntax: Syntax, role: Component) -> Result<Vec<Entry>, String> {
-    let class = match role {
-        Component::Broker => "KafkaConfig",
-        Component::Consumer => "ConsumerConfig",
-        _ => "ProducerConfig",
-    };
-    let mut parsed = syntax.parse(text, class)?;
+    let mut parsed = syntax.parse(text, log_class(role))?;
     if syntax == Syntax::Yaml && parsed.len() <= FILE_KEYS_MAX {
         parsed = document::unwrap_manifests(parsed)?;
     }
@@ -176,7 +233,11 @@ fn flatten(text: &str, syntax: Syntax, role: Component) -> Result<Vec<Entry>, St
         ));
     }
     let mut entries: Vec<Entry> = Vec::new();
+    let is_aiokafka = syntax == Syntax::Python && python_clients::uses_aiokafka(text);
     for mut entry in parsed {
+        if is_aiokafka && entry.key == "max_batch_size" {
+            "batch_size".clone_into(&mut entry.key);
+        }
         if names::is_variable(&entry.key) {
             entry.value = placeholders::shell_defaults(&entry.value);
         }
@@ -228,22 +289,17 @@ fn client_of(section: &Section<'_>, syntax: Syntax, role: Component) -> Componen
             && it.entry.key.starts_with(char::is_uppercase)
     });
     let leans_to_rdkafka = match syntax {
-        Syntax::Python => !is_kafka_python(section),
+        Syntax::Python => true,
         Syntax::Properties => false,
         _ => is_dotnet || (syntax == Syntax::Json && keys.contains("sasl.password")),
     };
-    if rdkafka > java || (rdkafka == java && leans_to_rdkafka) {
+    let names_rdkafka =
+        (section.bindings.iter()).any(|it| pattern!(r"(?i)rdkafka").is_match(&it.entry.key));
+    if rdkafka > java || (rdkafka == java && (leans_to_rdkafka || names_rdkafka)) {
         Librdkafka
     } else {
         Producer
     }
-}
-
-fn is_kafka_python(section: &Section<'_>) -> bool {
-    section
-        .bindings
-        .iter()
-        .any(|it| it.key.contains('.') && it.entry.key == it.key.replace('.', "_"))
 }
 
 /// The names of ignored keys, with suggestions for near misses; never their values.
@@ -291,6 +347,11 @@ fn mismatch(entries: &[Entry], syntax: Syntax, role: Component) -> String {
 }
 
 impl Imported {
+    /// Whether the given version is that of a Python client, and so not the Java client's.
+    pub(crate) fn takes_release(&self, selection: &Selection) -> bool {
+        self.python.is_some() && selection.release.is_some()
+    }
+
     fn take(
         &mut self,
         section: &Section<'_>,
@@ -305,10 +366,11 @@ impl Imported {
                 abridged(&self.sections)
             ));
         }
-        if syntax == Syntax::Python && is_kafka_python(section) {
+        let is_guessed = section.layout == Layout::Prefixed && selection.client.is_none();
+        if is_guessed && self.component == Component::Producer && self.python.is_none() {
             self.notes.push(
-                "kafka-python and aiokafka are not simulated, and their defaults differ from \
-                 the simulated client's"
+                "the file does not name its client, so the Java client and its defaults are \
+                 assumed (choose with --client or `client`)"
                     .to_owned(),
             );
         }
@@ -346,12 +408,35 @@ impl Imported {
                 listing(&ignored, self.component)
             ));
         }
+        if selection.role == Component::Broker || section.layout == Layout::Connect {
+            self.note_misspelled(&ignored, selection.role);
+        }
         if selection.role == Component::Producer {
             self.note_misplaced(&ignored);
-            self.add_defaults(section, &variables);
+            self.add_defaults(section, &variables, selection);
         }
         if syntax == Syntax::Log {
             self.drop_logged_defaults();
+        }
+    }
+
+    /// Container images turn a variable into a key word by word, and Kafka ignores unknown keys.
+    fn note_misspelled(&mut self, ignored: &[&Entry], role: Component) {
+        let names = names::Names::of(role);
+        for entry in ignored {
+            if let Some((prefix, key)) = names.split(&entry.key)
+                && pattern!(r"^(kafka(\.cfg)?|connect\.(producer|consumer))$").is_match(&prefix)
+                && names::is_misspelled_variable(&entry.key, key)
+            {
+                self.notes.push(format!(
+                    "line {}: `{}` has no effect: the image turns it into `{}`, which Kafka does \
+                     not have; write {}",
+                    entry.line,
+                    entry.key,
+                    names::key_of_variable(entry.key.get(prefix.len() + 1..).unwrap_or_default()),
+                    format!("{prefix}.{key}").to_uppercase().replace('.', "_")
+                ));
+            }
         }
     }
 

@@ -4,6 +4,7 @@
 //! others is `lower`'s business, which therefore reads values without complaining about them.
 
 use crate::command::units::{self, Flaw, Quantity, QuantityError};
+use crate::import::unsupported::client_advice;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{DURATION_MAX, RATE_MAX};
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
@@ -288,8 +289,11 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
         },
         (Kind::Word(words), Value::Text(text)) if kind.word(text).is_none() => {
             let problem = Problem::new(format!("unknown `{name}` \"{text}\""));
-            let near = nearest(text, words.iter().copied());
-            Err(problem.at(node.place, expected(whole)).maybe(near))
+            let problem = problem.at(node.place, expected(whole));
+            Err(match client_advice(text).filter(|_| name == "client") {
+                Some(advice) => problem.hint(advice),
+                None => problem.maybe(nearest(text, words.iter().copied())),
+            })
         }
         (Kind::Name, Value::Text(text)) => name_problem(name, text, node.place),
         (Kind::Text, Value::Text(text)) if !text.chars().all(is_fine_in_text) => Err(Problem::new(

@@ -63,6 +63,21 @@ fn the_team_example_gives_the_debrief_that_it_shows() {
 }
 
 #[test]
+fn the_imported_team_example_passes_in_another_folder() {
+    let (page, first) = (
+        "docs/team-example.md",
+        Sandbox::of("../../docs/team-example"),
+    );
+    let blocks = code_blocks(page, "sh");
+    let command = |index: usize| blocks[index].trim().trim_start_matches("kdrill ");
+    first.run(command(0), 0);
+    let second = Sandbox::of("../../docs/team-example");
+    second.write("ours.toml", first.read("ours.toml"));
+    drop(first);
+    second.run(command(1), 0);
+}
+
+#[test]
 fn the_library_example_is_the_crate_doctest() {
     let doctest = include_str!("../../src/lib.rs");
     for line in code_blocks("docs/library.md", "rust")[0].lines() {

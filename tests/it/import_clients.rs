@@ -1,14 +1,43 @@
 //! Client configurations in the formats that teams keep them in.
 
+mod frameworks;
+mod moving;
+mod python;
+mod refusals;
+
 use kdrill::kafka::settings::Acks;
 use kdrill::sim::config::ClientConfig;
 
-use crate::sandbox::{SECRET, Sandbox, fixtures};
+use crate::sandbox::{Printed, SECRET, Sandbox, fixtures};
 
 fn client(sandbox: &Sandbox, file: &str) -> ClientConfig {
-    let loaded = sandbox.open("base.toml", &[&format!("producer.p.config-file={file}")]);
+    let set = [
+        &format!("producer.p.config-file={file}"),
+        "producer.p.load=[]",
+    ];
+    let loaded = sandbox.open("base.toml", &set);
     assert!(!format!("{loaded:?}").contains(SECRET), "{file}");
     loaded.config.producers[0].client.clone()
+}
+
+/// The client of a file with one producer, on which `lint`, `new` and `config-file` must agree.
+#[track_caller]
+fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
+    let sandbox = Sandbox::of("import");
+    sandbox.write(name, text);
+    let client = client(&sandbox, name);
+    for (flag, file) in [("", "refers.toml"), ("--inline", "copies.toml")] {
+        sandbox.run(&format!("new --properties {name} {flag} -o {file}"), 0);
+        let loaded = sandbox.open(file, &[]);
+        let clients = Vec::from_iter(loaded.config.producers.iter().map(|it| &it.client));
+        assert_eq!(clients, [&client], "{file}");
+    }
+    let acks = match client.acks() {
+        Some(Acks::None) => "acks=0:",
+        Some(Acks::Leader) => "acks=1:",
+        _ => "acks=all:",
+    };
+    (client, sandbox.run(&format!("lint {name}"), 0).has(acks))
 }
 
 /// Every file in these two folders sets acks=1 and linger.ms=40, beside decoys.

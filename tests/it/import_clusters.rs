@@ -141,6 +141,92 @@ fn kcat_and_strimzi_describe_topics() {
 }
 
 #[test]
+fn node_pools_replace_the_replicas_of_a_kafka_resource() {
+    let pool = |name: &str, replicas: u32, roles: &str| {
+        format!(
+            "kind: KafkaNodePool\nmetadata: {{ name: {name} }}\n\
+             spec: {{ replicas: {replicas}, roles: [{roles}] }}\n---\n"
+        )
+    };
+    let kafka = |state: &str| {
+        format!(
+            "kind: Kafka\nmetadata:\n  name: shop\n  annotations: {{ {state} }}\n\
+             spec: {{ kafka: {{ replicas: 5 }} }}\n"
+        )
+    };
+    let sandbox = Sandbox::of("import");
+    let pools = pool("a", 3, "controller, broker") + &pool("b", 1, "broker");
+    sandbox.write("pools.yaml", pools + &pool("c", 3, "controller"));
+    sandbox.write("on.yaml", kafka("strimzi.io/node-pools: enabled"));
+    sandbox.write("off.yaml", kafka("strimzi.io/node-pools: disabled"));
+    sandbox.write("plain.yaml", kafka(""));
+    let cases = [
+        ("pools.yaml on.yaml", 4, "ignores `spec.kafka.replicas`"),
+        ("plain.yaml pools.yaml", 4, "ignores `spec.kafka.replicas`"),
+        ("pools.yaml pools.yaml", 4, "Strimzi"),
+        ("pools.yaml off.yaml", 5, "node pools are ignored"),
+        ("plain.yaml", 5, "Strimzi"),
+    ];
+    for (index, (files, brokers, note)) in cases.into_iter().enumerate() {
+        let name = format!("{index}.toml");
+        sandbox
+            .run(&format!("new --describe {files} -o {name}"), 0)
+            .has(note);
+        assert_eq!(
+            sandbox.open(&name, &[]).config.brokers.len(),
+            brokers,
+            "{files}"
+        );
+    }
+}
+
+#[test]
+fn a_broker_variable_counts_only_if_the_image_turns_it_into_a_kafka_key() {
+    let sandbox = Sandbox::of("import");
+    let cases = [
+        ("KAFKA_MIN_INSYNC_REPLICAS", 2, "broker configuration"),
+        ("KAFKA_CFG_MIN_INSYNC_REPLICAS", 2, "broker configuration"),
+        (
+            "KAFKA_MIN_IN_SYNC_REPLICAS",
+            1,
+            "into `min.in.sync.replicas`",
+        ),
+        (
+            "KAFKA_MIN__INSYNC_REPLICAS",
+            1,
+            "into `min_insync.replicas`",
+        ),
+        (
+            "KAFKA_CFG_MININSYNC_REPLICAS",
+            1,
+            "write KAFKA_CFG_MIN_INSYNC_REPLICAS",
+        ),
+    ];
+    for (variable, min_isr, note) in cases {
+        let environment = format!("KAFKA_NODE_ID: 1, KAFKA_NUM_IO_THREADS: 8, {variable}: 2");
+        sandbox.write(
+            "compose.yml",
+            format!("services:\n  k:\n    environment: {{ {environment} }}"),
+        );
+        let line = format!("new --describe compose.yml --topic orders -o {variable}.toml");
+        sandbox.run(&line, 0).has(note);
+        let made = sandbox.open(&format!("{variable}.toml"), &[]);
+        assert_eq!(
+            orders(&made).settings.min_insync_replicas,
+            min_isr,
+            "{variable}"
+        );
+        let set = ["cluster.config-file=compose.yml", "topic.t.name=orders"];
+        let referring = sandbox.open("base.toml", &set);
+        assert_eq!(
+            orders(&referring).settings.min_insync_replicas,
+            min_isr,
+            "{variable}"
+        );
+    }
+}
+
+#[test]
 fn broker_files_groups_and_several_producers_combine() {
     let (sandbox, loaded) = imported(
         "--describe topics.txt server.properties groups.txt --properties application.yml --properties application-eu.yml",

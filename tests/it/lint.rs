@@ -21,7 +21,7 @@ fn said(output: &Output) -> String {
 
 #[test]
 fn an_empty_java_configuration_is_explained_by_its_defaults() {
-    insta::assert_snapshot!(said(&lint("", &[])));
+    insta::assert_snapshot!(said(&lint("", &["--client", "java"])));
 }
 
 #[test]

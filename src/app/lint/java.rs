@@ -39,6 +39,8 @@ fn promise(settings: &JavaProducerSettings) -> Meaning {
     };
     let order = if settings.idempotence {
         "idempotent: retries cause no duplicates or reordering within one producer session"
+    } else if settings.retries == 0 {
+        "not idempotent, no retries: any error fails the batch, even a leader change"
     } else if settings.max_in_flight == 1 {
         "not idempotent, one request in flight: retries can duplicate but not reorder"
     } else {

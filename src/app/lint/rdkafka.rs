@@ -28,6 +28,8 @@ fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
     };
     let order = if settings.idempotence.is_on() {
         "idempotent: retries cause no duplicates or reordering"
+    } else if settings.retries == 0 {
+        "not idempotent, no retries"
     } else if settings.max_in_flight == 1 {
         "not idempotent, one request in flight: retries can duplicate but not reorder"
     } else {

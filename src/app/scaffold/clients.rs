@@ -1,6 +1,6 @@
 //! Writes the producers and consumers of a new scenario.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::app::import_options::{ClientName, NewOptions};
 use crate::command::units::show_millionths;
@@ -12,6 +12,7 @@ use crate::import::config::Selection;
 use crate::kafka::settings::CompressionType;
 use crate::os::input;
 use crate::os::{paint_for, print_error};
+use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::THREADS_MAX;
 use crate::sim::time::SimSpan;
@@ -27,7 +28,7 @@ pub(super) struct Producer {
     is_topic_known: bool,
     file: Option<ProducerFile>,
     /// What `config-file` refers to; `None` copies the settings.
-    path: Option<PathBuf>,
+    path: Option<String>,
     section: Option<String>,
 }
 
@@ -39,8 +40,8 @@ impl Producer {
     }
 }
 
-/// One producer for each client in each file; at least one.
-pub(super) fn read(options: &NewOptions) -> Result<Vec<Producer>, String> {
+/// One producer for each client in each file; at least one. Paths are relative to `folder`.
+pub(super) fn read(options: &NewOptions, folder: &Path) -> Result<Vec<Producer>, String> {
     let (mut producers, mut taken) = (Vec::new(), SortedSet::new());
     for path in &options.properties {
         let open = |section| {
@@ -58,6 +59,8 @@ pub(super) fn read(options: &NewOptions) -> Result<Vec<Producer>, String> {
                 _ => vec![None],
             },
         };
+        let can_refer = !options.inline && path.is_file() && !input::is_inherited(path);
+        let referred = reference(folder, path).filter(|_| can_refer);
         for section in sections {
             let file = open(section.clone())?;
             print_error(&escaped(&format!(
@@ -69,14 +72,13 @@ pub(super) fn read(options: &NewOptions) -> Result<Vec<Producer>, String> {
             for note in &file.notes {
                 print_error(note);
             }
-            let can_refer = !options.inline && path.is_file() && !input::is_inherited(path);
             producers.push(Producer {
                 name: unique(
                     section.as_deref().unwrap_or(&service_name(path)),
                     &mut taken,
                 ),
                 file: Some(file),
-                path: path.canonicalize().ok().filter(|_| can_refer),
+                path: referred.clone(),
                 section,
                 ..Producer::default()
             });
@@ -256,24 +258,31 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
         it.client.rdkafka().is_some()
     });
     let client = quoted(if is_rdkafka { "librdkafka" } else { "java" });
-    out.set_or_guess(
-        "client",
-        flags.client.map(|_| &client),
-        &client,
-        "--client chooses another",
-    );
-    if let Some(version) = flags
-        .version
-        .clone()
-        .or_else(|| Some(file?.imported.version?.to_string()))
-    {
+    let is_python = file.is_some_and(|it| it.imported.python.is_some()) && flags.client.is_none();
+    let detected = file.and_then(|it| Some(it.imported.version?.to_string()));
+    // Without `client`, `version` is the release of the file's own Python client.
+    let version = match (is_python, &producer.path) {
+        (true, Some(_)) => flags.version.clone(),
+        (true, None) => detected,
+        (false, _) => flags.version.clone().or(detected),
+    };
+    if !is_python || producer.path.is_none() {
+        let hint = "--client chooses another";
+        out.set_or_guess("client", flags.client.map(|_| &client), &client, hint);
+    }
+    if let Some(version) = version {
         out.set("version", quoted(&version));
     }
     let Some(ProducerFile { imported, .. }) = file else {
         return out.guess("config.linger.ms", 5, "use Kafka's configuration names");
     };
     if let Some(path) = &producer.path {
-        out.set("config-file", quoted(&path.to_string_lossy()));
+        if Path::new(path).is_absolute() {
+            out.note(
+                "config-file is absolute, as it shares no folder with this file; see --inline",
+            );
+        }
+        out.set("config-file", quoted(path));
         for (key, value) in [
             ("config-format", &flags.config_format),
             ("config-profile", &flags.profile),

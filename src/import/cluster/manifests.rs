@@ -1,8 +1,8 @@
 //! Structured descriptions: Strimzi resources, alone or in a list, and `kcat -L -J`.
 
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
 use crate::import::document::{Entry, Syntax};
-use crate::import::pattern;
+use crate::import::{abridged, pattern};
 use crate::sim::config::BROKERS_MAX;
 
 use super::{Cluster, Partition, number};
@@ -91,7 +91,8 @@ pub(super) fn read(cluster: &mut Cluster, name: &str, text: &str) -> Result<&'st
 }
 
 fn strimzi(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String> {
-    let brokers = match resource.get("kind") {
+    let name = resource.get("metadata.name").unwrap_or_default();
+    match resource.get("kind") {
         Some("KafkaTopic") => {
             let name = resource
                 .get("spec.topicName")
@@ -101,7 +102,6 @@ fn strimzi(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String>
             topic.count = resource.number("spec.partitions")?.or(topic.count);
             topic.factor = resource.number("spec.replicas")?.or(topic.factor);
             topic.configs.extend(resource.settings("spec.config."));
-            None
         }
         Some("Kafka") => {
             let version = resource.get("spec.kafka.version");
@@ -110,24 +110,73 @@ fn strimzi(cluster: &mut Cluster, resource: &Object<'_>) -> Result<bool, String>
                 None,
                 Vec::from_iter(resource.settings("spec.kafka.config.")),
             ));
-            resource.number("spec.kafka.replicas")?
+            let nodes = &mut cluster.nodes;
+            nodes.clusters.insert(name.to_owned());
+            nodes.without_pools = resource.number("spec.kafka.replicas")?;
+            nodes.uses_pools = resource
+                .get("metadata.annotations.strimzi.io/node-pools")
+                .map(|it| it == "enabled");
         }
-        Some("KafkaNodePool")
-            if resource
-                .below("spec.roles.")
-                .any(|(_, role)| role == "broker") =>
-        {
-            resource.number("spec.replicas")?
+        Some("KafkaNodePool") => {
+            let mut roles = resource.below("spec.roles.");
+            let has_brokers = roles.any(|(_, role)| role == "broker");
+            let brokers = resource.number("spec.replicas")?.filter(|_| has_brokers);
+            let owner = resource.get("metadata.labels.strimzi.io/cluster");
+            let nodes = &mut cluster.nodes;
+            nodes.clusters.extend(owner.map(str::to_owned));
+            let name = match name {
+                "" => nodes.pools.len().to_string(),
+                name => format!("{}/{name}", owner.unwrap_or_default()),
+            };
+            nodes.pools.insert(name, brokers.unwrap_or(0));
         }
         _ => return Ok(false),
-    };
-    cluster.broker_count = cluster
-        .broker_count
-        .saturating_add(brokers.unwrap_or(0) as usize);
-    if cluster.broker_count > BROKERS_MAX {
-        return Err(format!("a cluster has at most {BROKERS_MAX} brokers"));
     }
     Ok(true)
+}
+
+/// The brokers that Strimzi resources ask for, which may be spread over several files.
+#[derive(Debug, Default)]
+pub(super) struct Nodes {
+    /// `spec.kafka.replicas`.
+    without_pools: Option<u32>,
+    /// The annotation `strimzi.io/node-pools`, which recent operators no longer need.
+    uses_pools: Option<bool>,
+    /// The brokers of each node pool.
+    pools: SortedMap<String, u32>,
+    /// The names of the Kafka clusters.
+    clusters: SortedSet<String>,
+}
+
+impl Cluster {
+    /// Sets `broker_count`, once all files are read.
+    pub(crate) fn count_brokers(&mut self) -> Result<(), String> {
+        let nodes = &self.nodes;
+        let clusters = Vec::from_iter(nodes.clusters.iter().filter(|it| !it.is_empty()));
+        if clusters.len() > 1 {
+            self.notes.push(format!(
+                "the resources of several Kafka clusters are merged ({}); describe only one",
+                abridged(&clusters)
+            ));
+        }
+        let uses_pools = nodes.uses_pools.unwrap_or(!nodes.pools.is_empty());
+        let (count, ignored) = if uses_pools {
+            let count = nodes.pools.values().copied().fold(0, u32::saturating_add);
+            let why = "Strimzi ignores `spec.kafka.replicas` when it uses node pools; the \
+                       KafkaNodePool resources give the number of brokers";
+            (count, nodes.without_pools.map(|_| why))
+        } else {
+            let why = "node pools are ignored, because `strimzi.io/node-pools` is not `enabled`";
+            let ignored = (!nodes.pools.is_empty()).then_some(why);
+            (nodes.without_pools.unwrap_or(0), ignored)
+        };
+        self.notes.extend(ignored.map(str::to_owned));
+        self.broker_count = count as usize;
+        if self.broker_count > BROKERS_MAX {
+            return Err(format!("a cluster has at most {BROKERS_MAX} brokers"));
+        }
+        Ok(())
+    }
 }
 
 fn kcat(cluster: &mut Cluster, root: &Object<'_>) -> Result<(), String> {

@@ -5,7 +5,8 @@ use crate::import::document::{Entry, Syntax};
 use crate::import::pattern;
 use crate::kafka::config::catalog::Component;
 
-use super::names::{self, Names, is_variable, normalized};
+use super::binder;
+use super::names::{self, Names, is_misspelled_variable, is_variable, normalized};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Layout {
@@ -138,7 +139,7 @@ impl Layout {
             _ if has(pattern!(r"^spring\.(cloud\.stream\.)?kafka\.")) => Self::Spring,
             _ if has(pattern!(r"^mp\.messaging\.")) => Self::Quarkus,
             _ if has(pattern!(
-                r"^(connect\.|config\.|spec\.config\.)?(offset\.storage\.|(key|value)\.converter$|connector\.class$|producer\.override\.)"
+                r"^(connect\.|config\.|spec\.config\.)?(offset\.storage\.|(key|value)\.converter$|connector\.class$|producer\.override\.)|^spec\.class$"
             )) =>
             {
                 Self::Connect
@@ -185,6 +186,10 @@ impl Layout {
     fn prefixes(self, role: Component) -> &'static [&'static str] {
         match (self, role) {
             (Self::Spring, _) => &[
+                // The binder uses these only for keys that nothing else sets.
+                "spring.cloud.stream.kafka.default.@",
+                "spring.cloud.stream.kafka.bindings.*.@",
+                "spring.cloud.stream.kafka.binder.transaction.@",
                 "spring.kafka",
                 "spring.kafka.template",
                 "spring.kafka.properties",
@@ -198,6 +203,8 @@ impl Layout {
                 "spring.cloud.stream.kafka.binder.@.properties",
                 "spring.cloud.stream.kafka.default.@.configuration",
                 "spring.cloud.stream.kafka.bindings.*.@.configuration",
+                "spring.cloud.stream.kafka.binder.transaction.@.configuration",
+                "spring.cloud.stream.bindings.*",
             ],
             (Self::Quarkus, Component::Consumer) => &[
                 "kafka",
@@ -251,9 +258,19 @@ impl Layout {
                 .map(|&entry| shared(entry, entry.key.as_str()))
                 .collect();
         }
+        // The bindings of the Kafka Streams binder have no producers of their own.
+        let has_binder = self == Self::Spring
+            && role == Component::Producer
+            && !entries
+                .iter()
+                .any(|it| normalized(&it.key).contains("stream.kafka.streams."));
+        // Container images do not match names loosely, as frameworks do.
+        let is_literal = self == Self::Connect || role == Component::Broker;
         let split = entries.iter().filter_map(|&entry| {
-            names
-                .split(&entry.key)
+            binder::split(&entry.key)
+                .filter(|_| has_binder)
+                .or_else(|| names.split(&entry.key))
+                .filter(|(_, key)| !is_literal || !is_misspelled_variable(&entry.key, key))
                 .map(|(prefix, key)| (prefix, shared(entry, key)))
         });
         if self == Self::Prefixed {
@@ -268,6 +285,17 @@ impl Layout {
             .map(|it| it.section.clone())
             .collect();
         bindings.retain(|it| it.section.is_empty() || !other_connectors.contains(&it.section));
+        if self == Self::Spring {
+            binder::retain_effective(&mut bindings);
+        }
+        // A source connector has a producer even if it overrides nothing.
+        if self == Self::Connect && role == Component::Producer {
+            let sources = entries.iter().filter(|it| {
+                pattern!(r"^(config\.)?connector\.class$|^spec\.class$").is_match(&it.key)
+                    && !it.value.to_lowercase().contains("sink")
+            });
+            bindings.extend(sources.map(|entry| shared(entry, names::CONNECTOR)));
+        }
         bindings
     }
 
@@ -304,7 +332,15 @@ impl Layout {
                 is_common || key == "acks"
             }
             (_, "spring.cloud.stream.kafka.binder.transaction") => is_id_prefix,
+            (_, "spring.cloud.stream.bindings.*") => binder::split(written).is_some(),
+            (
+                _,
+                "spring.cloud.stream.kafka.default.@"
+                | "spring.cloud.stream.kafka.bindings.*.@"
+                | "spring.cloud.stream.kafka.binder.transaction.@",
+            ) => key == "compression.type" || binder::split(written).is_some(),
             // These maps reach the client as written, and it ignores `linger-ms`.
+            (Self::Spring, _) if is_misspelled_variable(written, key) => false,
             _ => is_variable(written) || written.trim_end_matches([']', '"']).ends_with(key),
         };
         let section = if rule.starts_with("spring.kafka.streams") {
@@ -313,7 +349,7 @@ impl Layout {
             section
         };
         is_passed_on.then_some(Binding {
-            is_shared: section.is_empty() && !rule.contains('@'),
+            is_shared: section.is_empty() && (!rule.contains('@') || binder::is_own(binding.entry)),
             section,
             rank,
             ..*binding
@@ -342,13 +378,29 @@ fn is_distinctive(key: &str) -> bool {
     pattern!(r"^(bootstrap\.servers|metadata\.broker|queue\.buffering|linger\.ms|buffer\.memory|enable\.idempotence|transactional\.id|auto\.offset|log\.dirs)|acks$").is_match(key)
 }
 
+/// librdkafka's bindings keep a client's topic properties in an object of their own.
+fn merge_topic_objects(split: &mut [(String, Binding<'_>)]) {
+    let is_rdkafka = split.iter().any(|(prefix, it)| {
+        prefix.contains("rdkafka")
+            || (Component::Librdkafka.accepts(it.key) && !Component::Producer.accepts(it.key))
+    });
+    for (prefix, it) in split {
+        *prefix = prefix.replace("default.topic.config", "config");
+        let is_nested = pattern!(
+            r"(?i)(^|\.)(default|producer|rdkafka)?[_-]?topic[_-]?(conf[a-z]*|options|settings|properties)?\."
+        );
+        if (is_rdkafka || it.key.ends_with("acks")) && is_nested.is_match(&it.entry.key) {
+            *prefix = pattern!(r"\btopic\b")
+                .replace(prefix, "config")
+                .into_owned();
+        }
+    }
+}
+
 /// Accepts the prefixes that name Kafka or have a distinctive key, but not `DB_RETRIES`.
 fn by_own_prefix(mut split: Vec<(String, Binding<'_>)>, role: Component) -> Vec<Binding<'_>> {
     split.retain(|(prefix, _)| !is_foreign(prefix, role));
-    for (prefix, _) in &mut split {
-        // librdkafka's bindings nest topic properties.
-        *prefix = prefix.replace("default.topic.config", "config");
-    }
+    merge_topic_objects(&mut split);
     let names_kafka = |prefix: &str| {
         prefix.contains("producers.")
             || ((prefix.contains("kafka") || prefix.contains(role_word(role)))
@@ -361,6 +413,8 @@ fn by_own_prefix(mut split: Vec<(String, Binding<'_>)>, role: Component) -> Vec<
         it.key != names::TOPIC
             && (is_distinctive(it.key)
                 || names_kafka(prefix)
+                // The arguments of a Python producer's constructor.
+                || (prefix.is_empty() && it.entry.group.ends_with("-Producer"))
                 || (it.key.matches('.').count() > 1
                     && prefix
                         .split('.')

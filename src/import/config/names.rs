@@ -55,6 +55,19 @@ pub(super) fn is_variable(key: &str) -> bool {
     !key.contains('.') && key.starts_with(char::is_uppercase)
 }
 
+/// The key that Kafka's container images make of a variable.
+pub(super) fn key_of_variable(variable: &str) -> String {
+    let key = variable.to_lowercase().replace('_', ".");
+    key.replace("...", "-").replace("..", "_")
+}
+
+/// Whether `written` is an environment variable whose words are not exactly those of `key`.
+pub(super) fn is_misspelled_variable(written: &str, key: &str) -> bool {
+    is_variable(written)
+        && !written.contains(char::is_lowercase)
+        && !key_of_variable(written).ends_with(key)
+}
+
 /// The keys of one kind of component.
 pub(super) struct Names(SortedMap<String, &'static str>);
 

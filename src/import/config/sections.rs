@@ -2,6 +2,7 @@
 //! blocks.
 
 use crate::compact::{Sort, SortedMap};
+use crate::import::abridged;
 use crate::import::document::{Entry, Syntax};
 use crate::kafka::config::catalog::Component;
 
@@ -47,7 +48,7 @@ pub(super) fn find<'a>(
         if !configures(role, &entries, &bindings) {
             continue;
         }
-        for own in section_names(&bindings) {
+        for own in section_names(&bindings, selection) {
             if sections.len() == SECTIONS_MAX {
                 return Err(format!("a file configures at most {SECTIONS_MAX} clients"));
             }
@@ -74,14 +75,27 @@ pub(super) fn find<'a>(
     Ok(sections)
 }
 
+pub(super) fn named<'a, 'b>(
+    sections: &'a [Section<'b>],
+    wanted: &str,
+) -> Result<&'a Section<'b>, String> {
+    sections.iter().find(|it| it.name == wanted).ok_or_else(|| {
+        let names = Vec::from_iter(sections.iter().map(|it| &it.name));
+        format!(
+            "unknown section `{wanted}`; the file has {}",
+            abridged(&names)
+        )
+    })
+}
+
 fn is_parent(parent: &str, child: &str) -> bool {
     child
         .strip_prefix(parent)
         .is_some_and(|rest| rest.starts_with('-') || (parent.is_empty() && !rest.is_empty()))
 }
 
-/// Every section except those that only hold what others inherit.
-fn section_names<'a>(bindings: &'a [Binding<'_>]) -> Vec<&'a str> {
+/// Every section except those that only hold what others inherit, unless `default` is selected.
+fn section_names<'a>(bindings: &'a [Binding<'_>], selection: &Selection) -> Vec<&'a str> {
     let mut all: Vec<&str> = Vec::new();
     for binding in bindings {
         if all.len() <= 2 * SECTIONS_MAX && !all.contains(&binding.section.as_str()) {
@@ -90,6 +104,7 @@ fn section_names<'a>(bindings: &'a [Binding<'_>]) -> Vec<&'a str> {
     }
     let is_client = |name: &&str| {
         !all.iter().any(|child| is_parent(name, child))
+            || (name.is_empty() && selection.section.as_deref() == Some("default"))
             || bindings
                 .iter()
                 .any(|it| it.section == *name && !it.is_shared)

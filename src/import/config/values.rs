@@ -10,7 +10,7 @@ use super::layout::{Binding, Layout};
 use super::names::{self, squashed};
 use super::placeholders::{Variables, placeholder};
 use super::sections::Section;
-use super::{Imported, Setting};
+use super::{Imported, Selection, Setting, binder};
 
 impl Imported {
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
@@ -20,7 +20,7 @@ impl Imported {
             .map(|it| it.value.as_str())
     }
 
-    fn remove(&mut self, key: &str) {
+    pub(super) fn remove(&mut self, key: &str) {
         self.settings.retain(|it| it.key != key);
     }
 
@@ -72,7 +72,15 @@ impl Imported {
         });
     }
 
-    pub(super) fn add_defaults(&mut self, section: &Section<'_>, variables: &Variables<'_>) {
+    pub(super) fn add_defaults(
+        &mut self,
+        section: &Section<'_>,
+        variables: &Variables<'_>,
+        selection: &Selection,
+    ) {
+        if let Some(client) = self.python {
+            return self.add_python_defaults(client, selection);
+        }
         let mut defaults = section.layout.producer_defaults().to_vec();
         let guarantee = section
             .bindings
@@ -101,19 +109,41 @@ impl Imported {
                 defaults.clear();
             }
         }
+        let mut framework = section.layout.framework().unwrap_or_default();
+        if section.bindings.iter().any(|it| binder::is_own(it.entry)) {
+            framework = "Spring Cloud Stream";
+            defaults.push(("linger.ms", "0"));
+            let get = |key| selection.get(key).or(self.get(key));
+            let needs_all =
+                get("transactional.id").is_some() || get("enable.idempotence") == Some("true");
+            if !needs_all && get("acks").is_none() {
+                defaults.push(("acks", "1"));
+                self.notes.push(
+                    "assuming Spring Cloud Stream before 5.0.2; later releases default to acks=all"
+                        .to_owned(),
+                );
+            }
+        }
+        let defaults = defaults
+            .into_iter()
+            .map(|(key, value)| (key, value.to_owned()));
+        self.put_defaults(&format!("{framework} itself sets"), defaults.collect());
+    }
+
+    /// Adds the defaults that the file does not override, and lists them in a note after `intro`.
+    pub(super) fn put_defaults(&mut self, intro: &str, mut defaults: Vec<(&str, String)>) {
         defaults.retain(|(key, _)| self.get(key).is_none() && self.component.accepts(key));
-        if let Some(framework) = section.layout.framework().filter(|_| !defaults.is_empty()) {
+        if !defaults.is_empty() {
             let listed: Vec<_> = defaults
                 .iter()
                 .map(|(key, value)| format!("{key}={value}"))
                 .collect();
-            self.notes
-                .push(format!("{framework} itself sets {}", listed.join(", ")));
+            self.notes.push(format!("{intro} {}", listed.join(", ")));
         }
         self.settings
             .extend(defaults.into_iter().map(|(key, value)| Setting {
                 key: key.to_owned(),
-                value: value.to_owned(),
+                value,
                 entry: None,
             }));
     }
@@ -184,6 +214,7 @@ fn converted(
             ),
             // Spring numbers the producers behind the prefix.
             "transactional.id" => Some(format!("{value}0")),
+            "compression.type" if binder::is_own(binding.entry) => Some(value.to_lowercase()),
             "isolation.level" => Some(value.to_lowercase().replace('-', "_")),
             _ if key.contains(".ms") => Some(units::duration(value).ok()?.as_millis().to_string()),
             _ => None,

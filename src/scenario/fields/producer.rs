@@ -25,7 +25,8 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
         optional(
             "version",
             Kind::Version,
-            "client version; defaults to `scenario.kafka` for Java and 2.16 for librdkafka",
+            "client version; defaults to `scenario.kafka` for Java and 2.16 for librdkafka. \
+             Without `client`, the release of a kafka-python `config-file`",
         ),
         optional(
             "count",

@@ -45,7 +45,7 @@ pub(super) fn import(
         format: option("config-format"),
         profile: option("config-profile"),
         section: option("config-section"),
-        ..*selection
+        ..selection.clone()
     };
     let source = world
         .sources
@@ -200,6 +200,9 @@ pub(crate) struct ProducerFile {
 
 impl ProducerFile {
     pub(crate) fn client_name(&self) -> String {
+        if let Some(python) = self.imported.python {
+            return format!("{python} (simulated by the Java client)");
+        }
         match &self.client {
             ClientConfig::Java(settings) => format!("the Java client {}", settings.version),
             ClientConfig::Rdkafka(settings) => format!("librdkafka {}", settings.version),
@@ -234,7 +237,9 @@ pub(crate) fn open_producer_file(
             );
             let client = validate(
                 imported.component,
-                version.or(imported.version),
+                version
+                    .filter(|_| !imported.takes_release(selection))
+                    .or(imported.version),
                 &settings,
                 unset,
                 &mut findings,

@@ -178,8 +178,12 @@ type Given = Vec<(String, String)>;
 /// The client with its effective configuration and what was given for it.
 fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, Dialect) {
     let mut settings = Settings::default();
+    let mut inline = Settings::default();
+    inline.put_table(fields);
     let selection = Selection {
-        client: stated_client(fields),
+        client: stated_client(fields, &inline),
+        release: fields.version("version").filter(|_| !fields.has("client")),
+        overrides: inline.pairs(),
         ..Selection::of(Component::Producer)
     };
     let imported = config_file::import(world, fields, &selection, &mut settings);
@@ -195,10 +199,11 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, D
         return (ClientConfig::Rdkafka(Box::new(client)), given, dialect);
     }
     rdkafka::no_delivery_report(world, fields);
-    let logged = imported
-        .and_then(|it| it.version)
-        .filter(|_| !fields.has("version"));
-    let version = logged.unwrap_or_else(|| dialect::java_version(world, fields));
+    let detected = imported.and_then(|it| {
+        it.version
+            .filter(|_| !fields.has("version") || it.takes_release(&selection))
+    });
+    let version = detected.unwrap_or_else(|| dialect::java_version(world, fields));
     let (client, given) = java(world, fields, version, settings);
     (ClientConfig::Java(Arc::new(client)), given, Dialect::Java)
 }
@@ -272,12 +277,10 @@ fn check_state_log(world: &mut World<'_>, fields: &Fields<'_>, client: &ClientCo
 }
 
 /// The client that the table names, or that its other keys imply. Otherwise `config-file` decides.
-fn stated_client(fields: &Fields<'_>) -> Option<Component> {
+fn stated_client(fields: &Fields<'_>, inline: &Settings) -> Option<Component> {
     if fields.text("client") == Some("librdkafka") {
         return Some(Component::Librdkafka);
     }
-    let mut inline = Settings::default();
-    inline.put_table(fields);
     let is_java = ["client", "version", "monitor"]
         .iter()
         .any(|key| fields.has(key))
