@@ -112,14 +112,14 @@ pub(crate) fn read(
     profile_file: ProfileFile<'_>,
 ) -> Result<Imported, String> {
     let syntax = syntax_of(name, text, selection);
-    if selection.format.is_none()
-        && let Some(why) = unsupported::format((name, text), syntax, log_class(selection.role))
-    {
-        return Err(why);
-    }
-    let mut entries = flatten(text, syntax, selection.role)?;
+    let unread = unsupported::format((name, text), syntax, log_class(selection.role));
+    let unread = unread.filter(|_| selection.format.is_none());
+    let parsed = flatten(text, syntax, selection.role);
+    let mut entries = parsed.map_err(|why| unread.clone().unwrap_or(why))?;
+    // A file that happens to parse is a mismatch and no error, because stored scenarios name it.
+    entries.retain(|_| unread.is_none());
     let mut notes = Vec::from_iter(apply_profiles(&mut entries, selection, profile_file)?);
-    let refusal = remove_unsupported(&mut entries, selection.role);
+    let refusal = unread.or(remove_unsupported(&mut entries, selection.role));
     let sections = sections::find(&entries, syntax, selection)?;
     let section = match &selection.section {
         Some(wanted) if refusal.is_none() || !sections.is_empty() => {

@@ -75,7 +75,7 @@ const MARK: &str = "zq7";
 
 const SCENARIO: &str = r#"extends = "base.toml"
 set = ["scenario.duration=10m", "producer.p.load.1.rate=1", "scenario.sample=1s"]
-victory = [{ metric = "ledger.records-acked", above = 5, from = "5s" }]
+victory = [{ metric = "ledger.records-failed", equals = 1 }]
 rehearsal = { briefing = "b", cause = "c" }
 "#;
 

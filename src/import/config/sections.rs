@@ -79,7 +79,13 @@ pub(super) fn named<'a, 'b>(
     sections: &'a [Section<'b>],
     wanted: &str,
 ) -> Result<&'a Section<'b>, String> {
-    sections.iter().find(|it| it.name == wanted).ok_or_else(|| {
+    let find = |name: &str| sections.iter().find(|it| it.name == name);
+    // Stored scenarios name librdkafka's topic object, which is part of its producer's section.
+    let owner = || match wanted.strip_suffix("topic")?.trim_end_matches('-') {
+        _ if sections.len() == 1 => sections.first(),
+        name => find(name),
+    };
+    find(wanted).or_else(owner).ok_or_else(|| {
         let names = Vec::from_iter(sections.iter().map(|it| &it.name));
         format!(
             "unknown section `{wanted}`; the file has {}",

@@ -119,3 +119,19 @@ fn a_guessed_client_is_called_a_guess() {
     let (_, printed) = agreed("app.yml", "kafka:\n  brokers: a:9092\n  required_acks: 1\n");
     printed.has("the Java client and its defaults are assumed");
 }
+
+#[test]
+fn a_stored_scenario_that_names_the_topic_object_still_opens() {
+    let sandbox = crate::sandbox::Sandbox::of("import");
+    let text = r#"{"kafka": {"producer": {"rdkafkaConf": {"metadata.broker.list": "a:9092"},
+        "topicConf": {"request.required.acks": "1"}}}}"#;
+    sandbox.write("client.json", text);
+    for section in ["default", "topic"] {
+        let section = format!("producer.p.config-section={section}");
+        let loaded = sandbox.open(
+            "base.toml",
+            &["producer.p.config-file=client.json", &section],
+        );
+        assert_eq!(loaded.config.producers[0].client.acks(), Some(Acks::Leader));
+    }
+}
