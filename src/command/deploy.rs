@@ -123,7 +123,11 @@ fn change_application(
         ("records-per-client", _) => {
             changes.records_per_client = Some(value.parse().map_err(|_| WHOLE)?);
         }
-        ("members", _) => changes.members = Some(value.parse().map_err(|_| WHOLE)?),
+        ("members", _) => {
+            // The engine names the limit that a large count exceeds.
+            let count: u64 = value.parse().map_err(|_| WHOLE)?;
+            changes.members = Some(count.try_into().unwrap_or(u16::MAX));
+        }
         _ => {
             let rate = units::record_rate(value).map_err(|why| why.to_string())?;
             if rate == 0 && matches!(target, Target::Group(_)) {

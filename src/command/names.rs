@@ -4,7 +4,7 @@ use crate::compact::{Sort, SortedMap};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport;
 use crate::sim::Simulation;
-use crate::sim::config::{ClientConfig, Config, ConsumerConfig, PARTITIONS_MAX, Peer};
+use crate::sim::config::{ClientConfig, Config, PARTITIONS_MAX, Peer};
 use crate::sim::deploy::Target;
 use crate::sim::extension::Action;
 use crate::sim::ids::{
@@ -28,13 +28,12 @@ pub struct Names {
     racks: SortedMap<String, Vec<Peer>>,
 }
 
-/// One consumer group: its members stand together.
+/// One consumer group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct GroupNames {
     name: String,
-    /// Its first member, counted over all groups.
-    first: u16,
-    members: u16,
+    /// In the order of their numbers, which is also that of their indexes.
+    members: Vec<ConsumerIndex>,
 }
 
 /// A member of a group, found by its name.
@@ -113,7 +112,7 @@ impl Names {
         let producers =
             (0..self.producers.len() as u16).map(|it| Peer::Producer(ProducerIndex(it)));
         let members = (0..).zip(&self.groups).flat_map(|(group, names)| {
-            (1..=names.members).map(move |it| Peer::Member(GroupIndex(group), it))
+            (1..=names.members.len() as u16).map(move |it| Peer::Member(GroupIndex(group), it))
         });
         brokers
             .chain([Peer::Controller])
@@ -191,8 +190,7 @@ impl Names {
             let name = (*name).to_owned();
             self.groups.push(GroupNames {
                 name,
-                first,
-                members: *members,
+                members: (first..first + members).map(ConsumerIndex).collect(),
             });
             first += members;
         }
@@ -257,11 +255,11 @@ impl Names {
         let (group, number) = name.rsplit_once('/')?;
         let group = self.group(group)?;
         let number = number.parse::<u16>().ok()?;
-        let known = &self.groups[group.index()];
-        (1..=known.members).contains(&number).then(|| MemberName {
+        let members = &self.groups[group.index()].members;
+        Some(MemberName {
             group,
             number,
-            consumer: ConsumerIndex(known.first + number - 1),
+            consumer: *members.get(usize::from(number.checked_sub(1)?))?,
         })
     }
 
@@ -274,7 +272,7 @@ impl Names {
     pub fn members(&self) -> impl Iterator<Item = String> {
         self.groups
             .iter()
-            .flat_map(|group| (1..=group.members).map(move |n| format!("{}/{n}", group.name)))
+            .flat_map(|group| (1..=group.members.len()).map(move |n| format!("{}/{n}", group.name)))
     }
 
     /// A group's name.
@@ -286,12 +284,11 @@ impl Names {
 
     /// A member's name.
     pub fn consumer_name(&self, consumer: ConsumerIndex) -> String {
-        let holds =
-            |group: &&GroupNames| (group.first..group.first + group.members).contains(&consumer.0);
-        match self.groups.iter().find(holds) {
-            Some(group) => format!("{}/{}", group.name, consumer.0 - group.first + 1),
-            None => "?".to_owned(),
-        }
+        let name = self.groups.iter().find_map(|group| {
+            let index = group.members.binary_search(&consumer).ok()?;
+            Some(format!("{}/{}", group.name, index + 1))
+        });
+        name.unwrap_or_else(|| "?".to_owned())
     }
 
     /// All producers, in the order of the scenario.
@@ -431,18 +428,13 @@ fn transactional_ids(config: &Config) -> Vec<String> {
 }
 
 fn group_names(config: &Config) -> Vec<GroupNames> {
-    let mut first = 0;
-    let mut groups = Vec::new();
-    for (place, group) in config.groups.iter().enumerate() {
-        let is_of = |consumer: &&ConsumerConfig| consumer.group.index() == place;
-        let members = config.consumers.iter().filter(is_of).count() as u16;
-        let name = group.name.clone();
-        groups.push(GroupNames {
-            name,
-            first,
-            members,
-        });
-        first += members;
+    let names = config.groups.iter().map(|group| GroupNames {
+        name: group.name.clone(),
+        members: Vec::new(),
+    });
+    let mut groups: Vec<_> = names.collect();
+    for (index, consumer) in (0..).map(ConsumerIndex).zip(&config.consumers) {
+        groups[consumer.group.index()].members.push(index);
     }
     groups
 }

@@ -10,7 +10,7 @@ use super::warning::{Scope, Subject};
 use crate::sim::Simulation;
 use crate::sim::config::DURATION_MAX;
 use crate::sim::environment::ClientIndex;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::symptom::{Seen, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number::{bytes, count, percent};
@@ -155,10 +155,7 @@ impl Finding {
     }
 
     fn of_group(self, group: GroupIndex, simulation: &Simulation) -> Option<Observed> {
-        let consumers = (0..).zip(&simulation.config().consumers);
-        let mut members = consumers
-            .filter(|(_, it)| it.group == group)
-            .map(|(index, _)| ClientIndex::Consumer(ConsumerIndex(index)));
+        let mut members = simulation.members_of(group).map(ClientIndex::Consumer);
         let kinds = [
             SymptomKind::AuthenticationFailed,
             SymptomKind::AuthorizationFailed,

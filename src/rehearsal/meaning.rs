@@ -208,6 +208,12 @@ impl Meaning {
         &self.verb
     }
 
+    /// The number of members, if it is a deploy that changes nothing else.
+    pub(crate) fn scales_to(&self) -> Option<usize> {
+        let members = self.settings.get("members")?.parse().ok();
+        members.filter(|_| self.verb == "deploy" && self.settings.len() == 1)
+    }
+
     /// Whether `typed` does what this asks for. Numbers may differ: the outcome judges them.
     pub(crate) fn is_met_by(&self, typed: &Self) -> bool {
         let is_amount = |it: &str| it.is_empty() || it.starts_with(|c: char| c.is_ascii_digit());
@@ -216,12 +222,17 @@ impl Meaning {
 
     /// Whether `typed` does what this forbids. Values must be equal.
     pub(crate) fn is_broken_by(&self, typed: &Self) -> bool {
-        self.matches(typed, |a, b| a == b)
+        let spares_members = self.verb == "restart" && typed.scales_to().is_some();
+        !spares_members && self.matches(typed, |a, b| a == b)
     }
 
     fn matches(&self, typed: &Self, is_same: impl Fn(&str, &str) -> bool) -> bool {
-        // A deploy restarts its client.
-        let has_verb = self.verb == typed.verb || self.verb == "restart" && typed.verb == "deploy";
+        let has_verb = match (self.verb(), typed.verb()) {
+            // A deploy starts its client anew, unless it scales a group to zero.
+            ("restart", "deploy") => typed.scales_to() != Some(0),
+            ("stop", "deploy") => typed.scales_to() == Some(0),
+            (own, other) => own == other,
+        };
         // A command without a subject covers all of them.
         let has_subjects = self.subjects.iter().all(|(kind, name)| {
             let other = typed.subjects.get(kind);

@@ -12,6 +12,7 @@
 
 pub(crate) mod attempt;
 pub mod debrief;
+mod goals;
 pub(crate) mod grade;
 pub(crate) mod meaning;
 pub mod narration;
@@ -36,6 +37,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Output, Simulation};
 
 use attempt::Attempt;
+use goals::Referee;
 use plan::{Plan, Predicates, Requirement, Sustained, Trigger};
 use playbook::{Playbook, StepTerms};
 use steps::{Progress, Sample};
@@ -157,6 +159,7 @@ pub struct Rehearsal {
     pages: Vec<Page>,
     steps: Vec<Progress>,
     goals: Vec<Watch>,
+    referee: Referee,
     /// Deeds that were looked at.
     deeds_taken: usize,
     actions_taken: usize,
@@ -218,6 +221,7 @@ impl Rehearsal {
             pages: Vec::new(),
             steps,
             goals,
+            referee: Referee::new(plan, config),
             deeds_taken: 0,
             actions_taken: 0,
             late: 0,
@@ -302,9 +306,9 @@ impl Rehearsal {
             });
             self.steps[index].sample((rule, terms), is_unblocked, &sample);
         }
-        for watch in &mut self.goals {
-            watch.sample(insight, (now, &firing));
-        }
+        let moment = (sample.has_begun, firing.as_slice());
+        self.referee
+            .sample(&mut self.goals, (insight, simulation), moment);
         if self.verdict == Verdict::UnderWay {
             let gave_up = new.iter().find(|deed| deed.kind == DeedKind::GaveUp);
             self.verdict = match gave_up {

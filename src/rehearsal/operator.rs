@@ -1,5 +1,6 @@
 //! The rules of operator mode: which actions are real, how long they take, the teams and causes.
 
+use super::meaning::{Effect, Meaning};
 use crate::command::CommandProblem;
 use crate::sim::time::SimSpan;
 use crate::text::strings::{listed, nearest};
@@ -111,6 +112,12 @@ pub(crate) fn delay(line: &str) -> Option<SimSpan> {
     let is_fault = |word: &str| word.starts_with("--for") || word.starts_with("--lose-tail");
     if line.split(' ').any(is_fault) {
         return None;
+    }
+    // Scaling starts or stops members, and rolls nothing out.
+    match Meaning::of(line, Effect::Change).scales_to() {
+        Some(0) => return Some(SimSpan::ZERO),
+        Some(_) => return Some(CLIENT_START),
+        None => {}
     }
     let begins = |it: &str| line.strip_prefix(it).is_some_and(|it| it.starts_with(' '));
     REAL.iter().find(|it| begins(it.0)).map(|it| it.1)

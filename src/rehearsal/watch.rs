@@ -92,14 +92,27 @@ impl Watch {
     }
 
     /// Evaluates the condition at `now`. `firing` has the state of each alert.
-    pub(super) fn sample(&mut self, insight: &Insight, (now, firing): (SimTime, &[bool])) {
+    pub(super) fn sample(&mut self, insight: &Insight, moment: (SimTime, &[bool])) {
+        self.sample_with(insight, moment, &|_, value| Some(value));
+    }
+
+    /// [`Watch::sample`], where `correct` replaces the sampled value of each metric.
+    pub(super) fn sample_with(
+        &mut self,
+        insight: &Insight,
+        (now, firing): (SimTime, &[bool]),
+        correct: &dyn Fn(MetricId, f64) -> Option<f64>,
+    ) {
         let holds = match &*self.predicate {
-            Predicate::Metric { across, bound, .. } => {
-                for track in &mut self.tracks {
-                    let values = track
-                        .metrics
-                        .iter()
-                        .map(|&it| insight.sampler().watched(it));
+            Predicate::Metric {
+                metrics,
+                across,
+                bound,
+                ..
+            } => {
+                for (track, ids) in self.tracks.iter_mut().zip(across.groups(metrics)) {
+                    let values = (track.metrics.iter().zip(ids))
+                        .map(|(&it, &id)| correct(id, insight.sampler().watched(it)?));
                     let value = across.combine(values);
                     track.seen = value.map(|value| track.increase(value, self.lookback));
                     let holds = track.seen.is_some_and(|value| bound.holds(value));
@@ -128,6 +141,10 @@ impl Watch {
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
         self.since = holds.then(|| self.since.unwrap_or(now));
+    }
+
+    pub(super) fn predicate(&self) -> &Predicate {
+        &self.predicate
     }
 
     /// Whether it follows a Prometheus rule.

@@ -382,6 +382,7 @@ impl Session {
             "restart" | "stop" | "deploy" => {
                 let group = names.group(target).into_iter();
                 let members = group.flat_map(|it| simulation.members_of(it));
+                let members = members.skip(meaning.scales_to().unwrap_or(0));
                 let mut members = members.chain(names.member(target).map(|it| it.consumer));
                 let named = names
                     .producers()

@@ -6,6 +6,7 @@ mod disk;
 mod docker;
 mod kubectl;
 pub(super) mod logs;
+mod scale;
 mod systemd;
 
 use super::input::is_in;
@@ -24,6 +25,7 @@ const OTHER_SERVICES: &str = "zookeeper zk connect registry client exporter oper
     toolbox bastion mirrormaker cruise rest ksql ksqldb";
 /// Names of the service, stateful set or unit of all brokers end with one of these.
 const BROKER_SERVICES: &str = "kafka broker brokers server";
+const OWN_NAMES: &str = "`[shell] hosts` in the scenario gives them your own names";
 /// How long a process that was asked to start is shown as starting.
 const START_PATIENCE: SimSpan = SimSpan::from_seconds(60);
 /// How long a command waits for a broker to stop or start.
@@ -231,12 +233,18 @@ impl Machine<'_> {
             _ if parts.contains(&"controller") => Some(Peer::Controller),
             broker => broker,
         });
-        peer.map(|it| self.of_peer(it)).ok_or_else(|| {
-            let all = self.everything();
+        let found = peer.map(|it| self.of_peer(it));
+        let is_member = matches!(peer, Some(Peer::Member(..)));
+        let found = found.filter(|it| !is_member || !self.deployed(it).is_empty());
+        found.ok_or_else(|| {
+            let all = self.deployed(&self.everything());
             let known: Vec<_> = all.iter().take(8).map(|it| self.host_name(*it)).collect();
             let more = if all.len() > known.len() { ", …" } else { "" };
             let known = known.join(", ");
-            format!("no host, pod or container named `{name}`\navailable: {known}{more}")
+            format!(
+                "no host, pod or container named `{name}`\n\
+                 available: {known}{more}; {OWN_NAMES}"
+            )
         })
     }
 
@@ -258,7 +266,8 @@ impl Machine<'_> {
         let example = example.unwrap_or_default();
         format!(
             "this command needs a current host\n\
-             choose one with `ssh {example}`, or write `ssh {example} COMMAND`"
+             start on one with `--set shell.host={example}`, choose one with `ssh {example}`, \
+             or write `ssh {example} COMMAND`"
         )
     }
 
@@ -294,7 +303,7 @@ impl Machine<'_> {
     }
 
     fn see(&self, process: Process) -> Seen {
-        let (simulation, life) = (
+        let (simulation, mut life) = (
             self.backend.simulation(),
             self.backend.processes().life(process),
         );
@@ -304,7 +313,14 @@ impl Machine<'_> {
                 (Some(simulation.producer(it).state), start)
             }
             Process::Consumer(it) => {
-                let start = simulation.config().consumers[it.index()].start;
+                let start = simulation.deployed_at(it).unwrap_or(SimTime::ZERO);
+                // Scaling up creates a new pod, which has no history.
+                if life.restarts > 0 && life.started == start && !life.is_down {
+                    life = Life {
+                        started: start,
+                        ..Life::default()
+                    };
+                }
                 (Some(simulation.consumer(it).state), start)
             }
             _ => (None, SimTime::ZERO),
@@ -366,7 +382,7 @@ impl Machine<'_> {
             if whole == Some(group) {
                 continue;
             }
-            let members = self.of_peer(Peer::Group(group));
+            let members = self.deployed(&self.of_peer(Peer::Group(group)));
             if members.iter().all(|it| processes.contains(it)) {
                 whole = Some(group);
                 names.push((process, self.service_name(process)));
@@ -419,6 +435,7 @@ impl Machine<'_> {
         if processes.contains(&Process::Controller) {
             return Err("stopping and starting a dedicated controller is not simulated".into());
         }
+        let processes = &self.controlled(processes, control);
         for &process in processes {
             if matches!(control, Control::Start | Control::Restart) {
                 self.wait_for(process, 1, |it, process| {

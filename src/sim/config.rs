@@ -73,6 +73,7 @@ pub struct Config {
     /// Consumer groups, by [`GroupIndex`].
     pub groups: Vec<GroupConfig>,
     /// Consumers, by [`crate::sim::ids::ConsumerIndex`]: the members of one group stand together.
+    /// Members that scaling adds follow all others, and have no start time.
     pub consumers: Vec<ConsumerConfig>,
     /// Quotas of clients from the start.
     pub quotas: Vec<Quota>,

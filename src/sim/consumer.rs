@@ -216,6 +216,7 @@ impl Consumer {
 
     fn start_process(&mut self, ctx: &mut Context<'_>) {
         self.state = ProcessState::Running;
+        self.start = self.start.min(ctx.now);
         self.metadata = Metadata::default();
         self.membership = Membership::new(&self.settings);
         self.application = Application::new();

@@ -40,12 +40,49 @@ pub(crate) struct ApplicationChanges {
     pub(crate) members: Option<u16>,
 }
 
-/// The members of a group, in order.
-pub(crate) fn members(config: &Config, group: GroupIndex) -> Vec<ConsumerIndex> {
+/// The slots of a group's members, in order.
+fn slots(config: &Config, group: GroupIndex) -> Vec<ConsumerIndex> {
     let all = (0..).map(ConsumerIndex).zip(&config.consumers);
     all.filter(|(_, it)| it.group == group)
         .map(|(index, _)| index)
         .collect()
+}
+
+/// The members of a group, in order. A reserved slot becomes one when a deploy gives it a host.
+pub(crate) fn members(
+    config: &Config,
+    environment: &Environment,
+    group: GroupIndex,
+) -> Vec<ConsumerIndex> {
+    let first = config.first_consumers().len();
+    let mut members = slots(config, group);
+    members.retain(|&it| {
+        it.index() < first || environment.clients.contains_key(&ClientIndex::Consumer(it))
+    });
+    members
+}
+
+/// Adds copies of a group's last member until it has `count`.
+fn add_members(
+    config: &mut Config,
+    environment: &mut Environment,
+    (group, count): (GroupIndex, u16),
+) -> Result<(), String> {
+    config.admit_members((group, count))?;
+    let known = members(config, environment, group).len();
+    let mut slots = slots(config, group);
+    slots.truncate(count.into());
+    for pair in slots.windows(2).skip(known.saturating_sub(1)) {
+        let last = config.consumers[pair[0].index()].clone();
+        let added = &mut config.consumers[pair[1].index()];
+        added.settings = last.settings;
+        added.micro_records_per_second = last.micro_records_per_second;
+        let host = environment.client(ClientIndex::Consumer(pair[0]));
+        environment
+            .clients
+            .insert(ClientIndex::Consumer(pair[1]), host);
+    }
+    Ok(())
 }
 
 impl Deploy {
@@ -153,14 +190,13 @@ impl Deploy {
         environment: &mut Environment,
         group: GroupIndex,
     ) -> Result<(), String> {
-        let members = members(config, group);
-        if self.application.members > Some(members.len() as u16) {
-            return Err(format!(
-                "the scenario has hosts for at most {} member(s) of `{}`",
-                members.len(),
-                config.groups[group.index()].name
-            ));
+        if let Some(count) = self.application.members {
+            add_members(config, environment, (group, count))?;
         }
+        if self.only_scales() {
+            return Ok(());
+        }
+        let members = members(config, environment, group);
         for (number, &index) in (1..).zip(&members) {
             let member = &mut config.consumers[index.index()];
             let host = environment.clients.entry(ClientIndex::Consumer(index));
@@ -176,6 +212,12 @@ impl Deploy {
             }
         }
         Ok(())
+    }
+
+    /// Whether it changes only the number of members, so that those that stay keep running.
+    pub(crate) fn only_scales(&self) -> bool {
+        let changes = self.application;
+        changes.members.is_some() && changes.rate.is_none() && self.settings.is_empty()
     }
 
     pub(crate) fn changes(&self, key: &str) -> bool {

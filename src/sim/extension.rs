@@ -12,7 +12,7 @@ use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
 use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::environment::Environment;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::operation::Step;
 use crate::sim::time::SimTime;
 use crate::sim::tool::ToolProducer;
@@ -87,6 +87,21 @@ impl Action {
         };
         match operation.steps.first()? {
             Step::Produce(tool) => Some(tool),
+            _ => None,
+        }
+    }
+
+    /// The group that it scales, and the number of members that it asks for.
+    pub(crate) fn member_count(&self) -> Option<(GroupIndex, u16)> {
+        let Self::Operation(operation) = self else {
+            return None;
+        };
+        match operation.steps.first()? {
+            Step::Deploy(Deploy {
+                target: Target::Group(group),
+                application,
+                ..
+            }) => Some((*group, application.members?)),
             _ => None,
         }
     }

@@ -6,6 +6,7 @@
 
 mod added;
 pub mod admin;
+pub(crate) mod backlog;
 mod commands;
 mod delivery;
 mod deploy;
@@ -51,6 +52,7 @@ use crate::sim::runtime::output::{Outbox, Output};
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tool::StoredQuotas;
+use crate::sim::tracking::coverage::Coverage;
 use crate::sim::tracking::key_places::KeyPlaces;
 use crate::sim::tracking::read_order::ReadOrder;
 use crate::sim::tracking::records::RecordBook;
@@ -84,6 +86,7 @@ pub struct Simulation {
     pub(super) records: RecordBook,
     pub(super) key_places: KeyPlaces,
     pub(super) read_order: ReadOrder,
+    coverage: Coverage,
     sources: source::Sources,
     stored_quotas: StoredQuotas,
     /// By group.
@@ -152,10 +155,8 @@ impl Simulation {
             .map(|place| Consumer::new(&config, ConsumerIndex(place)))
             .collect();
         let records = RecordBook::new(&config);
-        let mut outbox = Outbox::new(ranks - config.added.producers);
-        for _ in 0..config.added.producers {
-            outbox.add_rank();
-        }
+        let mut outbox = Outbox::new(Rank::first_added(&config));
+        outbox.reserve_ranks(ranks);
         let mut simulation = Self {
             environment: Arc::new(setup.environment.clone()),
             reconfigurations: 0,
@@ -175,6 +176,7 @@ impl Simulation {
             key_places: KeyPlaces::new(&config),
             read_order: ReadOrder::new(&config, |topic| records.notes(topic)),
             records,
+            coverage: Coverage::new(config.groups.len()),
             sources: source::Sources::default(),
             stored_quotas: StoredQuotas::new(),
             rosters: group_views::Roster::of_groups(&config).into(),
@@ -248,6 +250,9 @@ impl Simulation {
         }
         if let Some(tool) = action.tool_producer() {
             self.admit_tool(tool);
+        }
+        if let Some(count) = action.member_count() {
+            self.admit_members(count);
         }
         self.push_action(at, action, Event::Command);
     }
@@ -381,6 +386,7 @@ impl Simulation {
             records: &mut self.records,
             key_places: &mut self.key_places,
             read_order: &mut self.read_order,
+            coverage: &mut self.coverage,
         };
         let (cluster, producers) = (&mut self.cluster, &mut self.producers);
         (context, cluster, producers, &mut self.consumers)

@@ -1,6 +1,8 @@
 //! Which responses win the library's incidents: their solutions and other safe fixes do, and
 //! traps, partial fixes and doing nothing do not.
 
+mod goals;
+
 use kdrill::headless::rehearse::{begin, load_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::plan::Secrecy;

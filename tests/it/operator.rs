@@ -6,6 +6,7 @@ mod clones;
 mod deploys;
 mod groups;
 mod inside;
+mod scaling;
 mod topics;
 
 use kdrill::insight::ledger::Tally;

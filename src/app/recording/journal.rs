@@ -46,7 +46,10 @@ pub(super) fn split(mut loaded: Loaded, original: &Loaded) -> Result<(Loaded, Jo
         ));
     }
     // Clones and topics that are typed get their places then, as they did.
+    let mut consumers = std::mem::take(&mut config.consumers);
+    consumers.truncate(original.config.consumers.len());
     config.forget_added();
+    config.consumers = consumers;
     let timeline = &original.setup.timeline;
     while let Some((_, action)) = timeline.iter().find(|(_, one)| config.lacks_slot_for(one)) {
         config.admit_action(action);

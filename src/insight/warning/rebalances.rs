@@ -54,14 +54,10 @@ fn within<T: Copy>(recent: &VecDeque<(SimTime, T)>, now: SimTime) -> impl Iterat
 
 /// Why restarts rebalance a group: one of its members is dynamic, or returns too late.
 pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> String {
-    let consumers = (0..u16::MAX)
-        .map(ConsumerIndex)
-        .zip(&simulation.config().consumers);
-    let mut members = consumers.filter(|(_, it)| it.group == group);
-    let timeouts = members
-        .clone()
-        .map(|(_, it)| it.settings.session_timeout_ms);
-    if members.any(|(index, _)| simulation.instance_id(index).is_none()) {
+    let consumers = &simulation.config().consumers;
+    let timeouts =
+        (simulation.members_of(group)).map(|it| consumers[it.index()].settings.session_timeout_ms);
+    if (simulation.members_of(group)).any(|it| simulation.instance_id(it).is_none()) {
         return "a member without group.instance.id rebalances the group when it leaves and when \
                 it returns"
             .to_owned();

@@ -109,7 +109,7 @@ fn check_deploys(
     }
 }
 
-/// Gives places to added producers and topics, in the order in which they are written; by line, the
+/// Gives places to added clients and topics, in the order in which they are written; by line, the
 /// command that makes one.
 fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Action>> {
     let mut names = Names::of(config);
@@ -119,7 +119,7 @@ fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Action>> {
             action.command(),
             Some(Command::CloneProducer { .. } | Command::CreateTopic(_))
         );
-        (adds || action.tool_producer().is_some()).then(|| {
+        (adds || action.tool_producer().is_some() || config.lacks_slot_for(&action)).then(|| {
             config.admit_action(&action);
             names = Names::of(config);
             action

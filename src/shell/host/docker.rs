@@ -2,8 +2,9 @@
 
 use super::{Control, Phase, exit_code, row, table};
 use crate::compact::Sort;
+use crate::shell::expand;
 use crate::shell::input::is_in;
-use crate::shell::machine::{Machine, Status};
+use crate::shell::machine::{Machine, Status, Stop};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
 
@@ -12,7 +13,8 @@ const GLOBAL: &str =
 const EXEC: &str = "i,interactive t,tty T,no-TTY d,detach u,user= w,workdir= e,env= index= rm \
     network,net= v,volume= name= privileged";
 const LOGS: &str = "n,tail= S,since= U,until= f,follow t,timestamps no-color no-log-prefix details";
-const CONTROL: &str = "t,time,timeout= s,signal= d,detach force-recreate no-deps remove-orphans";
+const CONTROL: &str = "t,time,timeout= s,signal= d,detach force-recreate no-deps remove-orphans \
+    no-recreate scale=";
 
 impl Machine<'_> {
     pub(super) fn docker(&mut self, words: &[String]) -> Status {
@@ -36,11 +38,21 @@ impl Machine<'_> {
                 let processes = self.containers(&options, is_compose)?;
                 self.print_logs(&processes, &self.selection(&options)?)
             }
+            "scale" if is_compose => {
+                let options = Options::parse(&words, "no-deps t,timeout=")?;
+                if options.operands.is_empty() {
+                    return Err("usage: docker compose scale SERVICE=REPLICAS".into());
+                }
+                for operand in &options.operands {
+                    self.scale_service(operand)?;
+                }
+                Ok(0)
+            }
             _ => {
                 let control = Control::of(&verb).ok_or_else(|| {
                     format!(
                         "`docker {verb}` is not supported\n\
-                         use exec, ps, logs, start, stop, restart, kill, up, down or cp"
+                         use exec, ps, logs, start, stop, restart, kill, up, down, scale or cp"
                     )
                 })?;
                 let options = Options::parse(&words, CONTROL)?;
@@ -49,10 +61,28 @@ impl Machine<'_> {
                     _ if options.has("force-recreate") => Control::Restart,
                     _ => control,
                 };
-                let processes = self.containers(&options, is_compose)?;
+                if options.has("scale") && !(is_compose && verb == "up") {
+                    return Err("only `docker compose up` has `--scale`".into());
+                }
+                let mut processes = self.containers(&options, is_compose)?;
+                for value in options.values("scale") {
+                    let scaled = self.scale_service(value)?;
+                    processes.retain(|it| control == Control::Restart || !scaled.contains(it));
+                }
                 self.control_and_reply(&processes, control)
             }
         }
+    }
+
+    /// Applies `SERVICE=REPLICAS`, and returns the processes that the service had before.
+    fn scale_service(&mut self, operand: &str) -> Result<Vec<Process>, Stop> {
+        expand::check_set(&[operand])?;
+        let (name, replicas) = (operand.rsplit_once('='))
+            .and_then(|(name, count)| Some((name, count.parse().ok()?)))
+            .ok_or_else(|| format!("`{operand}` is not SERVICE=REPLICAS"))?;
+        let processes = self.find_service(name)?;
+        self.scale_workload(&processes, replicas)?;
+        Ok(processes)
     }
 
     /// The named containers or services. For Compose, no name means all.
@@ -100,7 +130,7 @@ impl Machine<'_> {
 
     fn docker_ps(&mut self, words: &[String], is_compose: bool) -> Status {
         let options = Options::parse(words, "a,all q,quiet f,filter= format= no-trunc")?;
-        let mut processes = self.containers(&options, true)?;
+        let mut processes = self.deployed(&self.containers(&options, true)?);
         self.inspected_status((!options.operands.is_empty()).then_some(&processes));
         let mut shows_all = options.has("a");
         for filter in options.values("f") {

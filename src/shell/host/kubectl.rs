@@ -134,12 +134,13 @@ impl Machine<'_> {
         if is_workload {
             rows.push(row(&["NAME", "READY", "AGE"]));
             for (name, pods) in self.workloads(&processes) {
+                let pods = self.deployed(&pods);
                 let ready = format!("{}/{}", pods.iter().filter(is_ready).count(), pods.len());
                 rows.push(row(&[&name, &ready, &self.age_of(SimTime::ZERO)]));
             }
         } else {
             rows.push(row(&["NAME", "READY", "STATUS", "RESTARTS", "AGE"]));
-            rows.extend(processes.iter().map(|it| self.pod_row(*it)));
+            rows.extend(self.deployed(&processes).iter().map(|it| self.pod_row(*it)));
         }
         let names = rows[1..].iter().map(|it| it[0].as_str());
         let text = match options.value("o") {
@@ -175,7 +176,7 @@ impl Machine<'_> {
             0 => "0".to_owned(),
             count => format!("{count} ({} ago)", self.age_of(seen.life.started)),
         };
-        let age = self.age_of(SimTime::ZERO);
+        let age = self.age_of(self.created(process).unwrap_or_default().min(self.now()));
         row(&[&self.host_name(process), ready, status, &restarts, &age])
     }
 
@@ -183,7 +184,7 @@ impl Machine<'_> {
         let (_, processes) = self.resources(options)?;
         self.inspected_pods(options, &processes);
         let mut pods = Vec::new();
-        for process in processes {
+        for process in self.deployed(&processes) {
             let (seen, mut text) = (self.see(process), String::new());
             let time = |at| self.time_of(at, "%a, %d %b %Y %T +0000");
             let mut line = |name: &str, value: &dyn std::fmt::Display| {
@@ -275,6 +276,7 @@ impl Machine<'_> {
             self.control(&brokers, Control::Kill)?;
         }
         self.control(&processes, Control::Restart)?;
+        let processes = self.deployed(&processes);
         let names = processes.iter().map(|it| self.host_name(*it));
         self.print(&filters::unlines(
             names.map(|it| format!("pod \"{it}\" deleted")),
@@ -290,7 +292,7 @@ impl Machine<'_> {
         self.print(&filters::unlines(lines))
     }
 
-    /// Whether a pod runs, and has done so since it was last asked to restart.
+    /// Whether a pod is scaled away, or runs and has done so since it was last asked to restart.
     fn is_ready(&self, process: Process) -> bool {
         let seen = self.see(process);
         let asked = self
@@ -300,11 +302,12 @@ impl Machine<'_> {
             .filter(|it| **it <= self.now());
         let is_fenced = matches!(process, Process::Broker(it)
             if self.backend.simulation().broker(it).state == BrokerState::Fenced);
-        seen.phase == Phase::Running
+        let runs = seen.phase == Phase::Running
             && !is_fenced
+            && asked.is_none_or(|it| *it <= seen.life.started);
+        (runs || self.created(process).is_none())
             && !self.backend.is_changing(&self.grammar_name(process))
             && !self.backend.is_changing(&self.service_name(process))
-            && asked.is_none_or(|it| *it <= seen.life.started)
     }
 
     /// Brokers restart one at a time, the last one first, so simulated time passes.
@@ -346,13 +349,11 @@ impl Machine<'_> {
             return Err("usage: kubectl scale deployment NAME --replicas=N".into());
         }
         let workloads = self.workloads(&processes);
-        if let Some((name, pods)) = workloads.iter().find(|it| it.1.len() < replicas) {
-            let count = pods.len();
-            return Err(format!("adding replicas is not supported: `{name}` has {count}").into());
+        for (_, pods) in &workloads {
+            self.check_replicas(pods, replicas)?;
         }
-        for (_, pods) in workloads {
-            self.control(&pods[replicas..], Control::Stop)?;
-            self.control(&pods[..replicas], Control::Start)?;
+        for (_, pods) in &workloads {
+            self.scale_workload(pods, replicas)?;
         }
         self.report(&processes, "scaled")
     }

@@ -1,15 +1,18 @@
-//! Producers and topics that commands bring into a run.
+//! Producers, group members and topics that commands bring into a run.
 //!
 //! They get their places when the command becomes known, behind all others: those of a timeline in
 //! the order in which they are written, then those that are typed. A saved run writes them in that
 //! order too. Until its command is carried out, nothing in the run depends on such a place.
 
-use super::{Config, ProducerConfig, TopicConfig};
+use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
 use crate::sim::extension::Action;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::tool::ToolProducer;
+
+/// The most members that a group can be scaled up to.
+const SCALED_MEMBERS_MAX: u16 = 1_000;
 
 /// How many of the last producers and topics of a [`Config`] are named by commands only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,6 +27,13 @@ impl Config {
     /// The producers that are no clones.
     pub fn first_producers(&self) -> &[ProducerConfig] {
         &self.producers[..self.producers.len() - self.added.producers]
+    }
+
+    /// The consumers that scaling did not add.
+    pub(crate) fn first_consumers(&self) -> &[ConsumerConfig] {
+        let mut all = self.consumers.iter();
+        let last = all.rposition(|it| it.start != SimTime::NEVER);
+        &self.consumers[..last.map_or(0, |it| it + 1)]
     }
 
     /// The topics that the cluster begins with, or that clients use.
@@ -69,6 +79,8 @@ impl Config {
         let tool = action.tool_producer();
         tool.is_some_and(|it| it.index.index() == self.producers.len())
             || action.command().is_some_and(|it| self.lacks_place_for(it))
+            || (action.member_count())
+                .is_some_and(|it| self.missing_members(it).is_ok_and(|it| it > 0))
     }
 
     /// [`Config::admit`] for any action.
@@ -77,7 +89,48 @@ impl Config {
             self.admit(command);
         } else if let Some(tool) = action.tool_producer() {
             self.admit_tool(tool);
+        } else if let Some(count) = action.member_count() {
+            // A count beyond a limit is refused when the deploy is applied.
+            let _reserved = self.admit_members(count);
         }
+    }
+
+    /// How many slots a group lacks to have `count` members, or the limit that this exceeds.
+    fn missing_members(&self, (group, count): (GroupIndex, u16)) -> Result<u16, String> {
+        let known = self.consumers.iter().filter(|it| it.group == group).count();
+        let missing = count.saturating_sub(known as u16);
+        if missing == 0 {
+            Ok(0)
+        } else if known == 0 {
+            Err("the group has no member to copy".to_owned())
+        } else if count > SCALED_MEMBERS_MAX {
+            Err(format!(
+                "a group can be scaled up to at most {SCALED_MEMBERS_MAX} members"
+            ))
+        } else if self.consumers.len() + usize::from(missing) > CONSUMERS_MAX {
+            Err(format!("a run can have at most {CONSUMERS_MAX} consumers"))
+        } else {
+            Ok(missing)
+        }
+    }
+
+    /// Reserves the slots that a group lacks to have `count` members.
+    pub(crate) fn admit_members(
+        &mut self,
+        (group, count): (GroupIndex, u16),
+    ) -> Result<(), String> {
+        let missing = self.missing_members((group, count))?;
+        if let Some(last) = self.consumers.iter().rfind(|it| it.group == group).cloned() {
+            let name = &self.groups[group.index()].name;
+            let numbers = last.number + 1..=last.number + missing;
+            self.consumers.extend(numbers.map(|number| ConsumerConfig {
+                number,
+                name: format!("{name}-{number}"),
+                start: SimTime::NEVER,
+                ..last.clone()
+            }));
+        }
+        Ok(())
     }
 
     /// Reserves a tool's producer and its topic; `false` if they are reserved already.
@@ -142,6 +195,7 @@ impl Config {
     /// Takes back all places that commands were given.
     pub fn forget_added(&mut self) {
         self.producers.truncate(self.first_producers().len());
+        self.consumers.truncate(self.first_consumers().len());
         self.topics.truncate(self.first_topics().len());
         self.added = Added::default();
     }

@@ -93,7 +93,7 @@ impl Consumer {
         }
     }
 
-    pub(super) fn is_running(&self) -> bool {
+    pub(crate) fn is_running(&self) -> bool {
         self.state == crate::sim::view::ProcessState::Running
     }
 
@@ -128,6 +128,8 @@ impl Consumer {
             };
             if front.content == Content::Hidden {
                 let (partition, to) = (front.partition, front.to);
+                ctx.coverage
+                    .read(self.group, partition.name(), front.from..to);
                 self.buffered.pop_front();
                 self.advance_position(partition, to);
                 continue;
@@ -148,6 +150,8 @@ impl Consumer {
                 self.buffered.pop_front();
             }
             self.advance_position(partition, from + taken);
+            ctx.coverage
+                .read(self.group, partition.name(), from..from + taken);
             let lag = high_watermark.saturating_sub(from + taken);
             self.metrics.consumed(taken, bytes, lag, ctx.now);
             self.totals.records += taken;

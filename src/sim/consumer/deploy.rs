@@ -4,11 +4,34 @@ use std::sync::Arc;
 
 use super::Consumer;
 use crate::sim::config::Config;
+use crate::sim::ids::ConsumerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProcessState;
 
 impl Consumer {
+    /// A new member of the same group, which has not started. It has this one's processing rate,
+    /// and its `group.instance.id` with its own number.
+    pub(crate) fn replica(&self, config: &Config, me: ConsumerIndex) -> Self {
+        let mut replica = Self::new(config, me);
+        replica.micro_records_per_second = self.micro_records_per_second;
+        if let Some(id) = self.instance_id() {
+            let [own, number] = [self.me, me].map(|it| config.consumers[it.index()].number);
+            let stem = id.strip_suffix(&format!("-{own}")).unwrap_or(id);
+            replica.make_static(config, format!("{stem}-{number}").into());
+        }
+        replica
+    }
+
+    /// When it starts or was scaled in; `None` while its group is scaled to fewer members.
+    pub(crate) fn deployed_at(&self) -> Option<SimTime> {
+        (self.start != SimTime::NEVER).then_some(self.start)
+    }
+
+    pub(crate) fn has_process(&self) -> bool {
+        matches!(self.state, ProcessState::Running | ProcessState::Paused)
+    }
+
     /// A running consumer commits and leaves its group; a frozen one is killed.
     pub(crate) fn stop_for_deploy(&mut self, ctx: &mut Context<'_>) {
         match self.state {

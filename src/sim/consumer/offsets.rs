@@ -115,6 +115,9 @@ impl Consumer {
             };
             match offset {
                 Ok(offset) => {
+                    if let (None, Some(first)) = (offset, first) {
+                        ctx.coverage.begin(self.group, partition.name(), first);
+                    }
                     let position = offset.or(first).map_or(Position::Reset, Position::At);
                     self.subscription.seek(index, position);
                 }
@@ -140,6 +143,7 @@ impl Consumer {
                 continue;
             };
             self.subscription.seek(index, Position::At(offset));
+            ctx.coverage.begin(self.group, partition.name(), offset);
             self.log(
                 ctx,
                 ConsumerEvent::Reset(self.position(partition, offset, leader)),

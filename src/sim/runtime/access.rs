@@ -24,7 +24,7 @@ use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 pub struct Access {
     clients: SortedMap<ClientIndex, Identity>,
     /// By consumer; every fetch response needs it.
-    receive_windows: Arc<[u32]>,
+    receive_windows: Arc<Vec<u32>>,
     broker_certificates: Vec<Validity>,
     /// In command order; the last rule that matches applies.
     addresses: Vec<(Address, Peer, Option<AddressFault>)>,
@@ -65,7 +65,7 @@ impl Access {
         let consumers = (0..config.consumers.len() as u16).map(ConsumerIndex);
         let transports = consumers.map(|it| clients[&ClientIndex::Consumer(it)].transport);
         Self {
-            receive_windows: transports.map(|it| it.buffers.receive_window).collect(),
+            receive_windows: Arc::new(transports.map(|it| it.buffers.receive_window).collect()),
             clients,
             broker_certificates: vec![Validity::Valid; config.brokers.len()],
             addresses: Vec::new(),
@@ -102,8 +102,9 @@ impl Access {
             identity.transport = transport;
         }
         if let ClientIndex::Consumer(consumer) = client {
-            Arc::make_mut(&mut self.receive_windows)[consumer.index()] =
-                transport.buffers.receive_window;
+            let windows = Arc::make_mut(&mut self.receive_windows);
+            windows.resize(windows.len().max(consumer.index() + 1), 0);
+            windows[consumer.index()] = transport.buffers.receive_window;
         }
     }
 

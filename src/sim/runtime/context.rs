@@ -20,6 +20,7 @@ use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::symptom::{Symptom, SymptomKind};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
+use crate::sim::tracking::coverage::Coverage;
 use crate::sim::tracking::key_places::KeyPlaces;
 use crate::sim::tracking::read_order::ReadOrder;
 use crate::sim::tracking::records::RecordBook;
@@ -55,6 +56,8 @@ pub struct Context<'a> {
     pub key_places: &'a mut KeyPlaces,
     /// In which order groups read each key's records.
     pub read_order: &'a mut ReadOrder,
+    /// Which offsets groups have consumed.
+    pub coverage: &'a mut Coverage,
 }
 
 impl Context<'_> {
@@ -134,7 +137,8 @@ impl Context<'_> {
     }
 }
 
-/// Ranks of entities: the controller, then brokers, producers, consumers and clones.
+/// Ranks of entities: the controller, then brokers, producers and consumers. Added producers and
+/// added consumers follow in alternation, so that neither kind's ranks depend on the other.
 impl Rank {
     /// The controller, and the world at large.
     pub const CONTROLLER: Self = Self(0);
@@ -146,19 +150,34 @@ impl Rank {
 
     /// A producer.
     pub fn producer(config: &Config, producer: ProducerIndex) -> Self {
-        let is_clone = config.first_producers().len() <= producer.index();
-        let consumers = if is_clone { config.consumers.len() } else { 0 };
-        Self((1 + config.brokers.len() + consumers + producer.index()) as u32)
+        Self(
+            match producer.index().checked_sub(config.first_producers().len()) {
+                None => 1 + config.brokers.len() + producer.index(),
+                Some(added) => Self::first_added(config) + 2 * added,
+            } as u32,
+        )
     }
 
     /// A consumer.
     pub fn consumer(config: &Config, consumer: ConsumerIndex) -> Self {
-        let before = 1 + config.brokers.len() + config.first_producers().len();
-        Self((before + consumer.index()) as u32)
+        Self(
+            match consumer.index().checked_sub(config.first_consumers().len()) {
+                None => {
+                    1 + config.brokers.len() + config.first_producers().len() + consumer.index()
+                }
+                Some(added) => Self::first_added(config) + 2 * added + 1,
+            } as u32,
+        )
+    }
+
+    /// The first rank of the clients that commands add.
+    pub fn first_added(config: &Config) -> usize {
+        1 + config.brokers.len() + config.first_producers().len() + config.first_consumers().len()
     }
 
     /// How many there are.
     pub fn count(config: &Config) -> usize {
-        1 + config.brokers.len() + config.producers.len() + config.consumers.len()
+        let consumers = config.consumers.len() - config.first_consumers().len();
+        Self::first_added(config) + 2 * config.added.producers.max(consumers)
     }
 }

@@ -15,6 +15,7 @@ pub use link::Arrival;
 
 use smallvec::SmallVec;
 
+use crate::compact::Sort;
 use crate::kafka::transport::BrokerTransport;
 use crate::sim::cache::prefetch_at;
 use crate::sim::command::LinkFault;
@@ -27,6 +28,9 @@ use crate::sim::runtime::event::{Channel, Fetcher, Message};
 use crate::sim::time::{SimSpan, SimTime};
 use link::{Link, Passing, Stall};
 use transmit::{Direction, Host};
+
+/// The first link number of the members that scaling adds, above those of all other hosts.
+const FIRST_ADDED_MEMBER: usize = 1 << 30;
 
 /// One link, by its place in [`Network`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +57,7 @@ impl Way {
 pub struct Network {
     links: Vec<Link>,
     directions: Vec<Direction>,
-    /// The controller, brokers, consumers, then producers.
+    /// The controller, brokers, consumers, producers, then the clients that commands add.
     hosts: Vec<Host>,
     has_limited_hosts: bool,
     /// Whether any sender has ever waited for its window.
@@ -67,9 +71,12 @@ pub struct Network {
     /// The first link of a consumer: they come last, so that the streams of all others keep their
     /// numbers.
     first_consumer: usize,
-    /// The first link of a clone: behind those of consumers, for the same reason.
+    /// The first link number of a clone: behind those of consumers, for the same reason.
     first_clone: usize,
-    /// Clones that have no machine yet.
+    /// The first link of each added producer, and of each added consumer.
+    clone_links: Vec<usize>,
+    member_links: Vec<usize>,
+    /// Added clients that have no machine yet.
     absent: Vec<Peer>,
     /// By producer: when what is on its way to it arrives.
     inbound: Vec<SmallVec<[SimTime; 3]>>,
@@ -108,9 +115,14 @@ impl Network {
     pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
         let (brokers, producers) = (config.brokers.len(), config.first_producers().len());
         let all_brokers = || (0..brokers as u16).map(BrokerIndex);
+        let consumers = config.first_consumers().len();
+        let (first, added): (Vec<_>, Vec<_>) = ClientIndex::all(config).partition(|it| match it {
+            ClientIndex::Consumer(it) => it.index() < consumers,
+            ClientIndex::Producer(it) => it.index() < producers,
+        });
         let bandwidths = std::iter::once(None)
             .chain(all_brokers().map(|it| environment.broker(it).bandwidth))
-            .chain(ClientIndex::all(config).map(|it| environment.client(it).bandwidth));
+            .chain(first.into_iter().map(|it| environment.client(it).bandwidth));
         let transports = config
             .brokers
             .iter()
@@ -127,22 +139,26 @@ impl Network {
             transports: transports.collect(),
             brokers,
             producers,
-            consumers: config.consumers.len(),
+            consumers,
             first_consumer: 0,
             first_clone: 0,
+            clone_links: Vec::new(),
+            member_links: Vec::new(),
             absent: Vec::new(),
             inbound: vec![SmallVec::new(); producers],
         };
         for producer in (0..producers as u16).map(ProducerIndex) {
-            network.add_client(config, ClientIndex::Producer(producer));
+            let host = 1 + brokers + consumers + producer.index();
+            network.add_links(config, (Peer::Producer(producer), host));
         }
         for broker in all_brokers() {
             network.add_links(config, (Peer::Broker(broker), 1 + broker.index()));
         }
         network.add_links(config, (Peer::Controller, 0));
         network.first_consumer = network.links.len();
-        for consumer in (0..config.consumers.len() as u16).map(ConsumerIndex) {
-            network.add_client(config, ClientIndex::Consumer(consumer));
+        for consumer in (0..consumers as u16).map(ConsumerIndex) {
+            let peer = ClientIndex::Consumer(consumer).peer(config);
+            network.add_links(config, (peer, 1 + brokers + consumer.index()));
         }
         network.first_clone = network.links.len();
         for link in network.links.iter_mut().filter(|link| link.has_client()) {
@@ -151,30 +167,39 @@ impl Network {
             link.set_idle_timeout(rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO));
             link.configured_idle_timeout = link.idle_timeout();
         }
-        for _ in 0..config.added.producers {
-            network.add_clone(config);
+        for client in added {
+            network.reserve(config, client);
         }
         network
     }
 
-    /// Keeps places for the links of one more clone.
-    pub fn add_clone(&mut self, config: &Config) {
-        let clone = ProducerIndex(self.inbound.len() as u16);
-        self.inbound.push(SmallVec::new());
-        self.absent.push(Peer::Producer(clone));
-        let host = self.host_of(ClientIndex::Producer(clone));
-        self.hosts
-            .resize(self.hosts.len().max(host + 1), Host::new(None));
-        self.add_client(config, ClientIndex::Producer(clone));
+    /// Reserves a host and links for the next added producer or consumer.
+    pub(crate) fn reserve(&mut self, config: &Config, client: ClientIndex) {
+        let (first_number, rows) = match client {
+            ClientIndex::Producer(_) => {
+                self.inbound.push(SmallVec::new());
+                (self.first_clone, &mut self.clone_links)
+            }
+            ClientIndex::Consumer(_) => (FIRST_ADDED_MEMBER, &mut self.member_links),
+        };
+        let (number, row) = (first_number + rows.len() * self.brokers, self.links.len());
+        rows.push(row);
+        self.absent.push(client.peer(config));
+        self.add_links(config, (client.peer(config), self.hosts.len()));
+        self.hosts.push(Host::new(None));
+        for (link, number) in self.links[row..].iter_mut().zip(number as u32..) {
+            link.number = number;
+        }
     }
 
-    /// A clone's machine stands beside the original's: its links begin as those are now.
-    pub fn copy_links(&mut self, original: ProducerIndex, clone: ProducerIndex) {
-        self.absent.retain(|&peer| peer != Peer::Producer(clone));
-        let [from, to] = [original, clone].map(|it| self.host_of(ClientIndex::Producer(it)));
+    /// An added client's machine stands beside the original's: its links begin as those are now.
+    pub(crate) fn copy_links(&mut self, original: ClientIndex, added: ClientIndex) {
+        let peer = self.links[self.first_link(added)].ends.0;
+        self.absent.retain(|&it| it != peer);
+        let [from, to] = [original, added].map(|it| self.host_of(it));
         self.hosts[to] = Host::new(self.hosts[from].bandwidth);
-        for broker in (0..self.brokers as u16).map(BrokerIndex) {
-            let [from, to] = [original, clone].map(|it| self.client(it, broker).0 as usize);
+        for broker in 0..self.brokers {
+            let [from, to] = [original, added].map(|it| self.first_link(it) + broker);
             let from = &self.links[from];
             let state = (from.configured, from.now, from.passing, from.stopped);
             let middlebox = (from.idle_timeout(), from.configured_idle_timeout);
@@ -185,16 +210,16 @@ impl Network {
         }
     }
 
-    fn host_of(&self, client: ClientIndex) -> usize {
-        1 + self.brokers
-            + match client {
-                ClientIndex::Consumer(consumer) => consumer.index(),
-                ClientIndex::Producer(producer) => self.consumers + producer.index(),
-            }
+    fn first_link(&self, client: ClientIndex) -> usize {
+        let link = match client {
+            ClientIndex::Consumer(consumer) => self.consumer(consumer, BrokerIndex(0)),
+            ClientIndex::Producer(producer) => self.client(producer, BrokerIndex(0)),
+        };
+        link.0 as usize
     }
 
-    fn add_client(&mut self, config: &Config, client: ClientIndex) {
-        self.add_links(config, (client.peer(config), self.host_of(client)));
+    fn host_of(&self, client: ClientIndex) -> usize {
+        self.links[self.first_link(client)].hosts[Way::Forth as usize] as usize
     }
 
     /// Links one host to every broker.
@@ -206,6 +231,7 @@ impl Network {
             link.latency = link.latency.max(LATENCY_MIN);
             self.directions.extend([Direction::NEW, Direction::NEW]);
             self.links.push(Link::new(
+                self.links.len() as u32,
                 ends,
                 [host as u32, 1 + u32::from(broker.0)],
                 link,
@@ -267,7 +293,7 @@ impl Network {
     pub fn client(&self, producer: ProducerIndex, broker: BrokerIndex) -> LinkIndex {
         let first = match producer.index().checked_sub(self.producers) {
             None => producer.index() * self.brokers,
-            Some(clone) => self.first_clone + clone * self.brokers,
+            Some(clone) => self.clone_links[clone],
         };
         LinkIndex((first + broker.index()) as u32)
     }
@@ -289,7 +315,10 @@ impl Network {
     /// The link between a consumer and a broker.
     #[inline]
     pub fn consumer(&self, consumer: ConsumerIndex, broker: BrokerIndex) -> LinkIndex {
-        let first = self.first_consumer + consumer.index() * self.brokers;
+        let first = match consumer.index().checked_sub(self.consumers) {
+            None => self.first_consumer + consumer.index() * self.brokers,
+            Some(added) => self.member_links[added],
+        };
         LinkIndex((first + broker.index()) as u32)
     }
 
@@ -422,13 +451,16 @@ impl Network {
             _ => 0..self.links.len() as u32,
         };
         let host = |first: &u32| self.links[*first as usize].ends.0;
-        rows.step_by(self.brokers.max(1))
+        let mut links: Vec<_> = rows
+            .step_by(self.brokers.max(1))
             .filter(|first| a.includes(host(first)) || b.includes(host(first)))
             .flat_map(|first| first..first + self.brokers as u32)
             .filter(|&index| joins(a, b, self.links[index as usize].ends))
             .filter(|&index| !self.absent.contains(&self.links[index as usize].ends.0))
             .map(LinkIndex)
-            .collect()
+            .collect();
+        links.stable_sort_by_key(|it| self.links[it.0 as usize].number);
+        links
     }
 
     /// The two ends of a link.

@@ -79,9 +79,9 @@ impl Outbox {
         }
     }
 
-    /// One more entity, behind all others.
-    pub fn add_rank(&mut self) {
-        self.entities.push(Entity::default());
+    /// Makes room for the entities with ranks below `ranks`.
+    pub fn reserve_ranks(&mut self, ranks: usize) {
+        self.entities.resize(ranks, Entity::default());
     }
 
     /// Something notable happened to the entity `rank`.

@@ -78,9 +78,9 @@ impl<E: Copy> EventQueue<E> {
         }
     }
 
-    /// One more entity, behind all others.
-    pub fn add_rank(&mut self) {
-        self.numbers.push(0);
+    /// Makes room for the entities with ranks below `ranks`.
+    pub fn reserve_ranks(&mut self, ranks: usize) {
+        self.numbers.resize(ranks, 0);
     }
 
     /// Schedules `event` at `at`, in the name of the entity `rank`.

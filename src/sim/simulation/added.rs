@@ -1,10 +1,14 @@
-//! Allocates the producers and topics that commands add, and starts clones.
+//! Allocates the clients and topics that commands add, and brings the clients into the run.
 
 use std::sync::Arc;
 
 use crate::sim::command::Command;
+use crate::sim::config::Peer;
+use crate::sim::consumer::Consumer;
 use crate::sim::environment::ClientIndex;
-use crate::sim::ids::ProducerIndex;
+use crate::sim::fact::LinkState;
+use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
+use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
@@ -24,10 +28,55 @@ impl Simulation {
     }
 
     pub(super) fn add_producer_slots(&mut self) {
-        self.queue.add_rank();
-        self.outbox.add_rank();
+        self.reserve_ranks();
         self.records.add_producer();
-        self.network.add_clone(&self.config);
+        let added = ProducerIndex(self.producers.len() as u16);
+        self.network
+            .reserve(&self.config, ClientIndex::Producer(added));
+    }
+
+    /// Makes room for the members that a deploy adds. The run does not notice.
+    pub(super) fn admit_members(&mut self, count: (GroupIndex, u16)) {
+        // A count beyond a limit is refused when the deploy is applied.
+        let _reserved = Arc::make_mut(&mut self.config).admit_members(count);
+        self.reserve_ranks();
+        for index in self.consumers.len()..self.config.consumers.len() {
+            let added = ConsumerIndex(index as u16);
+            self.network
+                .reserve(&self.config, ClientIndex::Consumer(added));
+            self.consumers.push(Consumer::new(&self.config, added));
+        }
+    }
+
+    fn reserve_ranks(&mut self) {
+        let ranks = Rank::count(&self.config);
+        self.queue.reserve_ranks(ranks);
+        self.outbox.reserve_ranks(ranks);
+    }
+
+    /// Sets up those of `members` that are new to their group, without starting them.
+    pub(super) fn add_members(&mut self, group: GroupIndex, members: &[ConsumerIndex]) {
+        let (known, added) = members.split_at(self.members_of(group).count());
+        let Some(&last) = known.last().filter(|_| !added.is_empty()) else {
+            return;
+        };
+        // A new host inherits link faults only if every member has some.
+        let is_healthy = |member: &&ConsumerIndex| {
+            let peer = ClientIndex::Consumer(**member).peer(&self.config);
+            self.link_state(peer, Peer::Any) == LinkState::Up
+        };
+        let neighbor = ClientIndex::Consumer(*known.iter().rfind(is_healthy).unwrap_or(&last));
+        for &index in added {
+            let client = ClientIndex::Consumer(index);
+            self.network.copy_links(neighbor, client);
+            self.access
+                .copy_identity(ClientIndex::Consumer(last), client);
+            self.consumers[index.index()] =
+                self.consumers[last.index()].replica(&self.config, index);
+            Arc::make_mut(&mut self.rosters)[group.index()]
+                .members
+                .push(index);
+        }
     }
 
     /// `producer clone`: one more process, as the original is configured by now.
@@ -37,11 +86,9 @@ impl Simulation {
         original: ProducerIndex,
         clone: ProducerIndex,
     ) {
-        self.network.copy_links(original, clone);
-        self.access.copy_identity(
-            ClientIndex::Producer(original),
-            ClientIndex::Producer(clone),
-        );
+        let [from, to] = [original, clone].map(ClientIndex::Producer);
+        self.network.copy_links(from, to);
+        self.access.copy_identity(from, to);
         self.begin_replays(at, clone);
         let (mut ctx, cluster, producers) = self.split(at);
         let mut twin = producers[original.index()].twin(ctx.config, ctx.network, clone);

@@ -4,7 +4,7 @@ use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
 use crate::sim::extension::{Action, Occurrence};
 use crate::sim::fact::Fact;
-use crate::sim::ids::GroupIndex;
+use crate::sim::ids::{ConsumerIndex, GroupIndex};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::LinkChange;
 use crate::sim::runtime::queue::Rank;
@@ -71,23 +71,32 @@ impl Simulation {
         }))
     }
 
-    /// Applies `act` to every member of a group. Fails only if it fails for all of them.
+    /// Applies `act` to members of a group. Fails only if it fails for all of them.
     fn each_member(
         &mut self,
         at: SimTime,
-        group: GroupIndex,
+        members: Vec<ConsumerIndex>,
         mut act: impl FnMut(&mut Consumer, &mut Context<'_>) -> Result<(), &'static str>,
     ) -> Result<(), &'static str> {
-        let config = Arc::clone(&self.config);
         let (mut ctx, consumers) = self.split_consumers(at);
         let mut outcome = Err("the group has no members");
-        for (consumer, of) in consumers.iter_mut().zip(&config.consumers) {
-            if of.group == group {
-                let this = act(consumer, &mut ctx);
-                outcome = if outcome.is_ok() { outcome } else { this };
-            }
+        for member in members {
+            let this = act(&mut consumers[member.index()], &mut ctx);
+            outcome = if outcome.is_ok() { outcome } else { this };
         }
         outcome
+    }
+
+    /// The members within a group's current size; all of them if it is scaled to zero.
+    fn fault_targets(&self, group: GroupIndex) -> Vec<ConsumerIndex> {
+        let members = self.members_of(group);
+        let (deployed, removed): (Vec<_>, _) =
+            members.partition(|&it| self.deployed_at(it).is_some());
+        if deployed.is_empty() {
+            removed
+        } else {
+            deployed
+        }
     }
 
     #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
@@ -174,12 +183,16 @@ impl Simulation {
                 consumers[consumer.index()].on_fault(&mut ctx, *fault)?;
             }
             Command::Group(group, fault) => {
-                self.each_member(at, *group, |member, ctx| member.on_fault(ctx, *fault))?;
+                let members = self.fault_targets(*group);
+                self.each_member(at, members, |member, ctx| member.on_fault(ctx, *fault))?;
             }
             Command::SetConsumerRate {
                 group,
                 micro_records_per_second: rate,
-            } => self.each_member(at, *group, |member, ctx| member.set_rate(ctx, *rate))?,
+            } => {
+                let members = self.members_of(*group).collect();
+                self.each_member(at, members, |member, ctx| member.set_rate(ctx, *rate))?;
+            }
             Command::ResetOffsets(reset) => cluster.reset_offsets(ctx.config, reset)?,
             Command::DeleteOffsets { group, scope } => cluster.delete_offsets(*group, scope)?,
             Command::DeleteGroup(group) => cluster.delete_group(*group)?,

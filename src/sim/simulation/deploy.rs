@@ -39,7 +39,7 @@ impl Simulation {
                 }
             }
             Target::Group(group) => {
-                for member in deploy::members(&config, group) {
+                for member in self.members_of(group) {
                     self.consumers[member.index()].check_standalone()?;
                 }
             }
@@ -81,9 +81,15 @@ impl Simulation {
 
     fn deploy_group(&mut self, at: SimTime, group: GroupIndex, deploy: &Deploy) {
         let environment = Arc::clone(&self.environment);
+        let members = deploy::members(&self.config, &environment, group);
+        self.add_members(group, &members);
         let (mut ctx, consumers) = self.split_consumers(at);
-        for (number, index) in (1..).zip(deploy::members(ctx.config, group)) {
+        for (number, index) in (1..).zip(members) {
             let (client, consumer) = (ClientIndex::Consumer(index), &mut consumers[index.index()]);
+            let is_wanted = deploy.application.members.map(|count| number <= count);
+            if deploy.only_scales() && is_wanted == Some(true) && consumer.has_process() {
+                continue;
+            }
             let instance = if deploy.changes(INSTANCE_ID) {
                 transport::text(&environment.client(client).given, INSTANCE_ID).map(Arc::from)
             } else {
@@ -93,7 +99,6 @@ impl Simulation {
             let transport = environment.transport(ctx.config, client);
             ctx.access.set_transport(client, transport);
             consumer.reconfigure(ctx.config, instance, deploy.application.rate);
-            let is_wanted = deploy.application.members.map(|count| number <= count);
             consumer.start_after_deploy(&mut ctx, is_wanted);
         }
     }

@@ -4,19 +4,20 @@ use crate::compact::{Sort, SortedSet};
 use crate::sim::config::Config;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
 use crate::sim::view::{AssignedView, GroupMemberView, GroupPartitionView, GroupView};
 
-/// The configured members of a group, and their topics.
+/// The members that a group has had so far, and their topics.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roster {
-    members: Vec<ConsumerIndex>,
+    pub(super) members: Vec<ConsumerIndex>,
     topics: SortedSet<TopicIndex>,
 }
 
 impl Roster {
     pub(super) fn of_groups(config: &Config) -> Vec<Self> {
         let mut rosters = vec![Self::default(); config.groups.len()];
-        for (member, consumer) in (0..).map(ConsumerIndex).zip(&config.consumers) {
+        for (member, consumer) in (0..).map(ConsumerIndex).zip(config.first_consumers()) {
             let roster = &mut rosters[consumer.group.index()];
             roster.members.push(member);
             roster.topics.extend(consumer.topics.iter().copied());
@@ -35,7 +36,12 @@ impl Simulation {
         self.cluster.group_view(&self.config, index, partitions)
     }
 
-    /// The consumers that are configured to be in a group.
+    /// When a member starts or was scaled in; `None` while its group is scaled to fewer members.
+    pub(crate) fn deployed_at(&self, consumer: ConsumerIndex) -> Option<SimTime> {
+        self.consumers.get(consumer.index())?.deployed_at()
+    }
+
+    /// The configured members of a group, and those that scaling has added so far.
     pub(crate) fn members_of(&self, group: GroupIndex) -> impl Iterator<Item = ConsumerIndex> {
         self.rosters[group.index()].members.iter().copied()
     }

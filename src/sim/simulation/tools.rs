@@ -51,8 +51,9 @@ impl Simulation {
     }
 
     pub(super) fn start_tool(&mut self, at: SimTime, tool: &ToolProducer) {
-        self.network.copy_links(NEIGHBOR, tool.index);
-        self.access.add_tool(ClientIndex::Producer(tool.index));
+        let [neighbor, client] = [NEIGHBOR, tool.index].map(ClientIndex::Producer);
+        self.network.copy_links(neighbor, client);
+        self.access.add_tool(client);
         let (mut ctx, cluster, producers) = self.split(at);
         cluster.name_client(tool.index, tool.client.client_id());
         producers[tool.index.index()].start_now(&mut ctx);

@@ -62,7 +62,10 @@ impl Simulation {
 
     /// A metric of a consumer's client as it would report it now.
     pub fn consumer_metric(&self, consumer: ConsumerIndex, metric: ConsumerMetric) -> Option<f64> {
-        self.consumers[consumer.index()].metric(metric, self.now)
+        // A rewind can remove a member that scaling added.
+        self.consumers
+            .get(consumer.index())?
+            .metric(metric, self.now)
     }
 
     /// Whether a consumer group's coordinator knows it.

@@ -58,6 +58,7 @@ impl Simulation {
             + actors(brokers, BROKER_BYTES)
             + queues * QUEUE_BYTES
             + self.key_tallies.bytes()
+            + self.coverage.bytes()
             + (self.queue.len() + self.requests.slots()) * IN_FLIGHT_BYTES
     }
 }

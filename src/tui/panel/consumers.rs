@@ -41,14 +41,17 @@ impl<'a> Consumers<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let groups = scene.session.insight().groups();
         let lags: Vec<_> = groups.iter().map(|it| it.lag().unwrap_or(0)).collect();
-        let consumers = &scene.config().consumers;
+        let all = (0..).map(ConsumerIndex).zip(&scene.config().consumers);
+        let consumers: Vec<_> = all
+            .filter(|it| scene.session.simulation().deployed_at(it.0).is_some())
+            .collect();
         let mut rows: Vec<_> = groups
             .iter()
             .map(|it| vec![RowKey::Group(it.index)])
             .collect();
-        for (index, consumer) in (0..).zip(consumers) {
+        for &(index, consumer) in &consumers {
             if let Some(group) = rows.get_mut(consumer.group.index()) {
-                group.push(RowKey::Consumer(consumer.group, ConsumerIndex(index)));
+                group.push(RowKey::Consumer(consumer.group, index));
             }
         }
         if consumers.len() + groups.len() > usize::from(area.height) {

@@ -78,7 +78,7 @@ fn mistakes_are_refused() {
             "does not use transactions",
         ),
         ("deploy billing rate=0", "more than 0"),
-        ("deploy billing members=2", "at most 1"),
+        ("deploy billing members=1001", "at most 1000 members"),
         ("deploy billing group.id=other", "cannot change"),
         ("deploy billing group.instance.id=a/b", "invalid"),
         ("deploy billing session.timeout.ms=10", "eartbeat"),

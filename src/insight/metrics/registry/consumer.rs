@@ -20,10 +20,9 @@ table! {
                 Some(it.partitions.iter().filter_map(GroupPartitionView::lag).max()? as f64)
             });
         Unread "kdrill-unread" Records
-            "High watermark minus consumer position, summed over partitions."
-            => value(|_, it| {
-                let unread = it.partitions.iter().filter_map(GroupPartitionView::unread);
-                Some(unread.sum::<u64>() as f64)
+            "High watermark minus position (else committed offset, else log start), summed."
+            => value(|run, it| {
+                Some(it.partitions.iter().filter_map(|it| unread(run, it)).sum::<u64>() as f64)
             });
         Members "kdrill-members" Count
             "Members known to the coordinator."
@@ -58,6 +57,14 @@ table! {
             "Records that the group's `source` loads sent again, outside aborted transactions."
             => value(|run, it| Some(run.simulation.source_totals(it.index)?.duplicates as f64));
     }
+}
+
+/// Records stay unread while no member has a position in their partition.
+fn unread(run: &Reading<'_>, view: &GroupPartitionView) -> Option<u64> {
+    view.unread().or(view.lag()).or_else(|| {
+        let log_start = run.partition(view.partition.name())?.log_start_offset;
+        Some(view.high_watermark.saturating_sub(log_start))
+    })
 }
 
 fn sum(run: &Reading<'_>, group: &GroupView, count: impl Fn(&ConsumerView) -> u64) -> f64 {

@@ -1,6 +1,7 @@
 //! Producer metrics that kdrill measures itself, and the Java client's authentication counters.
 
-use super::{Derivation, derived, millis, rate, served, value};
+use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
+use crate::insight::metrics::subject::Subject;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
@@ -156,6 +157,16 @@ table! {
         "kdrill-ack-latency-recent-p99-ms" Milliseconds
             "99th percentile send-to-ack latency of batches in the last 5 to 10 s."
             => value(|run, it| run.latency.recent_quantile_ms(it.index, 0.99));
+    }
+}
+
+impl MetricId {
+    /// The producer, if this is one of its latencies or waiting times.
+    pub(crate) fn timed_producer(self) -> Option<ProducerIndex> {
+        match (self.subject, self.definition().unit) {
+            (Subject::Producer(it), MetricUnit::Milliseconds) => Some(it),
+            _ => None,
+        }
     }
 }
 

@@ -74,6 +74,8 @@ impl Cluster {
         while let Some(stale) = self.partitions[index.index()].stale.first() {
             self.end_stale_leadership(ctx, (stale.broker, index));
         }
+        let end = self.partitions[index.index()].high_watermark;
+        ctx.coverage.delete(index.name(), end);
         self.partitions[index.index()].vacate();
         self.check_purgatory(ctx, index);
         let partition = &mut self.partitions[index.index()];

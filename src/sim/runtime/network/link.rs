@@ -33,6 +33,9 @@ pub(super) struct Link {
     pub(super) configured_idle_timeout: Option<SimSpan>,
     /// When it last stopped passing everything.
     pub(super) stopped: SimTime,
+    /// Orders links and names their random streams. Unlike the index, it does not depend on whether
+    /// added producers or added consumers were reserved first.
+    pub(super) number: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +87,12 @@ pub struct Stall {
 }
 
 impl Link {
-    pub(super) fn new(ends: (Peer, Peer), hosts: [u32; 2], config: LinkConfig) -> Self {
+    pub(super) fn new(
+        number: u32,
+        ends: (Peer, Peer),
+        hosts: [u32; 2],
+        config: LinkConfig,
+    ) -> Self {
         Self {
             now: config,
             passing: Passing::Open,
@@ -103,6 +111,7 @@ impl Link {
             configured: config,
             configured_idle_timeout: None,
             stopped: SimTime::ZERO,
+            number,
         }
     }
 

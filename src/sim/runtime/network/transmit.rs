@@ -82,10 +82,10 @@ impl Direction {
 
     /// What jitter and loss add to the latency of a message.
     #[inline(never)]
-    fn delay(&mut self, config: LinkConfig, (seed, link, way): (u64, LinkIndex, Way)) -> SimSpan {
+    fn delay(&mut self, config: LinkConfig, (seed, link, way): (u64, u32, Way)) -> SimSpan {
         let purpose = [Purpose::LinkForth, Purpose::LinkBack][way as usize];
         let draws = &mut self.rest.get_or_insert_default().draws;
-        let draws = draws.get_or_insert_with(|| rng::Stream::new(seed, purpose, link.0, 0));
+        let draws = draws.get_or_insert_with(|| rng::Stream::new(seed, purpose, link, 0));
         let (mut late, mut timeout) = (SimSpan::ZERO, RETRANSMISSION);
         if config.jitter > SimSpan::ZERO {
             late += SimSpan::from_nanos(draws.below(config.jitter.as_nanos() + 1));
@@ -134,7 +134,7 @@ impl Network {
         }
         let mut delay = config.latency;
         if config.jitter > SimSpan::ZERO || config.loss_ppm > 0 {
-            delay += direction.delay(config, (self.seed, socket.link, way));
+            delay += direction.delay(config, (self.seed, link.number, way));
         }
         let stream = match socket.lane {
             Lane::Regular => &mut direction.regular,

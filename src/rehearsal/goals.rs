@@ -1,0 +1,200 @@
+//! Judges victory conditions, so that removing a client or its backlog does not meet them.
+//!
+//! A goal that limits lag sees at least the records that the group has really not consumed. A goal
+//! that limits the latency of producers has no value while all of them have exited.
+
+use crate::command::{self, Names};
+use crate::compact::SortedMap;
+use crate::insight::Insight;
+use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::subject::Subject;
+use crate::sim::Simulation;
+use crate::sim::command::{Command, ProducerFault, ResetTo};
+use crate::sim::config::Config;
+use crate::sim::extension::Action;
+use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
+use crate::sim::operation::Step;
+use crate::sim::simulation::backlog::Backlog;
+use crate::sim::view::ProcessState;
+
+use super::plan::{Plan, Predicate};
+use super::watch::Watch;
+
+/// The metrics of consumer lag that are sums over partitions, and those that are maxima.
+const LAG_SUMS: [&str; 4] = ["kdrill-unread", "kdrill-lag", "lag_sum", "lag"];
+const LAG_MAXIMA: [&str; 2] = ["kdrill-lag-max", "records-lag-max"];
+
+type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
+
+/// What the goals of one rehearsal excuse.
+#[derive(Clone, Debug)]
+pub(super) struct Referee {
+    /// Whether the reference solution skips records.
+    allows_skipping: bool,
+    /// The producers that the reference solution stops.
+    expendable: Vec<ProducerIndex>,
+    /// By group, the backlogs when the operator was called. Records skipped by then are excused.
+    at_call: Option<Backlogs>,
+}
+
+impl Referee {
+    pub(super) fn new(plan: &Plan, config: &Config) -> Self {
+        let names = Names::planned(config);
+        let lines = plan.solution.iter();
+        let solution: Vec<_> = lines
+            .filter_map(|it| command::parse_action(&it.command, &names).ok())
+            .collect();
+        let commands = solution.iter().flat_map(Action::released_parts);
+        let stopped = commands.filter_map(|it| match it {
+            Command::Producer(producer, ProducerFault::Crash) => Some(producer),
+            _ => None,
+        });
+        Self {
+            allows_skipping: solution.iter().any(skips_records),
+            expendable: stopped.collect(),
+            at_call: None,
+        }
+    }
+
+    /// Evaluates the goals at the present sample. `firing` has the state of each alert.
+    pub(super) fn sample(
+        &mut self,
+        goals: &mut [Watch],
+        (insight, simulation): (&Insight, &Simulation),
+        (is_called, firing): (bool, &[bool]),
+    ) {
+        let mut backlogs = Vec::new();
+        if goals
+            .iter()
+            .any(|it| limited(it.predicate()).iter().any(|it| is_lag(*it)))
+        {
+            backlogs = self.backlogs((insight, simulation), is_called);
+        }
+        for goal in goals {
+            let metrics = limited(goal.predicate());
+            let is_limit = !metrics.is_empty();
+            let is_void = is_limit && metrics.iter().all(|&it| self.is_silenced(it, insight));
+            goal.sample_with(insight, (simulation.now(), firing), &|metric, value| {
+                if is_limit && is_lag(metric) {
+                    Some(value.max(unconsumed(metric, &backlogs, simulation.config()) as f64))
+                } else {
+                    (!is_void).then_some(value)
+                }
+            });
+        }
+    }
+
+    /// The backlogs of all groups, without the skipped records that are excused.
+    fn backlogs(
+        &mut self,
+        (insight, simulation): (&Insight, &Simulation),
+        is_called: bool,
+    ) -> Backlogs {
+        let groups = insight.groups().iter();
+        let mut all: Backlogs = groups.map(|it| simulation.backlogs(it)).collect();
+        if is_called && self.at_call.is_none() {
+            self.at_call = Some(all.clone());
+        }
+        for (group, backlogs) in all.iter_mut().enumerate() {
+            for (name, backlog) in backlogs.iter_mut() {
+                let before = self
+                    .at_call
+                    .as_ref()
+                    .and_then(|it| it.get(group)?.get(name));
+                let excused = if self.allows_skipping {
+                    backlog.skipped
+                } else {
+                    before.map_or(0, |it| it.skipped)
+                };
+                backlog.skipped = backlog.skipped.saturating_sub(excused);
+            }
+        }
+        all
+    }
+
+    /// Whether a metric is the latency of a producer that has exited, but should run.
+    fn is_silenced(&self, metric: MetricId, insight: &Insight) -> bool {
+        let Some(producer) = metric.timed_producer() else {
+            return false;
+        };
+        let view = insight.producers().get(producer.index());
+        view.is_some_and(|it| it.state == ProcessState::Exited)
+            && !self.expendable.contains(&producer)
+    }
+}
+
+/// The metrics on which a condition puts an upper bound.
+fn limited(predicate: &Predicate) -> &[MetricId] {
+    match predicate {
+        Predicate::Metric { metrics, bound, .. } if !matches!(bound, Bound::Above(_)) => metrics,
+        _ => &[],
+    }
+}
+
+fn is_lag(metric: MetricId) -> bool {
+    let name = metric.definition().name;
+    LAG_SUMS.contains(&name) || LAG_MAXIMA.contains(&name)
+}
+
+/// The least that a lag metric would show if it knew every record that was not consumed.
+fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
+    let total = |it: &Backlog| it.waiting + it.skipped;
+    let of = |group: GroupIndex| {
+        backlogs
+            .get(group.index())
+            .into_iter()
+            .flat_map(|it| it.iter())
+    };
+    // A client measures the lag of the partitions that it is reading, at the time of each fetch.
+    let unmeasured = |it: &Backlog| it.reader.map_or(total(it), |_| it.skipped);
+    let amounts: Vec<u64> = match metric.subject {
+        Subject::Group(group) => of(group).map(|it| total(it.1)).collect(),
+        Subject::GroupTopic(group, topic) => {
+            let own = of(group).filter(|it| it.0.topic == topic);
+            own.map(|it| total(it.1)).collect()
+        }
+        Subject::GroupPartition(group, name) => {
+            let backlog = backlogs.get(group.index()).and_then(|it| it.get(&name));
+            return backlog.map_or(0, total);
+        }
+        Subject::Partition(name) => {
+            let all = backlogs.iter().filter_map(|it| it.get(&name));
+            return all.map(total).max().unwrap_or(0);
+        }
+        Subject::GroupClient(group) => of(group).map(|it| unmeasured(it.1)).collect(),
+        Subject::Member(member) => {
+            let all = of(config.consumers[member.index()].group);
+            let own = all.filter(|it| it.1.reader.is_none_or(|it| it == member));
+            own.map(|it| unmeasured(it.1)).collect()
+        }
+        _ => return 0,
+    };
+    if LAG_MAXIMA.contains(&metric.definition().name) {
+        amounts.into_iter().max().unwrap_or(0)
+    } else {
+        amounts.into_iter().sum()
+    }
+}
+
+/// Whether an action can make a group pass over records.
+fn skips_records(action: &Action) -> bool {
+    let commands = action.released_parts();
+    // A reset to a time or from a file has no released form.
+    let is_reset = |it: &Step| matches!(it, Step::ResetGroups(_));
+    let is_other_reset = commands.is_empty()
+        && matches!(action, Action::Operation(it) if it.steps.iter().any(is_reset));
+    is_other_reset
+        || commands.iter().any(|command| match command {
+            Command::ResetOffsets(reset) => {
+                !matches!(reset.to, ResetTo::Earliest | ResetTo::Current)
+            }
+            Command::DeleteOffsets { .. } | Command::DeleteGroup(_) | Command::DeleteTopic(..) => {
+                true
+            }
+            Command::SetTopic { changes, .. } => {
+                changes.iter().any(|it| it.0.starts_with("retention."))
+            }
+            _ => false,
+        })
+}

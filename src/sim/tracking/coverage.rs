@@ -1,0 +1,80 @@
+//! Which offsets each group has consumed, whatever its committed offsets say.
+
+use std::ops::Range;
+
+use crate::compact::SortedMap;
+use crate::sim::ids::{GroupIndex, TopicPartition};
+
+/// Skipped ranges that are kept per partition. Older ones stay skipped even if they are read later.
+const GAPS_MAX: usize = 16;
+
+/// By group, the partitions in which it has had a position.
+#[derive(Clone, Debug)]
+pub struct Coverage(Vec<SortedMap<TopicPartition, Covered>>);
+
+/// One group's progress in one partition.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Covered {
+    /// The offset after the furthest one consumed.
+    pub(crate) next: u64,
+    /// Offsets that were passed over, or deleted with their topic, without being consumed.
+    pub(crate) skipped: u64,
+    /// The latest skipped ranges.
+    gaps: Vec<Range<u64>>,
+}
+
+impl Coverage {
+    pub(crate) fn new(groups: usize) -> Self {
+        Self(vec![SortedMap::new(); groups])
+    }
+
+    pub(crate) fn of(&self, group: GroupIndex) -> &SortedMap<TopicPartition, Covered> {
+        &self.0[group.index()]
+    }
+
+    /// A member chose a position without a committed offset. The first time, this is where the
+    /// group's input begins.
+    pub(crate) fn begin(&mut self, group: GroupIndex, partition: TopicPartition, next: u64) {
+        let first = || Covered {
+            next,
+            ..Covered::default()
+        };
+        self.0[group.index()].entry(partition).or_insert_with(first);
+    }
+
+    /// `poll()` returned these offsets, or passed them because no application may see them.
+    pub(crate) fn read(&mut self, group: GroupIndex, partition: TopicPartition, read: Range<u64>) {
+        let covered = self.0[group.index()].entry(partition).or_default();
+        if covered.next < read.start {
+            covered.skipped += read.start - covered.next;
+            covered.gaps.push(covered.next..read.start);
+        } else if read.start < covered.next {
+            for gap in std::mem::take(&mut covered.gaps) {
+                let [from, to] = [read.start, read.end].map(|it| it.clamp(gap.start, gap.end));
+                covered.skipped -= to - from;
+                let rest = [gap.start..from, to..gap.end].into_iter();
+                covered.gaps.extend(rest.filter(|it| !it.is_empty()));
+            }
+        }
+        if covered.gaps.len() > GAPS_MAX {
+            covered.gaps.remove(0);
+        }
+        covered.next = covered.next.max(read.end);
+    }
+
+    /// A partition that ends at `end` is deleted. Its offsets begin at zero if it is created again.
+    pub(crate) fn delete(&mut self, partition: TopicPartition, end: u64) {
+        for covered in self.0.iter_mut().filter_map(|it| it.get_mut(&partition)) {
+            *covered = Covered {
+                skipped: covered.skipped + end.saturating_sub(covered.next),
+                ..Covered::default()
+            };
+        }
+    }
+
+    /// Bytes that a clone copies.
+    pub(crate) fn bytes(&self) -> usize {
+        let partitions: usize = self.0.iter().map(SortedMap::len).sum();
+        partitions * size_of::<(TopicPartition, Covered)>()
+    }
+}
