@@ -301,3 +301,44 @@ fn a_step_is_ticked_by_a_key_or_by_typing_its_command() {
     let stage = stage.type_in(":runbook run 33").press(&[ENTER]);
     stage.shows("not run: the text warns against it");
 }
+
+#[test]
+fn an_unsupported_command_is_unsupported_without_its_values() {
+    let commands = [
+        ("ping <broker-address>", "unsupported"),
+        (
+            "confluent kafka topic describe <topic> --cluster {{ cluster }}",
+            "unsupported",
+        ),
+        ("ssh <broker> sudo tcpdump -i eth0", "unsupported"),
+        ("kubectl top pod <pod>", "unsupported"),
+        ("kubectl get <kind>", "needs-value"),
+        ("kafka-topics.sh --describe --topic <topic>", "needs-value"),
+        ("kubectl delete pod <pod>", "needs-value"),
+    ];
+    let block = commands.map(|it| it.0).join("\n");
+    let report = play(&format!("```sh\n{block}\nkubectl get pods\n```\n"), "", 3);
+    for (line, (command, status)) in lines(&report).into_iter().zip(commands) {
+        assert_eq!(line.1, status, "{command}");
+    }
+    let pods = report["lines"][commands.len()]["output"].as_str().unwrap();
+    assert!(
+        pods.contains("Running") && !pods.contains("Terminating"),
+        "{pods}"
+    );
+}
+
+#[test]
+fn a_missing_host_names_the_setting_that_supplies_it() {
+    let message = |command: &str| {
+        let report = play(&format!("```sh\n{command}\n```\n"), "", 1);
+        report["lines"][0]["message"].as_str().unwrap().to_owned()
+    };
+    assert!(message("systemctl status kafka").contains("`--set shell.host=kafka-1`"));
+    assert!(message("kubectl rollout restart deployment ledger").contains("`[shell] hosts`"));
+    play(
+        "```sh\nsystemctl status kafka\n```\n",
+        "--set shell.host=kafka-1",
+        0,
+    );
+}

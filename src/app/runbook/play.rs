@@ -229,6 +229,11 @@ impl Player {
                     interrupt::check()?;
                 }
             }
+            if line.status == Status::NeedsValue
+                && let Some(message) = unsupported(&self.session, command)
+            {
+                (line.status, line.message) = (Status::Unsupported, Some(message));
+            }
             lines.push(line);
         }
         Ok(lines)
@@ -314,6 +319,22 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
         is_needless_disruption: false,
         actions: 0..0,
     }
+}
+
+/// Why a command is unsupported whatever its placeholders stand for. It is tried on a copy of the
+/// run, with a value that also names a broker's host.
+fn unsupported(session: &Session, command: &Command) -> Option<String> {
+    let value = format!("placeholder-{}", session.names().brokers().next()?);
+    let mut input = command.input.clone();
+    for name in &command.missing {
+        for (open, close) in [("<", ">"), ("{{", "}}"), ("{{ ", " }}")] {
+            input = input.replace(&format!("{open}{name}{close}"), &value);
+        }
+    }
+    let problem = session.clone().command(&input).err()?;
+    let (status, message) = explained(&problem);
+    let is_about_value = problem.message.to_lowercase().contains(&value);
+    message.filter(|_| status == Status::Unsupported && !is_about_value)
 }
 
 fn explained(problem: &CommandProblem) -> (Status, Option<String>) {
