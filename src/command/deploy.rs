@@ -24,9 +24,13 @@ const PRODUCER_KEYS: [(&str, &str); 3] = [
         "Records after which the application creates a new client; empty reuses one client.",
     ),
 ];
-const GROUP_KEYS: [(&str, &str); 2] = [
+const GROUP_KEYS: [(&str, &str); 3] = [
     ("rate", "Records per second that one member can process."),
     ("members", "Number of members that run."),
+    (
+        "replicas",
+        "Like `members`, but by itself it restarts no member that stays.",
+    ),
 ];
 /// A longer callback is a typing error.
 const CALLBACK_TIME_MAX: SimSpan = SimSpan::from_seconds(3600);
@@ -36,8 +40,8 @@ pub(super) struct DeployArgs {
     /// A producer, all instances of one with a `count`, or a consumer group
     #[arg(value_name = "NAME")]
     application: String,
-    /// Client settings, or the application's `rate`, `callback-time`, `records-per-client` or
-    /// `members`; `KEY=` removes a setting
+    /// Client settings, or the application's `rate`, `callback-time`, `records-per-client`,
+    /// `members` or `replicas`; `KEY=` removes a setting
     #[arg(value_name = "KEY=VALUE", required = true)]
     changes: Vec<String>,
 }
@@ -123,7 +127,11 @@ fn change_application(
         ("records-per-client", _) => {
             changes.records_per_client = Some(value.parse().map_err(|_| WHOLE)?);
         }
-        ("members", _) => {
+        ("members" | "replicas", _) if changes.members.is_some() => {
+            return Err("give either `members` or `replicas`".to_owned());
+        }
+        ("members" | "replicas", _) => {
+            changes.is_scaling = key == "replicas";
             // The engine names the limit that a large count exceeds.
             let count: u64 = value.parse().map_err(|_| WHOLE)?;
             changes.members = Some(count.try_into().unwrap_or(u16::MAX));

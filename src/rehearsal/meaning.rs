@@ -208,9 +208,9 @@ impl Meaning {
         &self.verb
     }
 
-    /// The number of members, if it is a deploy that changes nothing else.
+    /// The number of members, if it is a deploy that only sets `replicas`.
     pub(crate) fn scales_to(&self) -> Option<usize> {
-        let members = self.settings.get("members")?.parse().ok();
+        let members = self.settings.get("replicas")?.parse().ok();
         members.filter(|_| self.verb == "deploy" && self.settings.len() == 1)
     }
 

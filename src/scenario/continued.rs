@@ -96,6 +96,14 @@ pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> boo
 
 /// [`is_same`] for any setup and actions.
 pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[TypedAction]) -> bool {
+    // Members that the timeline adds must keep their indexes.
+    if !read
+        .config
+        .consumers
+        .starts_with(&original.config.consumers)
+    {
+        return false;
+    }
     let mut wanted = essence(original);
     wanted
         .timeline

@@ -38,6 +38,8 @@ pub(crate) struct ApplicationChanges {
     pub(crate) records_per_client: Option<u32>,
     /// How many of a group's members run.
     pub(crate) members: Option<u16>,
+    /// `members` was given as `replicas`, which is no reason to restart a member.
+    pub(crate) is_scaling: bool,
 }
 
 /// The slots of a group's members, in order.
@@ -217,7 +219,7 @@ impl Deploy {
     /// Whether it changes only the number of members, so that those that stay keep running.
     pub(crate) fn only_scales(&self) -> bool {
         let changes = self.application;
-        changes.members.is_some() && changes.rate.is_none() && self.settings.is_empty()
+        changes.is_scaling && changes.rate.is_none() && self.settings.is_empty()
     }
 
     pub(crate) fn changes(&self, key: &str) -> bool {

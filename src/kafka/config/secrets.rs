@@ -39,7 +39,13 @@ const QUOTAS: &[&str] = &[
     "controller_mutation_rate",
 ];
 /// The application's own settings in a `deploy`.
-const APPLICATION: &[&str] = &["callback-time", "members", "rate", "records-per-client"];
+const APPLICATION: &[&str] = &[
+    "callback-time",
+    "members",
+    "rate",
+    "records-per-client",
+    "replicas",
+];
 
 /// The properties of the console producer's reader and the console consumer's formatter.
 const CONSOLE_PROPERTIES: &[&str] = &[

@@ -65,7 +65,7 @@ impl Machine<'_> {
         self.ask(&tool::join(&[
             "deploy",
             &name,
-            &format!("members={replicas}"),
+            &format!("replicas={replicas}"),
         ]))?;
         self.backend.settle();
         Ok(())

@@ -51,7 +51,7 @@ fn ready(count: u32) -> String {
 #[test]
 fn every_spelling_adds_idle_members_and_restarts_none() {
     for line in [
-        "deploy billing members=5",
+        "deploy billing replicas=5",
         "kubectl scale deployment billing --replicas=5",
         "docker compose up -d --scale billing=5",
         "docker-compose scale billing=5",
@@ -78,6 +78,15 @@ fn every_spelling_adds_idle_members_and_restarts_none() {
         );
         assert_kept(&desk.0);
     }
+}
+
+#[test]
+fn a_deploy_of_members_also_restarts_those_that_stay() {
+    let mut desk = billing("");
+    desk.types("deploy billing members=4").waits(10.0);
+    assert_eq!(desk.assignment(), [0, 1, 1, 1]);
+    let log = desk.reads("logs billing/1");
+    assert_eq!(log.matches("Subscribed to").count(), 2);
 }
 
 #[test]
@@ -124,7 +133,7 @@ fn added_members_process_at_the_rate_of_the_others() {
 #[test]
 fn added_static_members_get_their_own_instance_ids() {
     let mut desk = billing("config.group.instance.id = 'pod'\n");
-    desk.types("deploy billing members=3").waits(8.0);
+    desk.types("deploy billing replicas=3").waits(8.0);
     assert_eq!(desk.assignment(), [1, 1, 1]);
     desk.sees("logs billing/3", "instanceId=pod-3");
     let generation = desk.0.insight().groups()[0].generation;
@@ -137,7 +146,7 @@ fn added_members_inherit_only_a_fault_of_the_whole_group() {
     for (cut, has_joined) in [("billing", false), ("billing/2", true)] {
         let mut desk = billing("");
         desk.types(&format!("link cut {cut} *"));
-        desk.types("deploy billing members=3").waits(5.0);
+        desk.types("deploy billing replicas=3").waits(5.0);
         let log = desk.reads("logs billing/3");
         assert_eq!(
             log.contains("Discovered group coordinator"),
@@ -149,20 +158,20 @@ fn added_members_inherit_only_a_fault_of_the_whole_group() {
 
 #[test]
 fn scaling_replays_after_a_rewind_and_from_a_saved_file() {
-    let later = "[[timeline]]\nat = '20s'\ndo = 'deploy audit members=3'\n";
+    let later = "[[timeline]]\nat = '20s'\ndo = 'deploy audit replicas=3'\n";
     let mut desk = billing(&format!("{AUDIT}{later}"));
     assert_eq!(
         desk.reads("kubectl get pods -o name | grep audit"),
         "pod/audit-1\n"
     );
     for line in [
-        "deploy billing members=4",
+        "deploy billing replicas=4",
         "producer clone shop",
-        "deploy audit members=2",
+        "deploy audit replicas=2",
         "link loss * * 5%",
         "consumer pause billing/4",
         "consumer restart billing",
-        "deploy billing members=3",
+        "deploy billing replicas=3",
     ] {
         desk.types(line).waits(3.0);
     }
@@ -213,7 +222,7 @@ fn limits_are_named() {
     ] {
         desk.is_refused(line, part);
     }
-    let scale = "[[timeline]]\nat = '1s'\ndo = 'deploy billing members=3'\n";
+    let scale = "[[timeline]]\nat = '1s'\ndo = 'deploy billing replicas=3'\n";
     let text = rejection(&format!("{SHOP}{BILLING}{AUDIT}members = 9998\n{scale}"));
     assert!(text.contains("at most 10000 consumers"), "{text}");
 }
