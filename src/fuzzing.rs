@@ -2,6 +2,7 @@
 //!
 //! No input may make a parser panic.
 
+use std::path::Path;
 use std::sync::LazyLock;
 
 use crate::command::{self, Names};
@@ -12,8 +13,11 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka, shown};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
+use crate::promql::{self, Evaluator, Labels, Store};
+use crate::runbook::Runbook;
 use crate::scenario::{Overrides, Paint, Source, open, secrets};
 use crate::session::{Memory, Session};
+use crate::sim::time::SimSpan;
 use crate::tui::settings::{Settings, file};
 
 /// Scenario files, their diagnostics and `--set`.
@@ -93,18 +97,58 @@ pub fn commands(text: &str) {
     );
 }
 
-/// Inputs of the shell adapter, in a run that has just started.
+/// Inputs of the shell adapter, at the start of the run for which its seeds were written.
 pub fn shell(text: &str) {
     thread_local! {
         static START: Session = {
-            let source = Source::Embedded("zombie".to_owned());
-            let scenario = open(source, &Overrides::default()).expect("in the library");
+            let source = Source::Text {
+                name: "fuzz".to_owned(),
+                text: include_str!("../tests/fixtures/bookings/bookings.toml").to_owned(),
+            };
+            // A short run keeps `sleep` and `wait` cheap.
+            let overrides = Overrides {
+                until: Some(SimSpan::from_seconds(2)),
+                ..Overrides::default()
+            };
+            let scenario = open(source, &overrides).expect("a valid scenario");
             Session::open(scenario, Memory::ForwardsOnly)
         };
     }
     let _is_open = Session::is_incomplete(text);
     if let Err(problem) = START.with(Session::clone).command(text) {
         assert!(text.get(problem.range).is_some());
+    }
+}
+
+/// Runbook Markdown and its placeholders.
+pub fn markdown(text: &str) {
+    let variables = ["topic=orders", "broker-id=2"].map(|it| it.parse().expect("NAME=VALUE"));
+    let Ok(runbook) = Runbook::parse(Path::new("fuzz.md"), text, &variables, &[]) else {
+        return;
+    };
+    for (entry, command) in runbook.commands() {
+        assert!(entry.line > 0 && !command.input.is_empty());
+        let _is_ticked = command.is_like(&entry.text);
+    }
+}
+
+/// Prometheus rule files, evaluated over three scrapes of a few series.
+pub fn rules(text: &str) {
+    const INTERVAL_MS: i64 = 60_000;
+    let Ok(groups) = promql::rules::parse(text) else {
+        return;
+    };
+    for rule in groups.iter().flat_map(|it| &it.rules) {
+        let _problem = rule.template_problem();
+    }
+    let mut evaluator = Evaluator::new(groups.into(), INTERVAL_MS);
+    let mut store = Store::default();
+    for scrape in 0..3 {
+        let series = ["up", "a", "b"].into_iter().flat_map(|name| {
+            ["1", "+Inf"].map(|le| Labels::new([("__name__", name), ("job", "kafka"), ("le", le)]))
+        });
+        store.scrape(scrape * INTERVAL_MS, series.map(|it| (it, scrape as f64)));
+        let _transitions = evaluator.evaluate_due(&mut store, scrape * INTERVAL_MS);
     }
 }
 
@@ -117,8 +161,6 @@ pub fn scripts(text: &str) {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use proptest::prelude::*;
     use proptest::sample::{Index, select};
     use proptest::test_runner::RngSeed;

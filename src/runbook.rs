@@ -91,8 +91,18 @@ impl Runbook {
     ) -> Result<Self, String> {
         let text =
             input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
+        Self::parse(path, &text, variables, sections)
+    }
+
+    /// As [`Self::open`], for the text of that file.
+    pub(crate) fn parse(
+        path: &Path,
+        text: &str,
+        variables: &[Variable],
+        sections: &[String],
+    ) -> Result<Self, String> {
         let problem = |text: String| escaped(&format!("error: {}: {text}", path.display()));
-        let mut entries = select(markdown::read(&text), sections).map_err(problem)?;
+        let mut entries = select(markdown::read(text), sections).map_err(problem)?;
         if entries.is_empty() {
             return Err(problem("it has no text".to_owned()));
         }
