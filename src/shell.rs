@@ -12,9 +12,12 @@ mod filters;
 mod host;
 pub(crate) mod input;
 mod machine;
+mod nesting;
 mod options;
 mod redirect;
+mod support;
 mod tool;
+mod work;
 mod wrappers;
 
 use std::fmt;

@@ -10,6 +10,7 @@
 use std::fmt;
 
 use crate::command::units;
+use crate::shell::input::is_incomplete;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// When a line is typed.
@@ -57,7 +58,14 @@ pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        lines.push(parse_line(line, number).map_err(|text| ScriptProblem { line: number, text })?);
+        let problem = |text| ScriptProblem { line: number, text };
+        let line = parse_line(line, number).map_err(problem)?;
+        // The rest of its block would be played as commands of their own.
+        if is_incomplete(&line.command) {
+            let text = "the command is incomplete; write a block or quote on one line";
+            return Err(problem(text.to_owned()));
+        }
+        lines.push(line);
     }
     Ok(lines)
 }

@@ -4,10 +4,10 @@ use std::mem;
 
 use super::files::{base_name, normalized};
 use super::filters::{self, printf};
-use super::input::is_in;
-use super::machine::{Machine, Status, Stop};
+use super::input::{BYTES_MAX, is_in};
+use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop};
 use super::options::Options;
-use super::{clock, expand, tool};
+use super::{clock, expand, tool, work};
 use crate::command::units;
 use crate::secrets::Syntax;
 use crate::text::strings::{append, nearest};
@@ -21,6 +21,8 @@ const ABSENT: &str = "ansible apt aws az confluent curl dig dmesg free gcloud he
     python3 reboot rpk sar shutdown ss tc tcpdump telnet terraform top traceroute ulimit uptime vi \
     vim vmstat wget yum zkCli.sh";
 const NUMBERS_MAX: i64 = 10_000;
+/// The cost of a byte of an argument that is parsed, or compared with known names.
+const ARGUMENT_COST: usize = 300;
 
 /// The adapter's commands that start with `line`, if that is one word.
 pub(crate) fn complete(line: &str) -> impl Iterator<Item = String> {
@@ -36,6 +38,9 @@ impl Machine<'_> {
         let Some(first) = words.first() else {
             return Err("a command is missing".into());
         };
+        let is_copied = is_in(first, "echo printf test [ export readonly local");
+        let cost = if is_copied { work::BYTE } else { ARGUMENT_COST };
+        work::spend(words.iter().map(String::len).sum(), cost)?;
         // Expansion may have put a value behind a flag such as `--password`.
         self.state
             .secrets
@@ -58,6 +63,7 @@ impl Machine<'_> {
             "exit" | "logout" => self.exit(arguments),
             "export" | "readonly" | "local" => self.export(arguments),
             "unset" => {
+                work::spend(self.state.variables.len() * arguments.len(), work::BYTE)?;
                 self.state.variables.retain(|it, _| !arguments.contains(it));
                 Ok(0)
             }
@@ -93,6 +99,8 @@ impl Machine<'_> {
             "echo printf sleep seq date read alias unalias rm cp mv touch source .",
         ) {
             expand::check_set(arguments)?;
+            let escapes = arguments.iter().map(|it| it.matches('\\').count());
+            work::spend(escapes.sum(), printf::FIELD_COST)?;
         }
         match name {
             "echo" => self.print_literal(&echo(arguments)),
@@ -129,7 +137,10 @@ impl Machine<'_> {
                 let text = self.read_file(&words[0])?;
                 self.with_arguments(arguments, |it| it.script(&text))
             }
-            _ => self.grammar(words).map_err(|stop| suggest(stop, name)),
+            _ => {
+                work::spend(self.source.len(), 4 * work::BYTE)?;
+                self.grammar(words).map_err(|stop| suggest(stop, name))
+            }
         }
     }
 
@@ -209,6 +220,12 @@ impl Machine<'_> {
             }
         }
         for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
+            let known = &self.state.aliases;
+            let is_full = known.len() >= DEFINITIONS_MAX && !known.contains_key(name);
+            if is_full || name.len() + value.len() > BYTES_MAX {
+                let limit = format!("{DEFINITIONS_MAX} of {} KiB each", BYTES_MAX >> 10);
+                return Err(format!("too many or too long aliases (limit: {limit})").into());
+            }
             self.state.secrets.learn(value, Syntax::Command)?;
             self.state.aliases.insert(name.to_owned(), value.to_owned());
         }
@@ -223,6 +240,7 @@ impl Machine<'_> {
         self.stdin = Some(rest.to_owned());
         let separators = self.state.variables.get("IFS").cloned();
         let separators = separators.unwrap_or_else(|| " \t".into());
+        work::spend(line.len(), work::BYTE + separators.len())?;
         let is_separator = |c: char| separators.contains(c);
         let is_blank = |c: char| c.is_whitespace() && is_separator(c);
         for (index, name) in names.iter().enumerate() {

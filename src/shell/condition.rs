@@ -3,10 +3,23 @@
 use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
+use super::input::is_in;
 use super::machine::{Machine, Status, Stop};
 
-const UNSUPPORTED: &str =
+pub(super) const UNSUPPORTED: &str =
     "this test is not supported\nuse -z, -n, -f, -s, =, !=, -eq, -ne, -lt, -le, -gt or -ge";
+
+/// Whether the outermost operator of a test is supported.
+pub(super) fn is_supported(expr: &ExtendedTestExpr) -> bool {
+    match expr {
+        ExtendedTestExpr::UnaryTest(test, _) => is_in(&test.to_string(), "-z -n -f -e -r -s"),
+        ExtendedTestExpr::BinaryTest(test, _, right) => {
+            let is_pattern = right.value.contains(['*', '?', '[']);
+            !is_pattern && is_in(&test.to_string(), "= == != -eq -ne -lt -le -gt -ge")
+        }
+        _ => true,
+    }
+}
 
 impl Machine<'_> {
     pub(super) fn test(&mut self, words: &[String]) -> Status {
@@ -33,10 +46,6 @@ impl Machine<'_> {
             ExtendedTestExpr::UnaryTest(test, word) => {
                 let word = expand::emptied(&mut self.word(&word.value)?);
                 self.compare(&[&test.to_string(), &word])
-            }
-            // The right side would be a pattern.
-            ExtendedTestExpr::BinaryTest(_, _, right) if right.value.contains(['*', '?', '[']) => {
-                Err(UNSUPPORTED.into())
             }
             ExtendedTestExpr::BinaryTest(test, left, right) => {
                 let left = expand::emptied(&mut self.word(&left.value)?);

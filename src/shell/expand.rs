@@ -3,6 +3,7 @@
 //! An unset variable expands to a marker. Where the value is ignored, as in an address or a tool's
 //! folder, so is the marker. Anywhere else, [`check_set`] makes it an error.
 
+use std::rc::Rc;
 use std::sync::LazyLock;
 
 use brush_parser::ast::{
@@ -16,7 +17,7 @@ use regex::Regex;
 
 use super::filters::printf;
 use super::machine::{Machine, Stop};
-use super::{TEXT_BYTES_MAX, input};
+use super::{TEXT_BYTES_MAX, input, work};
 
 /// Private-use characters around the name of an unset variable, or of a `<placeholder>`.
 const UNSET: char = '\u{e000}';
@@ -24,6 +25,9 @@ const PLACEHOLDER: char = '\u{e001}';
 pub(super) const MARKER_END: char = '\u{e002}';
 const FIELDS_MAX: usize = 10_000;
 const ARITHMETIC_BYTES_MAX: usize = 120;
+/// The cost of parsing a byte of arithmetic.
+const ARITHMETIC_COST: usize = 10_000;
+const UNSUPPORTED_ARITHMETIC: &str = "`$((…))` supports integers and set variables with + - * / %";
 
 static MARKER: LazyLock<Regex> =
     LazyLock::new(|| input::pattern("([\u{e000}\u{e001}])([^\u{e002}]*)\u{e002}"));
@@ -69,6 +73,31 @@ pub(super) fn emptied(text: &str) -> String {
     MARKER.replace_all(text, "").into_owned()
 }
 
+/// A parsed word.
+pub(super) type Pieces = Rc<[WordPiece]>;
+
+pub(super) fn assigned_name(assignment: &ast::Assignment) -> Result<&str, Stop> {
+    match (&assignment.name, assignment.append) {
+        (AssignmentName::VariableName(name), false) => Ok(name),
+        _ => Err("this kind of assignment is not supported".into()),
+    }
+}
+
+/// The escapes and expansions of a here-document, in which quotes are ordinary characters.
+pub(super) fn document_words(body: &str) -> impl Iterator<Item = Result<regex::Match<'_>, Stop>> {
+    static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
+        let inner = r"(?:[^()]|\((?:[^()]|\([^()]*\))*\))*";
+        let braced = r"\{(?:[^{}]|\{[^{}]*\})*\}";
+        input::pattern(&format!(
+            r"\\[$\\`\n]|\$\w+|\${braced}|\$\({inner}\)|\$\(|`[^`]*`"
+        ))
+    });
+    EXPANSION.find_iter(body).map(|found| match found.as_str() {
+        "$(" => Err("this `$(…)` is not supported in a here-document".into()),
+        _ => Ok(found),
+    })
+}
+
 /// The words that an expansion has produced so far.
 #[derive(Default)]
 struct Fields {
@@ -91,6 +120,10 @@ impl Fields {
             return self.push(text);
         }
         for (index, part) in text.split([' ', '\t', '\n']).enumerate() {
+            // The caller refuses so many.
+            if self.done.len() > FIELDS_MAX {
+                return;
+            }
             if index > 0 {
                 self.close();
             }
@@ -115,6 +148,7 @@ impl Machine<'_> {
         if fields.done.len() > FIELDS_MAX {
             return Err(format!("too many arguments (limit: {FIELDS_MAX})").into());
         }
+        work::spend(fields.done.len(), 2 * work::ITEM)?;
         Ok(fields.done)
     }
 
@@ -126,18 +160,60 @@ impl Machine<'_> {
     }
 
     fn expand(&mut self, word: &str, fields: &mut Fields) -> Result<(), Stop> {
-        input::check_word(word)?;
-        let pieces = word::parse(word, &input::options()).map_err(|_| "syntax error in a word")?;
+        work::spend(word.len(), 4 * work::BYTE)?;
+        let pieces = self.pieces(word)?;
         pieces
             .iter()
-            .try_for_each(|it| self.piece(&it.piece, false, fields))
+            .try_for_each(|it| self.piece(it, false, fields))
+    }
+
+    /// Parses a word. It fails if the word, or a command inside it, has unsupported syntax.
+    pub(super) fn pieces(&mut self, word: &str) -> Result<Pieces, Stop> {
+        if !word.is_empty() && !word.contains(['$', '`', '\\', '\'', '"']) {
+            return Ok([WordPiece::Text(word.to_owned())].into());
+        } else if let Some(pieces) = self.words.get(word) {
+            return Ok(Rc::clone(pieces));
+        }
+        input::check_word(word)?;
+        let pieces = word::parse(word, &input::options()).map_err(|_| "syntax error in a word")?;
+        let pieces: Pieces = pieces.into_iter().map(|it| it.piece).collect();
+        pieces.iter().try_for_each(|it| self.check_piece(it))?;
+        self.words.insert(word.to_owned(), Rc::clone(&pieces));
+        Ok(pieces)
+    }
+
+    fn check_piece(&mut self, piece: &WordPiece) -> Result<(), Stop> {
+        static OPERATOR: LazyLock<Regex> =
+            LazyLock::new(|| input::pattern(r"^[^{`]*(?:[<>=!&|^~,]|\*\*|\w(?:\+\+|--)\s*$)"));
+        match piece {
+            WordPiece::Text(text) if text.contains('`') => {
+                Err("backticks inside quotes are not supported\nuse `$(…)`".into())
+            }
+            WordPiece::DoubleQuotedSequence(pieces)
+            | WordPiece::GettextDoubleQuotedSequence(pieces) => {
+                pieces.iter().try_for_each(|it| self.check_piece(&it.piece))
+            }
+            WordPiece::ParameterExpansion(ParameterExpr::Parameter { parameter, .. }) => {
+                let (_, value) = self.lookup(parameter)?;
+                self.spend(value.map_or(0, |it| it.len()))
+            }
+            WordPiece::CommandSubstitution(text)
+            | WordPiece::BackquotedCommandSubstitution(text) => {
+                self.nested(|it| it.check_script(text)).map(drop)
+            }
+            WordPiece::ArithmeticExpression(expr) => {
+                if !expr.value.contains("$(") && OPERATOR.is_match(&expr.value) {
+                    return Err(UNSUPPORTED_ARITHMETIC.into());
+                }
+                self.pieces(&expr.value).map(drop)
+            }
+            _ => Ok(()),
+        }
     }
 
     fn piece(&mut self, piece: &WordPiece, is_quoted: bool, out: &mut Fields) -> Result<(), Stop> {
+        work::spend(1, work::ITEM)?;
         let value = match piece {
-            WordPiece::Text(text) if is_quoted && text.contains('`') => {
-                return Err("backticks inside quotes are not supported\nuse `$(…)`".into());
-            }
             WordPiece::Text(text) | WordPiece::SingleQuotedText(text) => {
                 out.push(text);
                 return Ok(());
@@ -161,9 +237,9 @@ impl Machine<'_> {
             }
             WordPiece::TildePrefix(user) => format!("~{user}"),
             WordPiece::ParameterExpansion(expr) => {
-                if let Some(items) = self.items(expr).filter(|_| out.splits) {
+                if let Some(items) = out.splits.then(|| self.items(expr)).flatten() {
                     for (index, item) in items.iter().enumerate() {
-                        self.spend(item.len() + 1)?;
+                        work::spend(1, 2 * work::ITEM + item.len() * work::BYTE)?;
                         if index > 0 {
                             out.close();
                         }
@@ -199,7 +275,7 @@ impl Machine<'_> {
                 concatenate: false,
             } => {
                 let lines = self.state.variables.get(name)?.lines();
-                Some(lines.map(str::to_owned).collect())
+                Some(lines.take(FIELDS_MAX + 1).map(str::to_owned).collect())
             }
             _ => None,
         }
@@ -224,6 +300,12 @@ impl Machine<'_> {
             }
             Parameter::Special(SpecialParameter::AllPositionalParameters { .. }) => {
                 (String::new(), Some(self.arguments.join(" ")))
+            }
+            Parameter::Special(SpecialParameter::PositionalParameterCount) => {
+                (String::new(), Some(self.arguments.len().to_string()))
+            }
+            Parameter::Special(SpecialParameter::ShellName) => {
+                (String::new(), Some("bash".to_owned()))
             }
             _ => return Err("this kind of variable is not supported".into()),
         })
@@ -260,13 +342,10 @@ impl Machine<'_> {
                 test_type,
                 error_message: word,
             } => (parameter, test_type, word),
-            _ => {
-                return Err("this form of `${…}` is not supported\n\
-                            use `${X}`, `${X:-DEFAULT}`, `${X:=DEFAULT}`, `${X:+TEXT}` or `${X:?}`"
-                    .into());
-            }
+            _ => return Err(input::UNSUPPORTED_PARAMETER.into()),
         };
         let (name, value) = self.lookup(parameter)?;
+        work::spend(value.as_ref().map_or(0, String::len), 1)?;
         let value = value.filter(|it| !it.is_empty() || matches!(test, ParameterTestType::Unset));
         let word = word.as_deref().unwrap_or_default();
         match (expr, value) {
@@ -289,10 +368,7 @@ impl Machine<'_> {
     }
 
     pub(super) fn assignment(&mut self, assignment: &ast::Assignment) -> Result<(), Stop> {
-        let (AssignmentName::VariableName(name), false) = (&assignment.name, assignment.append)
-        else {
-            return Err("this kind of assignment is not supported".into());
-        };
+        let name = assigned_name(assignment)?;
         let value = match &assignment.value {
             AssignmentValue::Scalar(word) => self.word(&word.value)?,
             AssignmentValue::Array(items) => {
@@ -310,9 +386,10 @@ impl Machine<'_> {
         if !is_name(name) {
             return Err("invalid variable name".into());
         }
+        work::spend(self.state.variables.len(), work::ITEM / 4)?;
         let variables = self.state.variables.iter().filter(|(it, _)| *it != name);
         let others: usize = variables.map(|(name, it)| name.len() + it.len()).sum();
-        if others + value.len() > TEXT_BYTES_MAX {
+        if others + name.len() + value.len() > TEXT_BYTES_MAX {
             return Err(super::filters::too_large().into());
         }
         self.state.secrets.learn_variable(name, value)?;
@@ -320,20 +397,13 @@ impl Machine<'_> {
         Ok(())
     }
 
-    /// Expands the body of a here-document, in which quotes are ordinary characters.
     pub(super) fn here_document(&mut self, body: &str) -> Result<String, Stop> {
-        static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
-            let inner = r"(?:[^()]|\((?:[^()]|\([^()]*\))*\))*";
-            input::pattern(&format!(
-                r"\\[$\\`\n]|\$\w+|\$\{{[^}}]*\}}|\$\({inner}\)|\$\(|`[^`]*`"
-            ))
-        });
         let (mut text, mut done) = (String::new(), 0);
-        for found in EXPANSION.find_iter(body) {
+        for found in document_words(body) {
+            let found = found?;
             text.push_str(&body[done..found.start()]);
             text += &match found.as_str() {
                 "\\\n" => String::new(),
-                "$(" => return Err("this `$(…)` is not supported in a here-document".into()),
                 word => self.word(word)?,
             };
             done = found.end();
@@ -344,10 +414,11 @@ impl Machine<'_> {
     fn arithmetic(&mut self, text: &str) -> Result<i64, Stop> {
         let text = self.word(text)?;
         check_set(&[&text])?;
+        work::spend(text.len().min(ARITHMETIC_BYTES_MAX), ARITHMETIC_COST)?;
         let is_small = text.len() <= ARITHMETIC_BYTES_MAX && text.matches(['(', '[']).count() < 8;
         let expr = is_small.then(|| brush_parser::arithmetic::parse(&text).ok());
         let value = expr.flatten().and_then(|it| self.calculate(&it));
-        Ok(value.ok_or("`$((…))` supports integers and set variables with + - * / %")?)
+        Ok(value.ok_or(UNSUPPORTED_ARITHMETIC)?)
     }
 
     fn calculate(&self, expr: &ArithmeticExpr) -> Option<i64> {
@@ -381,17 +452,21 @@ fn braces(word: &str) -> Result<Vec<String>, String> {
         let items = r"([0-9]{1,9})\.\.([0-9]{1,9})|[\w.-]+(?:,[\w.-]+)+";
         input::pattern(&format!(r"^([\w./:@=-]*)\{{({items})\}}([\w./:-]*)$"))
     });
-    let Some(found) = BRACES.captures(word) else {
+    let Some(found) = word.contains('{').then(|| BRACES.captures(word)).flatten() else {
         return Ok(vec![word.to_owned()]);
     };
+    work::spend(word.len(), 4 * work::ITEM)?;
+    let affixes = found[1].len() + found[5].len();
     let whole = |item: &str| format!("{}{item}{}", &found[1], &found[5]);
     let number = |group| found.get(group)?.as_str().parse::<usize>().ok();
     let Some((first, last)) = number(3).zip(number(4)) else {
+        work::spend(found[2].len(), affixes * work::BYTE)?;
         return Ok(found[2].split(',').map(whole).collect());
     };
     if first.abs_diff(last) >= FIELDS_MAX {
         return Err(format!("too many arguments (limit: {FIELDS_MAX})"));
     }
+    work::spend(first.abs_diff(last), 4 * work::ITEM + affixes * work::BYTE)?;
     let width = found[3].len() * usize::from(found[3].starts_with('0'));
     let numbers = (first..=last).chain((last..=first).rev().filter(|_| last < first));
     Ok(numbers.map(|it| whole(&format!("{it:0width$}"))).collect())

@@ -77,7 +77,6 @@ impl Machine<'_> {
         }
         expand::check_set(&[path])?;
         if let Some(text) = self.stored(path)? {
-            self.spend(text.len())?;
             return Ok(text);
         }
         // Runbooks name folders of their own hosts.
@@ -100,6 +99,7 @@ impl Machine<'_> {
             return Ok(Some(String::new()));
         }
         if let Some(text) = self.state.files.get(normalized(path)) {
+            self.spend(text.len())?;
             return Ok(Some(text.to_string()));
         }
         let mut folders = self.state.folders.iter().rev();
@@ -116,6 +116,7 @@ impl Machine<'_> {
         }
         let text = input::read(&file, FileKind::Script)
             .map_err(|error| format!("{path} cannot be read: {error}"))?;
+        super::work::spend_on(&text)?;
         output::protect(&file);
         self.state
             .secrets

@@ -11,7 +11,7 @@ mod text;
 use super::input::is_in;
 use super::machine::{Machine, Status, Stop};
 use super::options::Options;
-use super::{TEXT_BYTES_MAX, expand, host};
+use super::{TEXT_BYTES_MAX, expand, host, work};
 
 pub(super) use grep::matching;
 pub(super) use text::aligned;
@@ -120,14 +120,15 @@ impl Machine<'_> {
 
     /// The named files one after the other, or else standard input.
     fn input(&mut self, options: &Options) -> Result<String, Stop> {
-        if options.operands.is_empty() {
-            return self.read_stdin(&options.command);
-        }
         let mut text = String::new();
+        if options.operands.is_empty() {
+            text = self.read_stdin(&options.command)?;
+        }
         for path in &options.operands {
             text += &self.read_file(path)?;
             check_size(&text)?;
         }
+        work::spend_on(&text)?;
         Ok(text)
     }
 

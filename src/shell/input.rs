@@ -1,20 +1,32 @@
 //! Splits an input into complete commands, and recognizes lines that need no shell.
 
+use std::mem;
 use std::sync::LazyLock;
 
 use brush_parser::ast::Program;
 use brush_parser::{ParseError, ParserOptions, SourceInfo, Token};
 use regex::Regex;
 
+use super::nesting::{self, Nesting};
+use super::{support, work};
 use crate::command::{self, Names, pipe, words};
 
 pub(crate) const BYTES_MAX: usize = 64 << 10;
 pub(crate) const LINES_MAX: usize = 500;
-/// The parser recurses, and backtracks, for each level of nesting.
-const COMPOUNDS_MAX: usize = 24;
-const SUBSTITUTIONS_MAX: usize = 48;
+/// Levels of blocks and substitutions. The parser recurses for each.
+const DEPTH_MAX: usize = 24;
+/// Levels of parentheses, or of expansions in a word. Each can double the parser's time.
 const PARENTHESES_MAX: usize = 8;
+/// These bound the tokenizer's recursion even if it and [`Nesting`] read a text differently.
+const SUBSTITUTIONS_MAX: usize = 500;
+/// The parser recurses for each operator of `[[ … ]]`.
+const TEST_TOKENS_MAX: usize = 200;
+/// The parser's costs.
+const BYTE_COST: usize = 1_000;
+const TOKEN_COST: usize = 8_000;
 const TOO_NESTED: &str = "the command is nested too deeply";
+pub(super) const UNSUPPORTED_PARAMETER: &str = "this form of `${…}` is not supported\n\
+    use `${X}`, `${X:-DEFAULT}`, `${X:=DEFAULT}`, `${X:+TEXT}` or `${X:?}`";
 
 /// First words of the grammar whose arguments may contain `$`, `|` or `;` without quotes.
 const VERBS: &str = "address broker certificate consumer coordinator credentials deploy diagnose \
@@ -38,6 +50,12 @@ pub(super) enum Syntax {
     Invalid(String),
 }
 
+impl From<String> for Syntax {
+    fn from(message: String) -> Self {
+        Self::Invalid(message)
+    }
+}
+
 pub(super) fn options() -> ParserOptions {
     ParserOptions {
         enable_extended_globbing: false,
@@ -48,8 +66,12 @@ pub(super) fn options() -> ParserOptions {
 
 pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
     static EMPTY_TAG: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(''|""|\$[({]|\\\n)"#));
+    work::spend(text.len(), BYTE_COST)?;
+    let mut nesting = Nesting::default();
+    nesting.read(text);
+    check_depth(nesting.deepest, DEPTH_MAX)?;
     if text.matches("$(").count() + nested_parameters(text) > SUBSTITUTIONS_MAX {
-        return Err(Syntax::Invalid(TOO_NESTED.to_owned()));
+        return Err(format!("too many substitutions (limit: {SUBSTITUTIONS_MAX})").into());
     }
     if EMPTY_TAG.is_match(&text.replace("<<<", "")) {
         return Err(Syntax::Invalid("a here-document needs a name".to_owned()));
@@ -63,27 +85,53 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
             Syntax::Invalid("syntax error".to_owned())
         }
     })?;
-    let weight = |token: &Token| match token.to_str() {
-        "{" | "if" | "for" | "while" | "until" => 1,
-        "(" | "!" => 2,
-        "case" => 6,
-        _ => 0,
-    };
-    if tokens.iter().map(weight).sum::<usize>() > COMPOUNDS_MAX {
-        return Err(Syntax::Invalid(TOO_NESTED.to_owned()));
-    }
+    check_tokens(&tokens)?;
     if tokens.windows(2).any(|it| overflows(&it[0], &it[1])) {
         return Err(Syntax::Invalid("invalid file descriptor".to_owned()));
     }
     brush_parser::parse_tokens(&tokens, &options(), &SourceInfo::default()).map_err(|error| {
         match error {
-            ParseError::ParsingNearToken(Token::Operator(operator, _)) => {
-                Syntax::Invalid(format!("syntax error near `{}`", operator.trim()))
+            ParseError::ParsingNearToken(Token::Operator(operator, _)) if operator != "\n" => {
+                Syntax::Invalid(format!("syntax error near `{operator}`"))
             }
             ParseError::ParsingAtEndOfInput => Syntax::Incomplete,
             _ => Syntax::Invalid("syntax error".to_owned()),
         }
     })
+}
+
+fn check_depth(depth: usize, limit: usize) -> Result<(), String> {
+    if depth > limit {
+        return Err(format!("{TOO_NESTED} (limit: {limit} levels)"));
+    }
+    Ok(())
+}
+
+/// Fails for tokens that would take the parser too long or too deep.
+fn check_tokens(tokens: &[Token]) -> Result<(), String> {
+    let (mut nesting, mut parentheses) = (Nesting::default(), 0_usize);
+    for token in tokens {
+        match token {
+            Token::Word(word, _) => nesting.take_word(word),
+            Token::Operator(operator, _) => nesting.take_operator(operator),
+        }
+        parentheses += usize::from(token.to_str() == "(");
+        parentheses = parentheses.saturating_sub(usize::from(token.to_str() == ")"));
+        check_depth(parentheses, PARENTHESES_MAX)?;
+        work::spend(1, TOKEN_COST + (TOKEN_COST / 16) * (1 << parentheses))?;
+    }
+    check_depth(nesting.deepest, DEPTH_MAX)?;
+    if nesting.has_case {
+        return Err(support::CASE.to_owned());
+    }
+    let mut parts = tokens.split(|it| it.to_str() == "]]");
+    let length = |part: &[Token]| part.iter().skip_while(|it| it.to_str() != "[[").count();
+    if parts.any(|it| length(it) > TEST_TOKENS_MAX) {
+        return Err(format!(
+            "`[[ … ]]` is too long (limit: {TEST_TOKENS_MAX} words)"
+        ));
+    }
+    Ok(())
 }
 
 /// Whether these are a redirection with a number so large that the parser would panic.
@@ -104,63 +152,104 @@ fn nested_parameters(text: &str) -> usize {
         .count()
 }
 
-/// Fails for a word that would take the parser too long.
+/// Pays for parsing a word. It fails for one on which the parser would backtrack without end.
 pub(super) fn check_word(word: &str) -> Result<(), String> {
-    static INDEX: LazyLock<Regex> = LazyLock::new(|| pattern(r"\$\{[!#]?\w*\[[^\]]*[$\[(`]"));
-    if INDEX.is_match(word) {
-        return Err("array indices are not supported".to_owned());
-    }
-    let substitutions = word.matches("$(").count();
-    let mut depths = word.chars().scan(0_usize, |depth, c| {
-        *depth = (*depth + usize::from(c == '(')).saturating_sub(usize::from(c == ')'));
-        Some(*depth)
+    static PARAMETER: LazyLock<Regex> = LazyLock::new(|| {
+        pattern(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])")
     });
-    let is_deep = substitutions > 0 && depths.any(|it| it > PARENTHESES_MAX);
-    if is_deep || substitutions + nested_parameters(word) > PARENTHESES_MAX {
-        return Err(TOO_NESTED.to_owned());
+    work::spend(word.len(), BYTE_COST)?;
+    let found = nesting::expansions(word);
+    if !(found.parameters.iter()).all(|at| PARAMETER.is_match(&word[*at..])) {
+        return Err(UNSUPPORTED_PARAMETER.to_owned());
     }
-    Ok(())
+    check_depth(found.deepest, PARENTHESES_MAX)?;
+    if !found.is_closed {
+        return Err("syntax error in a word".to_owned());
+    }
+    work::spend(word.len(), BYTE_COST << found.deepest)
+}
+
+/// Finds the last line of a command, whether or not the command is valid.
+#[derive(Default)]
+pub(crate) struct Extent {
+    nesting: Nesting,
+    /// Lines that end with a backslash, and have not been read yet.
+    continued: String,
+    is_started: bool,
+}
+
+impl Extent {
+    /// Takes the command's next line, and returns whether another one must follow.
+    pub(crate) fn continues_after(&mut self, line: &str) -> bool {
+        if is_continued(line.trim_end()) {
+            self.continued.extend([line.trim_end(), "\n"]);
+            return true;
+        }
+        let line = mem::take(&mut self.continued) + line;
+        let is_first = !mem::replace(&mut self.is_started, true);
+        let pipeline = query(&line)
+            .map(|it| it.1)
+            .filter(|it| is_first && !it.is_empty());
+        self.nesting.read(pipeline.unwrap_or(&line));
+        // The grammar takes an open quote or parenthesis, but another command can follow a verb.
+        let is_literal = || {
+            let has_block = line.contains([';', '&', '|', '$']) && self.nesting.is_in_block();
+            is_first && pipeline.is_none() && is_verb(&line) && !has_block
+        };
+        self.nesting.is_open() && !is_literal()
+    }
+}
+
+/// The word with which a command ends a block that was never opened, if it does.
+pub(crate) fn stray_end(command: &str) -> Option<&str> {
+    let first = command.trim_start().split([' ', '\t', '\n', ';']).next();
+    first.filter(|it| matches!(*it, "fi" | "done" | "esac" | "}"))
 }
 
 /// An input as complete commands, without prompts.
 #[derive(Default)]
-pub(super) struct Commands {
+pub(crate) struct Commands {
     pub(super) complete: Vec<String>,
     /// The unfinished last command.
     pub(super) open: Option<String>,
     /// Lines without a prompt, in an input that starts with one.
     pub(super) skipped: usize,
+    extent: Extent,
+    is_transcript: Option<bool>,
+}
+
+impl Commands {
+    /// Takes the input's next line, and returns whether another one must follow.
+    pub(crate) fn continues_after(&mut self, mut line: &str) -> bool {
+        if let Some(open) = &mut self.open {
+            open.push('\n');
+        } else {
+            if line.trim().is_empty() || line.trim_start().starts_with('#') {
+                return false;
+            }
+            let has_prompt = PROMPT.is_match(line);
+            if *self.is_transcript.get_or_insert(has_prompt) && !has_prompt {
+                self.skipped += 1;
+                return false;
+            }
+            (line, self.extent) = (without_prompt(line), Extent::default());
+        }
+        // Copying from a page often leaves spaces after the backslash.
+        if is_continued(line.trim_end()) {
+            line = line.trim_end();
+        }
+        self.open.get_or_insert_default().push_str(line);
+        if !self.extent.continues_after(line) {
+            self.complete.extend(self.open.take());
+        }
+        self.open.is_some()
+    }
 }
 
 pub(super) fn split(text: &str) -> Commands {
-    let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut commands = Commands::default();
-    let mut is_transcript = None;
-    for line in text.lines() {
-        let mut command = if let Some(open) = commands.open.take() {
-            format!("{open}\n{line}")
-        } else {
-            if line.trim().is_empty() || line.trim_start().starts_with('#') {
-                continue;
-            }
-            let has_prompt = PROMPT.is_match(line);
-            if *is_transcript.get_or_insert(has_prompt) && !has_prompt {
-                commands.skipped += 1;
-                continue;
-            }
-            without_prompt(line).to_owned()
-        };
-        // Copying from a page often leaves spaces after the backslash.
-        if is_continued(command.trim_end()) {
-            command.truncate(command.trim_end().len());
-            commands.open = Some(command);
-        } else if !is_verb(&command) && matches!(parse(&command), Err(Syntax::Incomplete))
-            || is_open_pipe(&command)
-        {
-            commands.open = Some(command);
-        } else {
-            commands.complete.push(command);
-        }
+    for line in text.replace("\r\n", "\n").replace('\r', "\n").lines() {
+        commands.continues_after(line);
     }
     commands
 }
@@ -174,12 +263,13 @@ fn without_prompt(line: &str) -> &str {
     rest.filter(|it| it.trim().contains(' ')).unwrap_or(line)
 }
 
-fn is_continued(text: &str) -> bool {
-    let last = text.rsplit('\n').next().unwrap_or_default();
-    let backslashes = last.len() - last.trim_end_matches('\\').len();
-    let is_in_comment = words::split(last)
-        .is_ok_and(|words| words.last().is_none_or(|it| it.range.end < last.len()));
-    backslashes % 2 == 1 && !is_in_comment
+fn is_continued(line: &str) -> bool {
+    let backslashes = line.len() - line.trim_end_matches('\\').len();
+    let is_in_comment = || {
+        words::split(line)
+            .is_ok_and(|words| words.last().is_none_or(|it| it.range.end < line.len()))
+    };
+    backslashes % 2 == 1 && !is_in_comment()
 }
 
 fn is_verb(command: &str) -> bool {
@@ -187,13 +277,10 @@ fn is_verb(command: &str) -> bool {
     is_in(first, VERBS) && !has_operator(command)
 }
 
-fn is_open_pipe(command: &str) -> bool {
-    command.starts_with("query ") && command.trim_end().ends_with(" |")
-}
-
-/// Whether more lines must follow: a continuation, quote, pipe, here-document or loop is open.
+/// Whether more lines must follow: a continuation, quote, pipe, here-document or block is open.
+/// That holds past the limits too, so that the rest of a long block is refused with it.
 pub(crate) fn is_incomplete(text: &str) -> bool {
-    text.len() <= BYTES_MAX && text.lines().count() <= LINES_MAX && split(text).open.is_some()
+    split(text).open.is_some()
 }
 
 /// Whether a shell operator stands as a word of its own.

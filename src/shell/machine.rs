@@ -9,8 +9,9 @@ use brush_parser::ast::{
 };
 
 use super::input::{self, Syntax};
-use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand};
+use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, support, work};
 use crate::command::{CommandProblem, words};
+use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::{self, TooMany};
 use crate::sim::time::SimTime;
@@ -20,8 +21,8 @@ use crate::text::strings::escaped;
 const STEPS_MAX: usize = 2_000;
 /// Levels of aliases, functions, wrappers and substitutions.
 const DEPTH_MAX: usize = 16;
-/// Bytes that one input may print, pipe and expand in all.
-const WORK_BYTES_MAX: usize = 64 << 20;
+/// Aliases, and functions, in one run.
+pub(super) const DEFINITIONS_MAX: usize = 100;
 /// Stands for the whole input.
 const WHOLE: Range<usize> = 0..usize::MAX;
 
@@ -71,6 +72,13 @@ pub(super) fn problem(text: &str) -> CommandProblem {
     }
 }
 
+/// A complete command whose syntax is supported.
+enum Parsed {
+    /// A line of the command grammar.
+    Line(String),
+    Lists(Vec<CompoundList>),
+}
+
 /// The evaluation of one input.
 pub(super) struct Machine<'a> {
     pub(super) state: &'a mut State,
@@ -89,6 +97,8 @@ pub(super) struct Machine<'a> {
     /// `set -e`.
     pub(super) stops_at_failure: bool,
     pub(super) depth: usize,
+    /// The words that have been parsed and checked.
+    pub(super) words: SortedMap<String, expand::Pieces>,
     /// Everything that reaches the terminal.
     transcript: String,
     /// The open pipes, innermost last.
@@ -98,7 +108,6 @@ pub(super) struct Machine<'a> {
     /// Failures that nothing handled.
     failures: Vec<CommandProblem>,
     steps: usize,
-    work: usize,
 }
 
 impl<'a> Machine<'a> {
@@ -115,17 +124,18 @@ impl<'a> Machine<'a> {
             followed: None,
             stops_at_failure: false,
             depth: 0,
+            words: SortedMap::new(),
             transcript: String::new(),
             captures: Vec::new(),
             sentence: None,
             failures: Vec::new(),
             steps: 0,
-            work: 0,
         }
     }
 
     /// Runs the input, or else the watch.
     pub(super) fn run(mut self, watch: Option<Watch>) -> Result<String, CommandProblem> {
+        work::renew();
         let result = match watch {
             Some(watch) => self.repeat(watch),
             None => self.script(self.input),
@@ -162,7 +172,7 @@ impl<'a> Machine<'a> {
 
     /// Writes to standard output.
     pub(super) fn print(&mut self, text: &str) -> Status {
-        self.spend(text.len())?;
+        work::spend_on(text)?;
         let buffer = self.captures.last_mut().unwrap_or(&mut self.transcript);
         if buffer.len() + text.len() > TEXT_BYTES_MAX {
             return Err(super::filters::too_large().into());
@@ -183,7 +193,8 @@ impl<'a> Machine<'a> {
     /// Writes a line to the terminal, past any pipe or redirection.
     pub(super) fn note(&mut self, text: &str) {
         let line = format!("{}\n", expand::shown(text));
-        if !self.transcript.contains(&line) {
+        let is_paid = work::spend(self.transcript.len() + line.len(), 1).is_ok();
+        if !is_paid || !self.transcript.contains(&line) {
             self.transcript.push_str(&line);
         }
     }
@@ -192,12 +203,10 @@ impl<'a> Machine<'a> {
         !self.captures.is_empty()
     }
 
-    pub(super) fn spend(&mut self, bytes: usize) -> Result<(), Stop> {
-        self.work += bytes;
-        if self.work > WORK_BYTES_MAX {
-            return Err(super::filters::too_large().into());
-        }
-        Ok(())
+    /// Pays for copying so many bytes.
+    #[expect(clippy::unused_self, reason = "the allowance is that of this input")]
+    pub(super) fn spend(&self, bytes: usize) -> Result<(), Stop> {
+        Ok(work::spend(bytes, work::BYTE)?)
     }
 
     pub(super) fn step(&mut self) -> Result<(), Stop> {
@@ -206,7 +215,9 @@ impl<'a> Machine<'a> {
         if self.steps > STEPS_MAX {
             return Err(format!("stopped after {STEPS_MAX} commands").into());
         }
-        Ok(())
+        // A command may copy the variables, or search the input for its place.
+        work::spend(self.state.variables.len(), work::ITEM)?;
+        Ok(work::spend(self.input.len(), 1)?)
     }
 
     fn fail(&mut self, problem: CommandProblem) {
@@ -249,6 +260,7 @@ impl<'a> Machine<'a> {
 
     /// Runs `body`, and then restores the variables and the current host.
     pub(super) fn subshell(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
+        work::spend(self.state.variables.len(), work::ITEM)?;
         let outer = (self.state.variables.clone(), self.state.host.clone());
         let (stops, failures) = (self.stops_at_failure, self.failures.len());
         let status = self.nested(body);
@@ -260,18 +272,35 @@ impl<'a> Machine<'a> {
         }
     }
 
-    /// Runs a text of any number of lines.
-    pub(super) fn script(&mut self, text: &str) -> Status {
+    /// Splits a text of any number of lines, unless it is too long or its blocks do not match.
+    fn commands(&self, text: &str) -> Result<input::Commands, Stop> {
         if text.len() > input::BYTES_MAX || text.lines().count() > input::LINES_MAX {
             let (lines, size) = (input::LINES_MAX, input::BYTES_MAX >> 10);
             return Err(format!("command is too long (limit: {lines} lines, {size} KiB)").into());
         }
-        self.spend(text.len() * text.lines().count().max(16))?;
+        work::spend(text.len(), 2 * work::ITEM)?;
         self.state.secrets.learn(text, secrets::Syntax::Command)?;
         let commands = input::split(text);
-        if let Some(open) = commands.open {
-            return Err(self.unfinished(&open));
+        if let Some(open) = &commands.open {
+            return Err(self.unfinished(open));
         }
+        if let Some(end) = commands.complete.iter().find_map(|it| input::stray_end(it)) {
+            return Err(format!("syntax error: `{end}` ends no block").into());
+        }
+        Ok(commands)
+    }
+
+    /// Fails if a text has invalid or unsupported syntax. Nothing runs.
+    pub(super) fn check_script(&mut self, text: &str) -> Status {
+        for command in self.commands(text)?.complete {
+            self.parse(&command)?;
+        }
+        Ok(0)
+    }
+
+    /// Runs a text of any number of lines.
+    pub(super) fn script(&mut self, text: &str) -> Status {
+        let commands = self.commands(text)?;
         if self.depth == 0 && text.trim().is_empty() {
             return self.execute(text);
         }
@@ -300,14 +329,21 @@ impl<'a> Machine<'a> {
     }
 
     fn complete_command(&mut self, command: &str) -> Status {
+        match self.parse(command)? {
+            Parsed::Line(line) => self.execute(&line),
+            Parsed::Lists(lists) => lists.iter().try_fold(0, |_, it| self.list(it)),
+        }
+    }
+
+    fn parse(&mut self, command: &str) -> Result<Parsed, Stop> {
         let is_set = |name: &str| self.state.variables.contains_key(name);
         let is_own = |name| self.state.aliases.contains_key(name);
         let is_alias = command.split_whitespace().next().is_some_and(is_own);
         if !is_alias && input::is_plain(command, self.backend.names(), is_set) {
-            return self.execute(command);
+            return Ok(Parsed::Line(command.to_owned()));
         }
         let text = match input::query(command) {
-            Some((query, "")) => return self.execute(&query.replace("\\\n", "")),
+            Some((query, "")) => return Ok(Parsed::Line(query.replace("\\\n", ""))),
             Some((query, pipeline)) => {
                 let query = query.replace("\\\n", "");
                 let expr = query.trim().trim_start_matches("query").trim_start();
@@ -315,20 +351,19 @@ impl<'a> Machine<'a> {
             }
             None => input::replace_placeholders(command, expand::placeholder),
         };
+        let is_one_line = !command.replace("\\\n", "").contains('\n');
         let program = match input::parse(&text) {
             Ok(program) => program,
             // The grammar may take it, as in `--topic (a|b)`, or else says what is wrong.
-            Err(_) if !input::has_operator(command) && self.is_grammar(command) => {
-                return self.execute(command);
+            Err(_) if is_one_line && !input::has_operator(command) && self.is_grammar(command) => {
+                return Ok(Parsed::Line(command.to_owned()));
             }
             Err(Syntax::Invalid(message)) => return Err(message.into()),
             Err(Syntax::Incomplete) => return Err(self.unfinished(command)),
         };
-        let mut status = 0;
-        for list in &program.complete_commands {
-            status = self.list(list)?;
-        }
-        Ok(status)
+        let lists = program.complete_commands;
+        lists.iter().try_for_each(|it| self.check_list(it))?;
+        Ok(Parsed::Lists(lists))
     }
 
     /// Records a failure, unless it ends the input.
@@ -434,8 +469,12 @@ impl<'a> Machine<'a> {
                 self.redirected(&redirects, |it| it.compound(compound))
             }
             Command::Function(function) => {
+                let (name, known) = (function.fname.value.clone(), &self.state.functions);
+                if known.len() >= DEFINITIONS_MAX && !known.contains_key(&name) {
+                    return Err(format!("too many functions (limit: {DEFINITIONS_MAX})").into());
+                }
+                work::spend(function.to_string().len(), 10 * work::ITEM)?;
                 let body = Arc::new(function.body.0.clone());
-                let name = function.fname.value.clone();
                 self.state.functions.insert(name, body);
                 Ok(0)
             }
@@ -481,9 +520,9 @@ impl<'a> Machine<'a> {
                 while self.holds(&clause.0)? == wanted && self.iterate(&clause.1.list)? {}
                 Ok(0)
             }
-            CompoundCommand::CaseClause(_) => Err("`case` is not supported".into()),
+            CompoundCommand::CaseClause(_) => Err(support::CASE.into()),
             CompoundCommand::Arithmetic(_) | CompoundCommand::ArithmeticForClause(_) => {
-                Err("`((…))` is not supported\nuse `for i in {1..3}` or `[ A -lt B ]`".into())
+                Err(support::ARITHMETIC.into())
             }
         }
     }

@@ -6,6 +6,28 @@ use super::expand;
 use super::machine::{Machine, Status, Stop};
 use crate::secrets::Syntax;
 
+pub(super) const UNSUPPORTED: &str = "this redirection is not supported";
+
+pub(super) fn is_supported(redirect: &IoRedirect) -> bool {
+    match redirect {
+        IoRedirect::File(None | Some(1), Kind::DuplicateOutput, target) => {
+            target.to_string() == "2"
+        }
+        IoRedirect::File(
+            None | Some(1),
+            Kind::Write | Kind::Clobber | Kind::Append,
+            Target::Filename(_),
+        )
+        | IoRedirect::File(None | Some(0), Kind::Read, Target::Filename(_))
+        | IoRedirect::File(None, Kind::Read, Target::ProcessSubstitution(..))
+        | IoRedirect::File(Some(2), ..)
+        | IoRedirect::HereDocument(None | Some(0), _)
+        | IoRedirect::HereString(None | Some(0), _)
+        | IoRedirect::OutputAndError(..) => true,
+        _ => false,
+    }
+}
+
 /// What a command's standard output is redirected to.
 enum Sink {
     File { path: String, appends: bool },
@@ -49,9 +71,7 @@ impl Machine<'_> {
     ) -> Result<(), Stop> {
         let (word, appends) = match redirect {
             IoRedirect::File(Some(2), ..) => return Ok(()),
-            IoRedirect::File(None | Some(1), Kind::DuplicateOutput, target)
-                if target.to_string() == "2" =>
-            {
+            IoRedirect::File(_, Kind::DuplicateOutput, _) => {
                 *sink = Some(Sink::Terminal);
                 return Ok(());
             }
@@ -89,6 +109,7 @@ impl Machine<'_> {
                 self.substitute(|it| it.list(&inner.list))
             }
             IoRedirect::HereDocument(None | Some(0), document) => {
+                self.spend(document.doc.value.len())?;
                 let text = if document.requires_expansion {
                     self.here_document(&document.doc.value)?
                 } else {
@@ -102,7 +123,7 @@ impl Machine<'_> {
                 self.state.secrets.learn(&text, Syntax::Data)?;
                 Ok(text)
             }
-            _ => Err("this redirection is not supported".into()),
+            _ => Err(UNSUPPORTED.into()),
         }
     }
 }

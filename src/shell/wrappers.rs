@@ -6,7 +6,7 @@ use super::files::base_name;
 use super::input::is_in;
 use super::machine::{Machine, Status};
 use super::options::Options;
-use super::{Watch, clock, expand};
+use super::{Watch, clock, expand, work};
 use crate::sim::time::SimSpan;
 
 const SHELLS: &str = "bash sh zsh ash dash";
@@ -127,6 +127,7 @@ impl Machine<'_> {
     fn xargs(&mut self, words: &[String]) -> Status {
         let options = Options::parse_until(words, "I= n= L= P= r,no-run-if-empty t", 0)?;
         let text = self.read_stdin("xargs")?;
+        work::spend(text.len(), 2 * work::ITEM)?;
         let echo = ["echo".to_owned()];
         let command = Some(&options.operands[..]).filter(|it| !it.is_empty());
         let command = command.unwrap_or(&echo);
@@ -180,6 +181,9 @@ impl Machine<'_> {
         let texts =
             |list: &CompoundList| -> Vec<_> { list.0.iter().map(|it| it.0.to_string()).collect() };
         let body = texts(body);
+        if let Err(problem) = work::spend(body.iter().map(String::len).sum(), work::ITEM) {
+            return Some(Err(problem.into()));
+        }
         let (last, commands) = body.split_last()?;
         let every = clock::duration(last.strip_prefix("sleep ")?).ok()?;
         let text = commands.join("\n");

@@ -15,6 +15,7 @@ use tokio::time::Instant;
 
 use crate::compact::SortedSet;
 use crate::session::Session;
+use crate::shell::input::Commands;
 use crate::sim::time::SimSpan;
 use crate::tui::checklist::{self, Checklist};
 use crate::tui::input::FRAME;
@@ -58,6 +59,7 @@ pub fn tell(
         out,
         changes: Changes::default(),
         unfinished: String::new(),
+        commands: Commands::default(),
         watched: None,
     };
     teller.begin(keyboard.is_some())?;
@@ -95,6 +97,8 @@ struct Teller<'a> {
     changes: Changes,
     /// The lines of an input that is still incomplete.
     unfinished: String,
+    /// The commands in `unfinished`.
+    commands: Commands,
     /// The last output of the command that is being repeated.
     watched: Option<String>,
 }
@@ -179,18 +183,20 @@ impl Teller<'_> {
     /// Collects typed lines until they are a complete input.
     fn take(&mut self, line: &str) -> io::Result<()> {
         let is_first = self.unfinished.is_empty();
-        self.unfinished += if is_first {
+        let line = if is_first {
             line.trim().trim_start_matches(':')
         } else {
             line
         };
-        if Session::is_incomplete(&self.unfinished) {
+        self.unfinished += line;
+        if self.commands.continues_after(line) {
             self.unfinished.push('\n');
             if is_first {
                 writeln!(self.out, "> (the command continues)")?;
             }
             return Ok(());
         }
+        self.commands = Commands::default();
         let text = std::mem::take(&mut self.unfinished);
         self.follow_runbook(text.trim())
     }

@@ -14,11 +14,13 @@ use super::pattern::{Dialect, Pattern, translate};
 use super::{check_size, printf};
 use crate::compact::{Sort, SortedMap};
 use crate::shell::options::Options;
+use crate::shell::work;
 
 pub(super) use syntax::{parse, reads};
 
-/// Evaluated expressions in one run; 16 bytes of a string count as one more.
-const FUEL: usize = 4_000_000;
+/// The costs of a statement or expression, and of a new element of an array.
+const STEP: usize = 100;
+const ELEMENT: usize = 1_000;
 const FIELDS_MAX: usize = 100_000;
 /// Why a statement did not end normally.
 enum Jump {
@@ -39,8 +41,20 @@ fn unsupported<T>(what: &str) -> Result<T, Jump> {
     Err(Jump::Error(format!("awk: {what} is not supported")))
 }
 
+/// Pays for a step that copies so many bytes.
+fn spend(bytes: usize) -> Result<(), String> {
+    work::spend(1, STEP + bytes * work::BYTE)
+}
+
 fn number(value: usize) -> Value {
     Value::Number(value as f64)
+}
+
+fn size(value: &Value) -> usize {
+    match value {
+        Value::String(text) | Value::NumericString(text, _) => text.len(),
+        _ => 0,
+    }
 }
 
 fn truth(holds: bool) -> Value {
@@ -56,8 +70,6 @@ struct Awk {
     patterns: SortedMap<String, Rc<Pattern>>,
     output: String,
     status: u8,
-    lines: usize,
-    work: usize,
 }
 
 pub(super) fn run(
@@ -67,7 +79,6 @@ pub(super) fn run(
 ) -> Result<(String, u8), String> {
     let mut awk = Awk {
         fields: vec![String::new()],
-        lines: input.lines().count(),
         ..Awk::default()
     };
     let separator = ("FS", options.value("F").unwrap_or(" "));
@@ -118,6 +129,7 @@ impl Awk {
             self.set("NR", number(index + 1));
             self.set_field(0, line.to_owned())?;
             for (rule, is_in_range) in program.rules.iter().zip(&mut ranges) {
+                work::spend(1, work::ITEM / 4)?;
                 let applies = match &rule.pattern {
                     Some(ast::Pattern::Range { start, end }) => {
                         let applies = *is_in_range || self.selects(start)?;
@@ -153,19 +165,10 @@ impl Awk {
         }
     }
 
-    fn spend(&mut self, bytes: usize) -> Result<(), String> {
-        self.work += 1 + bytes / 16;
-        if self.work > FUEL {
-            return Err("awk: the program needs too much time or memory".to_owned());
-        }
-        Ok(())
-    }
-
     fn pattern(&mut self, text: &str) -> Result<Rc<Pattern>, String> {
-        self.spend(self.fields[0].len())?;
+        spend(text.len())?;
         if !self.patterns.contains_key(text) {
-            self.spend(FUEL / 16)?;
-            let pattern = Pattern::new(&translate(text, Dialect::Extended)?, false, self.lines)?;
+            let pattern = Pattern::new(&translate(text, Dialect::Extended)?, false)?;
             self.patterns.insert(text.to_owned(), Rc::new(pattern));
         }
         Ok(Rc::clone(&self.patterns[text]))
@@ -180,26 +183,25 @@ impl Awk {
     }
 
     fn split(&mut self, text: &str, separator: &str) -> Result<Vec<String>, String> {
+        spend(text.len() + separator.len())?;
         let parts: Vec<_> = match separator {
-            " " => text.split_whitespace().map(str::to_owned).collect(),
+            " " => text.split_whitespace().collect(),
             _ if text.is_empty() => Vec::new(),
-            _ if separator.chars().count() == 1 => {
-                text.split(separator).map(str::to_owned).collect()
-            }
+            _ if separator.chars().count() == 1 => text.split(separator).collect(),
             _ => {
                 let (pattern, mut parts, mut done) = (self.pattern(separator)?, Vec::new(), 0);
                 for found in pattern.matches(text) {
-                    if let Some(found) = Some(found?).filter(|it| !it.is_empty()) {
-                        parts.push(text[done..found.start].to_owned());
+                    if let Some(found) = Some(found?.range).filter(|it| !it.is_empty()) {
+                        parts.push(&text[done..found.start]);
                         done = found.end;
                     }
                 }
-                parts.push(text[done..].to_owned());
+                parts.push(&text[done..]);
                 parts
             }
         };
-        self.spend(parts.len() * 16)?;
-        Ok(parts)
+        work::spend(parts.len(), work::ITEM)?;
+        Ok(parts.into_iter().map(str::to_owned).collect())
     }
 
     fn get(&self, name: &str) -> Value {
@@ -228,10 +230,10 @@ impl Awk {
             .resize(self.fields.len().max(index + 1), String::new());
         self.fields[index] = text;
         let separator = self.get("OFS").to_string_val();
-        self.spend(
+        spend(
             self.fields
                 .iter()
-                .map(|it| it.len() + separator.len() + 1)
+                .map(|it| it.len() + separator.len() + 4)
                 .sum(),
         )?;
         self.fields[0] = self.fields[1..].join(&separator);
@@ -266,7 +268,7 @@ impl Awk {
     }
 
     fn statement(&mut self, statement: &Stmt) -> Result<(), Jump> {
-        self.spend(0)?;
+        spend(0)?;
         match statement {
             Stmt::Empty => {}
             Stmt::Expr(expr) => drop(self.value(expr)?),
@@ -313,7 +315,7 @@ impl Awk {
                 let array = self.arrays.entry(array.clone()).or_default();
                 array.retain(|it, _| !index.is_empty() && *it != key);
                 let size = array.len();
-                self.spend(size * 16)?;
+                spend(size * 16)?;
             }
             _ => self.repeat(statement)?,
         }
@@ -344,7 +346,7 @@ impl Awk {
             } => {
                 let keys = self.arrays.get(array).into_iter().flat_map(SortedMap::keys);
                 let mut keys: Vec<_> = keys.cloned().collect();
-                self.spend(keys.iter().map(|it| it.len() + 16).sum())?;
+                spend(keys.iter().map(|it| it.len() + STEP).sum())?;
                 keys.stable_sort_by_key(|it| it.parse::<i64>().ok());
                 for key in keys {
                     self.set(var, Value::from_string(key));
@@ -413,6 +415,14 @@ impl Awk {
             Expr::ArrayAccess { array, indices, .. } => {
                 let key = self.key(indices)?;
                 let array = self.arrays.entry(array.clone()).or_default();
+                work::spend(
+                    1,
+                    if array.contains_key(&key) {
+                        STEP
+                    } else {
+                        ELEMENT
+                    },
+                )?;
                 let slot = array.entry(key).or_insert(Value::Uninitialized);
                 old = slot.clone();
                 *slot = change(&old)?;
@@ -420,6 +430,7 @@ impl Awk {
             }
             _ => return unsupported("this assignment"),
         };
+        work::spend(size(&old), work::BYTE)?;
         Ok((old, new))
     }
 
@@ -488,10 +499,7 @@ impl Awk {
             }
             Expr::Getline { .. } => return unsupported("getline"),
         };
-        self.spend(match &value {
-            Value::String(text) | Value::NumericString(text, _) => text.len(),
-            _ => 0,
-        })?;
+        spend(size(&value))?;
         Ok(value)
     }
 

@@ -13,7 +13,7 @@ pub(in crate::shell) fn matching<'a>(
     lines: &[&'a str],
     pattern: &str,
 ) -> Result<Vec<&'a str>, String> {
-    let pattern = Pattern::new(pattern, !pattern.contains(char::is_uppercase), lines.len())?;
+    let pattern = Pattern::new(pattern, !pattern.contains(char::is_uppercase))?;
     let mut found = Vec::new();
     for &line in lines {
         found.extend(pattern.is_match(line)?.then_some(line));
@@ -21,7 +21,7 @@ pub(in crate::shell) fn matching<'a>(
     Ok(found)
 }
 
-fn compile(options: &Options, patterns: &[String], uses: usize) -> Result<Pattern, String> {
+fn compile(options: &Options, patterns: &[String]) -> Result<Pattern, String> {
     let dialect = match options.command.as_str() {
         _ if options.has("P") => Dialect::Perl,
         name if name == "fgrep" || options.has("F") => Dialect::Fixed,
@@ -36,7 +36,7 @@ fn compile(options: &Options, patterns: &[String], uses: usize) -> Result<Patter
         (false, true) => format!(r"(?<!\w)(?:{any})(?!\w)"),
         (false, false) => any,
     };
-    Pattern::new(&whole, options.has("i"), uses)
+    Pattern::new(&whole, options.has("i"))
 }
 
 pub(super) fn run(
@@ -45,7 +45,7 @@ pub(super) fn run(
     input: &str,
 ) -> Result<(String, u8), String> {
     let lines: Vec<_> = input.lines().collect();
-    let pattern = compile(options, patterns, lines.len())?;
+    let pattern = compile(options, patterns)?;
     let (most, is_inverted) = (options.number("m")?.unwrap_or(usize::MAX), options.has("v"));
     let mut selected = Vec::new();
     for (index, line) in lines.iter().enumerate() {
@@ -69,7 +69,7 @@ pub(super) fn run(
     } else if options.has("o") {
         for index in selected {
             for found in pattern.matches(lines[index]) {
-                if let Some(part) = lines[index].get(found?).filter(|it| !it.is_empty()) {
+                if let Some(part) = lines[index].get(found?.range).filter(|it| !it.is_empty()) {
                     text.extend([&number(index, ':'), part, "\n"]);
                 }
             }

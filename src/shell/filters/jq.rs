@@ -1,6 +1,7 @@
 //! `jq`, run by jaq. Every step of a program is metered, and nothing outside its input is visible.
 
-use std::cell::Cell;
+mod search;
+
 use std::mem;
 
 use jaq_core::data::JustLut;
@@ -16,15 +17,22 @@ use jaq_json::{Num, Val};
 use super::check_size;
 use crate::shell::input::is_in;
 use crate::shell::options::Options;
+use crate::shell::work;
 
 type Data = JustLut<Val>;
 type Variables = Vec<(String, Val)>;
 
 const PROGRAM_BYTES_MAX: usize = 1_000;
 const NESTING_MAX: usize = 48;
-/// Visits of values in one run, and what one step of the program counts as.
-const FUEL: usize = 8_000_000;
-const STEP_FUEL: usize = 20;
+/// The costs of loading the library, of a step of the program, and of visiting an element.
+const LOADING: usize = 1_500_000;
+const STEP: usize = 1_200;
+const VISIT: usize = 40;
+/// The cost of each element of the input of a library function, whose own steps are not metered.
+const LIBRARY: usize = 3_000;
+/// These do little with their input, apart from running their arguments.
+const LIGHT: &str = "select map map_values length has first last limit range not empty type \
+    null true false error";
 /// The most elements in a value; 16 bytes of a string count as one.
 const ELEMENTS_MAX: usize = 1_000_000;
 /// These could recurse without end, or would read the clock, the environment or files.
@@ -32,6 +40,9 @@ const REFUSED: &str = "repeat while until combinations env now localtime strfloc
     strptime halt halt_error input inputs debug stderr";
 const PRELUDE: &str = r#"
     def _metered: if _fits then . else . end;
+    def _weighed: if _affordable then . else . end;
+    def _paired(f): f as $other | _comparable($other) | $other;
+    def transpose: [range([.[] | length] | max // 0) as $i | [.[][$i] | _metered]];
     def _short: if length > 64 and type == "string" then error("too long") else . end;
     def _times($a; $b):
         if ($a | type) == "string" or ($b | type) == "string"
@@ -41,10 +52,6 @@ const PRELUDE: &str = r#"
         | split("\n") | join("\\n")) | join("\t");
     def @csv: _row("\"" + (split("\"") | join("\"\"")) + "\"") | join(",");
 "#;
-
-thread_local! {
-    static FUEL_LEFT: Cell<usize> = const { Cell::new(0) };
-}
 
 /// The options, and the variables of `--arg` and `--argjson`.
 pub(super) fn options(words: &[String]) -> Result<(Options, Variables), String> {
@@ -70,6 +77,8 @@ pub(super) fn options(words: &[String]) -> Result<(Options, Variables), String> 
 }
 
 fn values(text: &str) -> Result<Vec<Val>, String> {
+    work::spend(text.len(), VISIT)?;
+    work::spend(text.matches(['{', '[']).count(), STEP)?;
     // Unlike jaq's reader, this one limits nesting.
     for value in serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>() {
         value.map_err(|error| {
@@ -102,12 +111,15 @@ fn weigh(value: &Val, left: &mut usize, depth: usize) -> Option<()> {
     }
 }
 
-fn fits(value: &Val) -> bool {
+/// The number of elements of a value; `None` if it is too large or deep.
+fn weight(value: &Val) -> Option<usize> {
     let mut left = ELEMENTS_MAX;
-    let cost = weigh(value, &mut left, 0).map(|()| ELEMENTS_MAX - left + STEP_FUEL);
-    let fuel = cost.and_then(|it| FUEL_LEFT.get().checked_sub(it));
-    FUEL_LEFT.set(fuel.unwrap_or(0));
-    fuel.is_some()
+    weigh(value, &mut left, 0).map(|()| ELEMENTS_MAX - left)
+}
+
+/// Pays for a step, and `cost` for each element of its value.
+fn fits(value: &Val, cost: usize) -> bool {
+    weight(value).is_some_and(|it| work::spend(it, cost).and(work::spend(1, STEP)).is_ok())
 }
 
 fn is_shallow(text: &[u8]) -> bool {
@@ -119,8 +131,8 @@ fn is_shallow(text: &[u8]) -> bool {
     depths.all(|it| it <= NESTING_MAX / 2)
 }
 
-/// `_fits` and `_parsable` halt the program, which `try` cannot catch.
-fn guards() -> [native::Fun<Data>; 2] {
+/// These halt the program at a limit, which `try` cannot catch.
+fn guards() -> [native::Fun<Data>; 5] {
     fn verdict<'a>(passes: bool, value: Val) -> jaq_core::ValXs<'a, Val> {
         Box::new(std::iter::once(if passes {
             Ok(value)
@@ -128,7 +140,13 @@ fn guards() -> [native::Fun<Data>; 2] {
             Err(Exn::halt(1))
         }))
     }
-    let weighed: RunPtr<Data> = |cv| verdict(fits(&cv.1), cv.1);
+    let weighed: RunPtr<Data> = |cv| verdict(fits(&cv.1, VISIT), cv.1);
+    let affordable: RunPtr<Data> = |cv| verdict(fits(&cv.1, LIBRARY), cv.1);
+    let comparable: RunPtr<Data> = |mut cv| {
+        let others = weight(&cv.0.pop_var());
+        verdict(others.is_some_and(|it| fits(&cv.1, it * 10)), cv.1)
+    };
+    let search: RunPtr<Data> = |cv| Box::new(std::iter::once(search::split_matches(cv)));
     let parsable: RunPtr<Data> = |cv| {
         let openings = |text: &[u8]| text.iter().filter(|it| b"[{".contains(it)).count();
         verdict(
@@ -136,8 +154,14 @@ fn guards() -> [native::Fun<Data>; 2] {
             cv.1,
         )
     };
-    [("_fits", weighed), ("_parsable", parsable)]
-        .map(|(name, run)| native::run::<Data>((name, native::v(0), run)))
+    [
+        ("_fits", 0, weighed),
+        ("_affordable", 0, affordable),
+        ("_comparable", 1, comparable),
+        ("_parsable", 0, parsable),
+        ("split_matches", 2, search),
+    ]
+    .map(|(name, arity, run)| native::run::<Data>((name, native::v(arity), run)))
 }
 
 fn binary<'a>(left: Term<&'a str>, op: BinaryOp<&'a str>, right: Term<&'a str>) -> Term<&'a str> {
@@ -214,6 +238,11 @@ fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), String> {
         meter(child, depth + 1)?;
     }
     let refused = |what: &str| Err(format!("jq: `{what}` is not supported"));
+    let guard = match term {
+        Term::Call(name, _) if is_in(name, "length has error") => Some("_metered"),
+        Term::Call(name, _) if !is_in(name, LIGHT) => Some("_weighed"),
+        _ => None,
+    };
     let inner = match mem::take(term) {
         Term::Def(..) => return refused("def"),
         Term::BinOp(_, BinaryOp::Pipe(Some(it)), _) | Term::Fold(_, _, it, _) if computes(&it) => {
@@ -231,12 +260,24 @@ fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), String> {
                 .map(|it| piped(it, "_short"))
                 .collect(),
         ),
+        Term::Call(name @ ("contains" | "inside" | "indices" | "index" | "rindex"), arguments) => {
+            let paired = |it| Term::Call("_paired", vec![it]);
+            Term::Call(name, arguments.into_iter().map(paired).collect())
+        }
         call @ Term::Call("fromjson" | "tonumber" | "toboolean", _) => binary(
             Term::Call("_parsable", Vec::new()),
             BinaryOp::Pipe(None),
             call,
         ),
-        Term::BinOp(a, BinaryOp::Math(Math::Mul), b) => Term::Call("_times", vec![*a, *b]),
+        Term::BinOp(a, BinaryOp::Math(Math::Mul), b) => {
+            Term::Call("_times", vec![piped(*a, "_weighed"), *b])
+        }
+        // Dividing a string splits it.
+        Term::BinOp(a, op @ BinaryOp::Math(Math::Div), b) => binary(piped(*a, "_weighed"), op, *b),
+        // These read large operands for a small result.
+        Term::BinOp(a, op @ (BinaryOp::Cmp(_) | BinaryOp::Math(Math::Sub)), b) => {
+            binary(operand(*a), op, operand(*b))
+        }
         // Their values are metered where they are computed, or as parts of an object.
         same @ (Term::Id | Term::Num(_) | Term::Var(_) | Term::Str(..)) if is_constant(&same) => {
             *term = same;
@@ -244,8 +285,20 @@ fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), String> {
         }
         other => other,
     };
-    *term = piped(inner, "_metered");
+    let guarded = match guard {
+        Some(name) => binary(Term::Call(name, Vec::new()), BinaryOp::Pipe(None), inner),
+        None => inner,
+    };
+    *term = piped(guarded, "_metered");
     Ok(())
+}
+
+/// Meters the two terms that yield a value of any size without computing it.
+fn operand(term: Term<&str>) -> Term<&str> {
+    match term {
+        Term::Id | Term::Var(_) => piped(term, "_metered"),
+        other => other,
+    }
 }
 
 fn is_constant(term: &Term<&str>) -> bool {
@@ -256,6 +309,7 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
     if program.len() > PROGRAM_BYTES_MAX || !is_shallow(program.as_bytes()) {
         return Err("jq: the program is too long or nested too deeply".to_owned());
     }
+    work::spend(1, LOADING + program.len() * STEP)?;
     let code = if program.trim().is_empty() {
         "."
     } else {
@@ -276,6 +330,7 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
     };
     let prelude = load::parse(PRELUDE, |it| it.defs()).unwrap_or_default();
     let mut defs: Vec<Def<&str>> = jaq_core::defs()
+        .chain(load::parse(search::DEFINITIONS, |it| it.defs()).unwrap_or_default())
         .chain(jaq_std::defs())
         .chain(jaq_json::defs())
         .collect();
@@ -292,7 +347,7 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
         .load(&arena, file)
         .map_err(|_| "jq: invalid variable name")?;
     let funs = jaq_core::funs()
-        .chain(jaq_std::funs())
+        .chain(jaq_std::funs().filter(|it| !is_in(it.0, "matches split_matches split_")))
         .chain(jaq_json::funs())
         .chain(guards());
     let compiler = Compiler::default().with_funs(funs).with_global_vars(names);
@@ -330,7 +385,8 @@ pub(super) fn run(
         if options.has("j") { "" } else { "\n" },
     );
     let (mut text, mut is_true) = (String::new(), false);
-    FUEL_LEFT.set(FUEL);
+    search::forget();
+    work::spend(inputs.len(), STEP / 4 + variables.len() * work::ITEM)?;
     for input in inputs {
         let values = Vars::new(variables.iter().map(|it| it.1.clone()));
         for output in filter
@@ -339,7 +395,7 @@ pub(super) fn run(
         {
             let value = output.map_err(|stop| match stop.get_err() {
                 Ok(error) => format!("jq: error: {:.200}", error.to_string()),
-                Err(_) => "jq: the program needs too much time or memory".to_owned(),
+                Err(_) => work::exhausted(),
             })?;
             is_true = !matches!(value, Val::Null | Val::Bool(false));
             let mut bytes = Vec::new();

@@ -1,9 +1,21 @@
-//! Regular expressions in the dialects of grep, sed and awk, with a limit on backtracking.
+//! Regular expressions in the dialects of grep, sed and awk. Each search pays for its work first.
 
-use fancy_regex::{Captures, Regex, RegexBuilder};
+mod cost;
 
-/// Backtracking steps for a whole input.
-const BACKTRACKING_MAX: usize = 20_000_000;
+use std::cell::{OnceCell, RefCell};
+use std::ops::{Range, RangeInclusive};
+
+use fancy_regex::{Error, Expr, Regex, RegexBuilder, RuntimeError};
+
+use crate::shell::work;
+use cost::Shape;
+
+/// The costs of compiling any pattern, starting a search, and backtracking once.
+const COMPILING: usize = 50_000;
+const SEARCH: usize = 120;
+const BACKTRACK: usize = 100;
+/// A text of at most so many bytes is taken to be one run, unless the pattern backtracks.
+const SHORT: usize = 512;
 const PATTERN_BYTES_MAX: usize = 4_096;
 const COMPILED_BYTES_MAX: usize = 2 << 20;
 
@@ -22,6 +34,7 @@ pub(super) fn translate(pattern: &str, dialect: Dialect) -> Result<String, Strin
         Dialect::Perl => return Ok(pattern.to_owned()),
         _ => {}
     }
+    check_length(pattern)?;
     let (is_basic, mut rest, mut out) = (dialect == Dialect::Basic, pattern, String::new());
     // Whether nothing precedes that a quantifier could repeat.
     let mut is_start = true;
@@ -105,33 +118,186 @@ fn bracket<'a>(mut rest: &'a str, out: &mut String) -> Result<&'a str, String> {
     }
 }
 
-pub(super) struct Pattern(Regex);
+fn check_length(pattern: &str) -> Result<(), String> {
+    if pattern.len() > PATTERN_BYTES_MAX {
+        return Err(format!(
+            "the pattern is too long (limit: {PATTERN_BYTES_MAX} bytes)"
+        ));
+    }
+    work::spend(pattern.len(), 1_000)
+}
+
+fn invalid(error: impl std::fmt::Display) -> String {
+    format!("invalid regular expression: {error}")
+}
+
+pub(super) struct Pattern {
+    source: String,
+    shape: Shape,
+    /// The engine does not say how often it backtracked, and its limit is fixed when it compiles.
+    /// So entry `n` may backtrack `4ⁿ` times, and a search moves up until one suffices.
+    tiers: RefCell<Vec<Option<Regex>>>,
+    names: Vec<Option<String>>,
+    runs: OnceCell<Option<Regex>>,
+}
+
+pub(super) struct Match {
+    pub(super) range: Range<usize>,
+    /// Where its search began.
+    from: usize,
+    reach: usize,
+}
 
 impl Pattern {
-    /// `uses` is how often it will be applied.
-    pub(super) fn new(translated: &str, ignores_case: bool, uses: usize) -> Result<Self, String> {
-        if translated.len() > PATTERN_BYTES_MAX {
-            return Err("the pattern is too long".to_owned());
+    pub(super) fn new(translated: &str, ignores_case: bool) -> Result<Self, String> {
+        check_length(translated)?;
+        let source = [if ignores_case { "(?i)" } else { "" }, translated].concat();
+        let tree = Expr::parse_tree(&source).map_err(invalid)?;
+        if tree.contains_subroutines {
+            return Err("a recursive regular expression is not supported".to_owned());
         }
-        RegexBuilder::new(translated)
-            .case_insensitive(ignores_case)
-            .backtrack_limit((BACKTRACKING_MAX / uses.max(20)).max(2_000))
-            .delegate_size_limit(COMPILED_BYTES_MAX)
-            .build()
-            .map(Self)
-            .map_err(|error| format!("invalid regular expression: {error}"))
+        let shape = Shape::of(&tree.expr);
+        let first = compile(&source, &shape, 1)?;
+        let names = first.capture_names().map(|it| it.map(str::to_owned));
+        Ok(Self {
+            names: names.collect(),
+            tiers: RefCell::new(vec![Some(first)]),
+            runs: OnceCell::new(),
+            source,
+            shape,
+        })
+    }
+
+    /// The name of each group, from the whole match on.
+    pub(super) fn names(&self) -> impl Iterator<Item = Option<&str>> {
+        self.names.iter().map(Option::as_deref)
+    }
+
+    /// Pays for reading a text once. Returns the most bytes that one attempt to match can read.
+    fn reach(&self, text: &str) -> Result<usize, String> {
+        let shape = &self.shape;
+        work::spend(text.len(), shape.per_byte())?;
+        if shape.loops == 0 {
+            return Ok(shape.length.min(text.len()));
+        } else if !shape.backtracks && text.len() <= SHORT {
+            return Ok(text.len());
+        }
+        let runs = self
+            .runs
+            .get_or_init(|| compile(&shape.runs(), shape, 1).ok());
+        let mut longest = if runs.is_some() { 0 } else { text.len() };
+        work::spend(text.len(), work::BYTE)?;
+        for run in runs.iter().flat_map(|it| it.find_iter(text)) {
+            work::spend(1, work::ITEM)?;
+            longest = longest.max(run.map_or(text.len(), |it| it.range().len()));
+        }
+        let looped = longest.saturating_mul(shape.loops);
+        Ok(looped.saturating_add(shape.length).min(text.len()))
+    }
+
+    /// Pays for one search in `rest` bytes, and runs it.
+    fn search<T>(
+        &self,
+        (rest, reach): (usize, usize),
+        run: impl Fn(&Regex) -> Result<T, Error>,
+    ) -> Result<T, String> {
+        let (shape, reach) = (&self.shape, reach.min(rest));
+        // An attempt may read on past the end of its match, and the next search reads that again.
+        work::spend(
+            1,
+            reach
+                .saturating_mul(shape.per_byte())
+                .saturating_add(SEARCH),
+        )?;
+        let reread = reach.saturating_pow(shape.degree.max(1));
+        let attempt = reread.saturating_mul(shape.per_byte()) / 4;
+        // The engine backtracks once for each position at which no match starts.
+        let positions = if shape.backtracks {
+            rest.clamp(1, 255)
+        } else {
+            0
+        };
+        let mut tier = positions.checked_ilog(4).map_or(0, |it| it as usize + 1);
+        let mut tiers = self.tiers.borrow_mut();
+        loop {
+            let limit = 1 << (2 * tier);
+            if shape.backtracks {
+                work::spend(limit, attempt.saturating_add(BACKTRACK + shape.length))?;
+            }
+            if tiers.len() <= tier {
+                tiers.resize(tier + 1, None);
+            }
+            let regex = match &mut tiers[tier] {
+                Some(regex) => regex,
+                empty => empty.insert(compile(&self.source, shape, limit)?),
+            };
+            match run(regex) {
+                Err(Error::RuntimeError(RuntimeError::BacktrackLimitExceeded)) => tier += 1,
+                result => return result.map_err(|_| work::exhausted()),
+            }
+            // The shape may have missed a reason to backtrack.
+            work::spend(
+                if shape.backtracks { 0 } else { limit },
+                BACKTRACK + attempt,
+            )?;
+        }
     }
 
     pub(super) fn is_match(&self, text: &str) -> Result<bool, String> {
-        self.0.is_match(text).map_err(|_| too_complex())
+        let reach = if self.shape.backtracks {
+            self.reach(text)?
+        } else {
+            text.len()
+        };
+        self.search((text.len(), reach), |it| it.is_match(text))
     }
 
+    /// The matches from left to right. An empty one never directly follows another.
     pub(super) fn matches<'a>(
         &'a self,
         text: &'a str,
-    ) -> impl Iterator<Item = Result<std::ops::Range<usize>, String>> + 'a {
-        let found = self.0.find_iter(text);
-        found.map(|it| it.map(|it| it.range()).map_err(|_| too_complex()))
+    ) -> impl Iterator<Item = Result<Match, String>> + 'a {
+        let (mut next, mut last_end, reach) = (Some(0), None, self.reach(text));
+        let mut find = move || {
+            while let Some(from) = next.take() {
+                let reach = reach.clone()?;
+                let found = self.search((text.len() - from, reach), |it| {
+                    it.find_from_pos(text, from)
+                })?;
+                let Some(range) = found.map(|it| it.range()) else {
+                    break;
+                };
+                next = if range.is_empty() {
+                    let after = text[range.end..].chars().next();
+                    after.map(|it| range.end + it.len_utf8())
+                } else {
+                    Some(range.end).filter(|it| *it > from)
+                };
+                if last_end.replace(range.end) != Some(range.end) || !range.is_empty() {
+                    return Ok(Some(Match { range, from, reach }));
+                }
+            }
+            Ok(None)
+        };
+        std::iter::from_fn(move || find().transpose())
+    }
+
+    /// The range of each group of a match, from the whole match on.
+    pub(super) fn groups(
+        &self,
+        text: &str,
+        found: &Match,
+    ) -> Result<Vec<Option<Range<usize>>>, String> {
+        if self.names.len() == 1 {
+            return Ok(vec![Some(found.range.clone())]);
+        }
+        let per_byte = self.names.len() * work::ITEM + self.shape.per_byte();
+        work::spend(found.range.len() + 1, per_byte)?;
+        let groups = self.search((text.len() - found.from, found.reach), |it| {
+            it.captures_from_pos(text, found.from)
+        })?;
+        let groups = groups.iter().flat_map(fancy_regex::Captures::iter);
+        Ok(groups.map(|it| Some(it?.range())).collect())
     }
 
     /// Replaces the matches whose numbers, from 1, are in `which`. In the replacement, `&` is the
@@ -140,27 +306,41 @@ impl Pattern {
         &self,
         text: &str,
         replacement: &str,
-        which: std::ops::RangeInclusive<usize>,
+        which: RangeInclusive<usize>,
     ) -> Result<(String, usize), String> {
         let (mut out, mut done, mut count) = (String::new(), 0, 0);
-        let found = self.0.captures_iter(text).take(*which.end());
-        for (number, found) in (1..).zip(found) {
-            let found = found.map_err(|_| too_complex())?;
-            if let Some(whole) = found
-                .get(0)
-                .filter(|it| which.contains(&number) && done <= it.start())
-            {
-                out.push_str(&text[done..whole.start()]);
-                fill(&found, replacement, &mut out)?;
-                (done, count) = (whole.end(), count + 1);
+        for (number, found) in (1..).zip(self.matches(text).take(*which.end())) {
+            let found = found?;
+            if which.contains(&number) && done <= found.range.start {
+                out.push_str(&text[done..found.range.start]);
+                let (groups, length) = (self.groups(text, &found)?, out.len());
+                let group = |number: usize| {
+                    let range = groups.get(number).cloned().flatten();
+                    range.map_or("", |it| &text[it])
+                };
+                fill(group, replacement, &mut out)?;
+                work::spend(replacement.len() + out.len() - length, work::BYTE)?;
+                (done, count) = (found.range.end, count + 1);
             }
         }
         Ok((out + &text[done..], count))
     }
 }
 
-fn fill(found: &Captures<'_, str>, replacement: &str, out: &mut String) -> Result<(), String> {
-    let group = |number| found.get(number).map_or("", |it| it.as_str());
+fn compile(source: &str, shape: &Shape, backtracks: usize) -> Result<Regex, String> {
+    work::spend(1, shape.compiling.saturating_add(COMPILING))?;
+    RegexBuilder::new(source)
+        .backtrack_limit(backtracks)
+        .delegate_size_limit(COMPILED_BYTES_MAX)
+        .build()
+        .map_err(invalid)
+}
+
+fn fill<'a>(
+    group: impl Fn(usize) -> &'a str,
+    replacement: &str,
+    out: &mut String,
+) -> Result<(), String> {
     let mut chars = replacement.chars();
     while let Some(c) = chars.next() {
         match c {
@@ -177,8 +357,4 @@ fn fill(found: &Captures<'_, str>, replacement: &str, out: &mut String) -> Resul
         super::check_size(out)?;
     }
     Ok(())
-}
-
-fn too_complex() -> String {
-    "the regular expression backtracks too much".to_owned()
 }

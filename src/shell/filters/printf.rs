@@ -8,6 +8,10 @@ use regex::Regex;
 
 use super::check_size;
 use crate::shell::input::pattern;
+use crate::shell::work;
+
+/// The cost of an escape or a `%` field.
+pub(in crate::shell) const FIELD_COST: usize = 500;
 
 pub(in crate::shell) fn unescape(text: &str) -> String {
     static ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r#"\\([ntr\\"'])"#));
@@ -46,7 +50,9 @@ pub(super) fn format(
     static FIELD: LazyLock<Regex> =
         LazyLock::new(|| pattern(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)"));
     let (mut text, mut done) = (String::new(), 0);
+    work::spend(template.len(), 4 * work::BYTE)?;
     for found in FIELD.captures_iter(template) {
+        work::spend(1, FIELD_COST + found[0].len() * work::ITEM)?;
         let whole = found.get(0).map_or(0..0, |it| it.range());
         text.push_str(&template[done..whole.start]);
         done = whole.end;
@@ -87,6 +93,7 @@ pub(super) fn format(
             None if flags.contains('0') => format!("{body:0>width$}"),
             _ => format!("{body:>width$}"),
         };
+        work::spend(padded.len(), 4 * work::BYTE)?;
         text.push_str(&padded);
         check_size(&text)?;
     }

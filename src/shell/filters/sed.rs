@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use super::check_size;
 use super::pattern::{Dialect, Pattern, translate};
 use crate::shell::options::Options;
+use crate::shell::work;
 
 const COMMANDS_MAX: usize = 32;
 const SUPPORTED: &str = "sed: only the commands s, p, d, n and q are supported";
@@ -38,7 +39,6 @@ struct Command {
 struct Parser<'a> {
     rest: &'a str,
     dialect: Dialect,
-    lines: usize,
 }
 
 impl Parser<'_> {
@@ -83,7 +83,7 @@ impl Parser<'_> {
         if text.is_empty() {
             return Err("sed: an empty pattern is not supported".to_owned());
         }
-        Pattern::new(&translate(text, self.dialect)?, ignores_case, self.lines)
+        Pattern::new(&translate(text, self.dialect)?, ignores_case)
     }
 
     fn address(&mut self) -> Result<Option<Address>, String> {
@@ -186,7 +186,6 @@ pub(super) fn run(options: &Options, script: &str, input: &str) -> Result<String
         } else {
             Dialect::Basic
         },
-        lines: count,
     };
     let (mut commands, is_quiet) = (parser.commands()?, options.has("n"));
     let (mut lines, mut text) = ((1..).zip(input.lines().map(str::to_owned)), String::new());
@@ -194,6 +193,7 @@ pub(super) fn run(options: &Options, script: &str, input: &str) -> Result<String
         let (mut index, mut quits) = (0, false);
         while let Some(command) = commands.get_mut(index).filter(|_| !quits) {
             index += 1;
+            work::spend(1, work::ITEM)?;
             match (command.applies(&line, number, count)?, &command.action) {
                 (false, Action::Block(end)) => index = *end,
                 (false, _) | (true, Action::Block(_)) => {}

@@ -8,9 +8,9 @@ use regex::Regex;
 
 use super::{check_size, printf, unlines};
 use crate::compact::Sort;
-use crate::shell::TEXT_BYTES_MAX;
 use crate::shell::input::pattern;
 use crate::shell::options::Options;
+use crate::shell::{TEXT_BYTES_MAX, work};
 
 pub(super) const SORT: &str = "n,numeric-sort g r,reverse h,human-numeric-sort V,version-sort \
     f,ignore-case b u,unique s,stable k,key= t,field-separator=";
@@ -86,6 +86,11 @@ pub(super) fn sort(options: &Options, input: &str) -> Result<String, String> {
     if keys.len() > KEYS_MAX {
         return Err(format!("sort: too many keys (limit: {KEYS_MAX})"));
     }
+    for key in &keys {
+        let is_padded = key.flags.contains('V');
+        work::spend(input.len(), if is_padded { 150 } else { 20 })?;
+        work::spend(input.lines().count(), 6 * work::ITEM + key.flags.len())?;
+    }
     let separator = options.value("t").filter(|it| !it.is_empty());
     let values = |line| {
         keys.iter()
@@ -153,6 +158,7 @@ pub(super) fn wc(options: &Options, input: &str) -> Result<String, String> {
 
 pub(super) fn head_or_tail(options: &Options, input: &str) -> Result<String, String> {
     let (key, units): (_, Vec<_>) = if options.has("c") {
+        work::spend(input.len(), size_of::<&str>())?;
         ("c", input.split_inclusive(|_| true).collect())
     } else {
         ("n", input.split_inclusive('\n').collect())
@@ -194,6 +200,7 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, String> {
     if separator.chars().count() != 1 {
         return Err("cut: the delimiter must be one character".to_owned());
     }
+    work::spend(input.len(), size_of::<&str>() + ranges.len())?;
     let kept = |parts: Vec<&str>, gap| {
         let numbered = (1..).zip(parts);
         let kept = numbered.filter(|(number, _)| ranges.iter().any(|it| it.contains(number)));
@@ -250,6 +257,7 @@ pub(super) fn tr(options: &Options, input: &str) -> Result<String, String> {
         [from, to] if !to.is_empty() => (from, Some(to)),
         _ => return Err("usage: tr [-cds] SET [SET]".to_owned()),
     };
+    work::spend(input.len(), 10 + (from.len() + to.map_or(0, Vec::len)) / 2)?;
     let place = |c: char| match from.iter().position(|it| *it == c) {
         found if inverts => found.is_none().then_some(usize::MAX),
         found => found,
@@ -295,7 +303,9 @@ pub(super) fn column(options: &Options, input: &str) -> Result<String, String> {
     if !options.has("t") {
         return Err("only `column -t` is supported".to_owned());
     }
-    let cells = |line: &str| match options.value("s") {
+    let separators = options.value("s");
+    work::spend(input.len(), 2 * work::ITEM + separators.map_or(0, str::len))?;
+    let cells = |line: &str| match separators {
         Some(separators) => line
             .split(|c| separators.contains(c))
             .map(str::to_owned)

@@ -53,6 +53,7 @@ const OF_TEXT: &[(&str, &str)] = &[
     ),
     ("sed -n '/^a/,$p'", "a 9 y:2\nb 10 x:1\nC 2.5 (z)\n"),
     ("sed -n '/^a/{n;p}'", "b 10 x:1\n"),
+    ("sed -n '2s/[0-9]*/-/gp'", "-a- - -y-:-\n"),
     ("sed 2q", "b 10 x:1\na 9 y:2\n"),
     ("awk '$2 > 9 {print $1, NR}'", "b 1\nb 3\n"),
     (
@@ -108,6 +109,18 @@ const OF_JSON: &[(&str, &str)] = &[
     (
         "jq -c '[.brokers[].logDirs[].partitions[] | select(.partition | test(\"-1$\")) | .size]'",
         "[70]\n",
+    ),
+    (
+        r#"jq -c '"é-10, T-2" | [gsub("(?<n>\\d+)"; "<\(.n)>"), sub("t"; "u"; "i")]'"#,
+        "[\"é-<10>, T-<2>\",\"é-10, u-2\"]\n",
+    ),
+    (
+        r#"jq -c '"é-1, t-2" | [[match("-"; "g").offset], split(", *"; ""), capture("(?<t>t)-")]'"#,
+        "[[1,6],[\"é-1\",\"t-2\"],{\"t\":\"t\"}]\n",
+    ),
+    (
+        "jq -c '[[1, 2], [3]] | [transpose, contains([[2]]), index([[3]])]'",
+        "[[[1,3],[2,null]],true,1]\n",
     ),
 ];
 

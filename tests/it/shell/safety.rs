@@ -108,7 +108,7 @@ fn runaway_commands_are_stopped() {
         (&nested, "nested too deeply"),
         (
             "echo aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa | grep -P '^(a*)*\\1(?=b)'",
-            "backtracks",
+            "too much",
         ),
         ("awk 'BEGIN {s = \"a\"; while (1) s = s s}'", "too much"),
         ("jq -n 'def f: f; f'", "not supported"),

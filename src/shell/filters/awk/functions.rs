@@ -3,12 +3,16 @@
 use awk_rs::Value;
 use awk_rs::ast::Expr;
 
-use super::{Awk, Jump, number, unsupported};
+use super::{Awk, ELEMENT, Jump, number, spend, unsupported};
+use crate::shell::work;
 
 impl Awk {
     pub(super) fn call(&mut self, name: &str, arguments: &[Expr]) -> Result<Value, Jump> {
         Ok(match (name, arguments) {
-            ("length", []) => number(self.fields[0].chars().count()),
+            ("length", []) => {
+                spend(self.fields[0].len())?;
+                number(self.fields[0].chars().count())
+            }
             ("length", [Expr::Var(it, _)]) if self.arrays.contains_key(it) => {
                 number(self.arrays[it].len())
             }
@@ -40,6 +44,7 @@ impl Awk {
                     .split(&text, &separator)?
                     .into_iter()
                     .map(Value::from_string);
+                work::spend(parts.len(), ELEMENT / 2)?;
                 let keys = (1..=parts.len()).map(|it| it.to_string());
                 self.arrays.insert(array.clone(), keys.zip(parts).collect());
                 number(self.arrays[array].len())
@@ -54,6 +59,7 @@ impl Awk {
             ("match", [text, pattern]) => {
                 let (text, source) = (self.text(text)?, self.source(pattern)?);
                 let found = self.pattern(&source)?.matches(&text).next().transpose()?;
+                let found = found.map(|it| it.range);
                 let count = |range: std::ops::Range<usize>| text[range].chars().count();
                 let start = found.as_ref().map_or(0, |it| count(0..it.start) + 1);
                 self.set("RSTART", number(start));
@@ -71,7 +77,7 @@ impl Awk {
                 let which = 1..=if name == "sub" { 1 } else { usize::MAX };
                 let old = self.text(target)?;
                 let (new, count) = self.pattern(&source)?.replace(&old, &replacement, which)?;
-                self.spend(new.len())?;
+                spend(new.len())?;
                 if count > 0 {
                     self.update(target, |_| Ok(Value::String(new)))?;
                 }
