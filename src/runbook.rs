@@ -35,6 +35,8 @@ pub(crate) struct Entry {
     /// What is shown, after [`Runbook::mask`].
     pub(crate) text: String,
     pub(crate) kind: Kind,
+    /// Its lines that look like commands but are not marked as code, and so are not played.
+    pub(crate) unfenced: Vec<usize>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

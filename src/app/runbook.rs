@@ -23,6 +23,8 @@ use crate::tui::Checklist;
 
 /// The run is extended by this much, beside the pauses, for the runbook's own waits.
 const WAITS: SimSpan = SimSpan::from_seconds(1_800);
+/// The most lines that are named for looking like commands.
+const WARNINGS_MAX: usize = 100;
 
 /// Options of `kdrill runbook`.
 #[derive(Clone, Debug, Args)]
@@ -99,6 +101,17 @@ impl Selection {
         for name in &runbook.unused {
             let name = escaped(name);
             print_error(&format!("warning: no command of the runbook has `{name}`"));
+        }
+        let (file, entries) = (escaped(&path.display().to_string()), &runbook.entries);
+        for line in entries
+            .iter()
+            .flat_map(|it| &it.unfenced)
+            .take(WARNINGS_MAX)
+        {
+            print_error(&format!(
+                "warning: {file}: line {line} looks like a command, but is not played; \
+                 put it in a code block"
+            ));
         }
         Ok(runbook)
     }

@@ -5,10 +5,8 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::placeholder;
-use crate::shell::input::is_incomplete;
+use crate::shell::input::{Extent, stray_end};
 
-/// A quote or loop that is still open after so many lines takes the rest of its block.
-const CHECKS_MAX: usize = 100;
 const SHELLS: [&str; 8] = [
     "bash",
     "sh",
@@ -42,12 +40,12 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         | (?: sudo|ssh|kubectl|oc|docker|docker-compose|podman|helm|systemctl|journalctl|kcat
             | kafkacat|curl|watch|grep|tail|cat|echo|jq|jstack|jcmd|ping|telnet|dig|nslookup
             | openssl|ansible-playbook|terraform|aws|gcloud ) \s+ \S
-        | service \s+ \S+ \s+ (?: start|stop|restart|status ) \b
+        | service \s+ \S+ \s+ (?: start|stop|restart|status ) (?-u:\b)
         | export \s+ [A-Za-z0-9_]+=
         | (?: sleep|wait ) \s+ [0-9]
         | broker \s+ (?: start|stop|kill|restart|config|heap ) \s+ \S
         | (?: producer|consumer ) \s+ (?: close|crash|restart|clone ) \s+ \S
-        | (?: credentials|certificate ) \s+ renew \b
+        | (?: credentials|certificate ) \s+ renew (?-u:\b)
         | (?: topic \s+ config | set \s+ producer | disk \s+ resize ) \s+ \S
         | deploy \s+ \S+ \s+ \S+=
         | (?: logs|query|escalate|diagnose ) \s+ \S
@@ -58,7 +56,7 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 static STATEMENT: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
         r"(?x) ^ (?: \S+\.sh$ | \./\S | cd \s | (?: df|iostat|logs|exit )$ | [A-Z_][A-Z0-9_]*=
-        | for \s+ \S+ \s+ in \s | (?: while|until|if ) \s .* ; \s* (?: do|then ) \b )",
+        | for \s+ \S+ \s+ in \s | (?: while|until|if ) \s .* ; \s* (?: do|then ) (?-u:\b) )",
     )
 });
 static ASSIGNMENT: LazyLock<Regex> =
@@ -74,8 +72,18 @@ static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
 static OUTPUT: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"^(?:[A-Z][A-Za-z-]*(?:\s|$)|[\w.-]+:|\[?[0-9]|[\[{]"|\.\.\.|…|[-=]{3})"#)
 });
-static HERE_DOCUMENT: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r#"(?:^|[^<])<<-?\s*['"]?([A-Za-z_][A-Za-z0-9_]*)"#));
+/// The first line of a block or here-document, whatever its command is.
+static OPENING: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(
+        r#"(?x) ^ (?: if|while|until ) \s+ (?: [\[!] | \(\( ) | ^ for \s* \(\(
+        | ^ case \s+ \S+ \s+ in (?: \s|$ )
+        | ^ function \s+ [\w-]+ \s* (?: \{|$|\(\) ) | ^ [\w-]+ \s* \(\) \s* [({]
+        | ; \s* (?: then|do ) \s* (?: \#.* )? $ | \s (?: &&|\|\| ) \s* [({\\]? \s* $
+        | \s <<-? \s* ['"]? [A-Z_]+ ['"]? (?: \s* $ | \s+ [|>] )"#,
+    )
+});
+/// The first line of a block if a command follows. Otherwise it is sample output, such as JSON.
+static GROUP: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[({]|[\w-]+\s*\(\))\s*$"));
 
 /// A command or another line of a block, with the index of its first line.
 pub(super) enum Part {
@@ -99,12 +107,44 @@ pub(super) fn is_command(code: &str) -> bool {
     COMMAND.is_match(&placeholder::replaced(code, "x"))
 }
 
+/// Whether a line of a block is a command by its looks, given the line after it.
+fn is_statement(line: &str, next: &str) -> bool {
+    let is_one = |line| is_command(line) || STATEMENT.is_match(line) || OPENING.is_match(line);
+    let next = next.trim();
+    is_one(line)
+        || matches!(next, "then" | "do")
+        || GROUP.is_match(line) && (next == "{" && line.contains(')') || is_one(next))
+}
+
+/// The text with ordinary spaces. Wikis export those of a command as no-break spaces.
+pub(super) fn plain_spaces(text: &str) -> String {
+    let visible = text
+        .chars()
+        .filter(|c| !matches!(c, '\u{200b}' | '\u{2060}' | '\u{feff}'));
+    let plain = |c: char| {
+        if c.is_whitespace() && !c.is_ascii() {
+            ' '
+        } else {
+            c
+        }
+    };
+    visible.map(plain).collect()
+}
+
 /// The command that inline code is, if any.
 pub(super) fn inline(code: &str) -> Option<&str> {
     let code = code.trim();
     let is_whole = !code.contains(" ...") && !code.contains('…');
     let command = code.strip_prefix("$ ");
     (command.or(is_command(code).then_some(code))).filter(|_| is_whole)
+}
+
+/// Whether a line of a paragraph looks like a command, and not like a sentence.
+pub(super) fn is_unfenced(line: &str) -> bool {
+    static SENTENCE: LazyLock<Regex> = LazyLock::new(|| {
+        pattern(r"`|[a-z)][.,:?!]\s*$|\s(?:the|an?|is|are|was|and|or|of|to|that|with)(?:\s|$)")
+    });
+    inline(line).is_some() && !SENTENCE.is_match(line)
 }
 
 /// Whether it only sets a variable.
@@ -142,8 +182,7 @@ pub(super) fn words(input: &str) -> Vec<String> {
 
 /// Splits a block in this language, which is in lower case.
 pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
-    // Wikis export the spaces of a command as no-break spaces.
-    let block = block.replace('\u{a0}', " ");
+    let block = plain_spaces(block);
     let lines: Vec<_> = block.lines().collect();
     let has_prompt = lines.iter().any(|it| PROMPT.is_match(it.trim_start()));
     let is_transcript = TRANSCRIPTS.contains(&language);
@@ -162,12 +201,15 @@ pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
         &["> ", "% "]
     };
     let (mut parts, mut index, mut is_in_output) = (Vec::new(), 0, false);
+    // The last command of several lines, or else the first command.
+    let mut block_start = None;
     while let Some(line) = lines.get(index) {
         let text = line.trim_start();
         let after_weak = weak.iter().find_map(|it| text.strip_prefix(it));
         let after_prompt = PROMPT.find(text).map(|it| &text[it.end()..]);
-        let prompted = after_prompt.or(after_weak.filter(|it| is_command(it)));
-        let is_plain = || is_command(text) || STATEMENT.is_match(text);
+        let after_weak = after_weak.filter(|it| is_command(it) || OPENING.is_match(it));
+        let prompted = after_prompt.or(after_weak);
+        let is_plain = || is_statement(text, lines.get(index + 1).unwrap_or(&""));
         let start = match style {
             Style::Foreign => None,
             _ if prompted.is_some() => prompted,
@@ -180,7 +222,14 @@ pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
         if let Some(start) = start.filter(|it| !it.is_empty() && !it.starts_with('#')) {
             let indent = &line[..line.len() - text.len()];
             let (input, taken) = complete(start, &lines[index + 1..], indent, prompted.is_some());
+            let is_stray = stray_end(&input).is_some();
+            if block_start.is_none() || taken > 0 && !is_stray {
+                block_start = Some(parts.len());
+            }
             parts.push(Part::Command(index, input));
+            if let Some(start) = block_start.filter(|_| is_stray) {
+                join(&mut parts, start);
+            }
             index += taken;
             is_in_output = prompted.is_some();
         } else if !text.is_empty() {
@@ -192,18 +241,23 @@ pub(super) fn split(language: &str, block: &str) -> Vec<Part> {
     parts
 }
 
+/// Makes one input of the commands from `start` on. An end such as `fi` that has no beginning shows
+/// that they were meant to be in a block, so they are refused with it.
+fn join(parts: &mut Vec<Part>, start: usize) {
+    for part in parts.split_off(start + 1) {
+        if let (Part::Command(_, input), Part::Command(_, later)) = (&mut parts[start], part) {
+            input.extend(["\n", &later]);
+        }
+    }
+}
+
 /// The command that begins with `start`, and how many of the following lines it takes.
 fn complete(start: &str, rest: &[&str], indent: &str, is_prompted: bool) -> (String, usize) {
-    let tag = |line: &str| Some(HERE_DOCUMENT.captures(line)?[1].to_owned());
-    let (mut input, mut open_tag) = (start.trim_end().to_owned(), tag(start));
-    let (mut taken, mut checks) = (0, 0..CHECKS_MAX);
+    let mut extent = Extent::default();
+    let (mut last, mut taken) = (start.trim_end(), 0);
+    let mut input = last.to_owned();
     for line in rest {
-        // The parser is not asked about each line of a here-document.
-        let is_open = open_tag.is_some()
-            || input.ends_with('\\')
-            || checks.next().is_none()
-            || is_incomplete(&placeholder::replaced(&input, "x"));
-        if !is_open {
+        if !extent.continues_after(&placeholder::replaced(last, "x")) {
             break;
         }
         let line = line.strip_prefix(indent).unwrap_or(line);
@@ -211,12 +265,9 @@ fn complete(start: &str, rest: &[&str], indent: &str, is_prompted: bool) -> (Str
             .strip_prefix("> ")
             .filter(|_| is_prompted)
             .unwrap_or(line);
-        input.extend(["\n", line.trim_end()]);
+        last = line.trim_end();
+        input.extend(["\n", last]);
         taken += 1;
-        open_tag = match open_tag {
-            Some(open) => (line.trim() != open).then_some(open),
-            None => tag(line),
-        };
     }
     (input, taken)
 }

@@ -9,18 +9,19 @@ use regex::{Captures, Regex};
 
 use super::code::{self, Part, pattern};
 use super::{Command, Entry, Kind};
+use crate::compact::SortedSet;
 
 const MARKED: &str = "marked with `kdrill: skip`";
 const WARNED: &str = "the text warns against it";
 const STRUCK: &str = "struck through";
 
-static MARKER: LazyLock<Regex> = LazyLock::new(|| pattern(r"(<!--|#)\s*kdrill:\s*skip\b"));
+static MARKER: LazyLock<Regex> = LazyLock::new(|| pattern(r"(<!--|#)\s*kdrill:\s*skip(?-u:\b)"));
 /// The end of a text that forbids what follows it.
 static WARNING: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r"(?ix) \b (?: do\ not | don['’]t | never | must\ not | should\ not | avoid
+        r"(?ix) (?-u:\b) (?: do\ not | don['’]t | never | must\ not | should\ not | avoid
             | instead\ of | rather\ than )
-        (?: (?: \ ever )? \ (?: run|running|use|using|execute|type|try|issue|force|do ) \b
+        (?: (?: \ ever )? \ (?: run|running|use|using|execute|type|try|issue|force|do ) (?-u:\b)
             (?: `[^`]*` | [^.,;!?`] )* )? [\s:]* $",
     )
 });
@@ -33,9 +34,15 @@ static FOLD: LazyLock<Regex> =
 static PRE: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>"));
 static FILE_NAME: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"[A-Za-z0-9_./-]+\.(?:json|properties)\b"));
+    LazyLock::new(|| pattern(r"[A-Za-z0-9_./-]+\.(?:json|properties)(?-u:\b)"));
 /// Bytes of text before a command that are searched for a warning.
 const LOOK_BACK: usize = 300;
+/// Characters of a line of text that decide whether it looks like a command.
+const LOOK_AHEAD: usize = 300;
+/// Characters of a heading that are kept. Reports repeat it for each command.
+const HEADING_MAX: usize = 300;
+/// The most inline commands that are compared with the block after them.
+const COMPARED_MAX: usize = 20;
 
 pub(super) fn read(text: &str) -> Vec<Entry> {
     let blank = |found: &Captures<'_>| "\n".repeat(found[0].matches('\n').count());
@@ -63,6 +70,10 @@ struct Prose {
     text: String,
     /// Each with its line, and the reason not to play it.
     commands: Vec<(usize, String, Option<&'static str>)>,
+    /// The lines that look like commands, outside code.
+    unfenced: Vec<usize>,
+    /// The length of the text when its current line or table cell began.
+    line_start: usize,
     is_marked: bool,
     is_struck: bool,
 }
@@ -95,6 +106,8 @@ struct Reader {
     prose: Prose,
     /// The first line, info string and content of the open code block.
     code: Option<(usize, String, String)>,
+    /// The entry of the last text, if only its own commands have followed it.
+    lead: Option<usize>,
     skipping: Skipping,
     files: Vec<File>,
 }
@@ -115,7 +128,7 @@ impl Reader {
                 }
             }
             Event::End(TagEnd::List(_)) => drop(self.lists.pop()),
-            Event::End(TagEnd::TableCell) => self.append(line, " | "),
+            Event::End(TagEnd::TableCell) => self.end_line(line, " | "),
             Event::End(TagEnd::Strikethrough) => self.prose.is_struck = false,
             Event::End(
                 TagEnd::Paragraph
@@ -126,15 +139,18 @@ impl Reader {
             ) => self.end_prose(),
             Event::Text(text) => match &mut self.code {
                 Some((_, _, content)) => content.push_str(&text),
-                None => self.append(line, &text),
+                None => {
+                    self.note_unfenced(line, &source[range.start..]);
+                    self.append(line, &code::plain_spaces(&text));
+                }
             },
-            Event::Code(text) => self.inline_code(line, &text),
+            Event::Code(text) => self.inline_code(line, &code::plain_spaces(&text)),
             Event::InlineHtml(text) if text.starts_with("<!--") => {
                 self.prose.is_marked |= MARKER.is_match(&text);
             }
             // In a sentence, `<topic>` is a placeholder.
             Event::InlineHtml(text) => self.append(line, &text),
-            Event::SoftBreak | Event::HardBreak => self.append(line, " "),
+            Event::SoftBreak | Event::HardBreak => self.end_line(line, " "),
             _ => {}
         }
     }
@@ -159,7 +175,7 @@ impl Reader {
                 self.prose.kind = Kind::Item(next.map(|it| std::mem::replace(it, *it + 1)));
             }
             Tag::CodeBlock(CodeBlockKind::Fenced(info)) => {
-                self.code = Some((line + 1, info.to_string(), String::new()));
+                self.code = Some((line + 1, code::plain_spaces(info), String::new()));
             }
             Tag::CodeBlock(CodeBlockKind::Indented) => {
                 self.code = Some((line, String::new(), String::new()));
@@ -176,6 +192,27 @@ impl Reader {
         self.prose.text.push_str(text);
     }
 
+    fn end_line(&mut self, line: usize, separator: &str) {
+        self.append(line, separator);
+        self.prose.line_start = self.prose.text.len();
+    }
+
+    /// Looks at a line of text that begins with `rest`, as a whole and after its first colon.
+    fn note_unfenced(&mut self, line: usize, rest: &str) {
+        let prose = &self.prose;
+        let is_heading = matches!(prose.kind, Kind::Heading(_));
+        if prose.text.len() > prose.line_start || is_heading || prose.is_struck {
+            return;
+        }
+        let text = rest.chars().take(LOOK_AHEAD).take_while(|c| *c != '\n');
+        let text = code::plain_spaces(&text.collect::<String>());
+        let after_colon = text.split_once(": ").map(|it| it.1);
+        let is_found = code::is_unfenced(&text) || after_colon.is_some_and(code::is_unfenced);
+        if is_found && !self.is_marked(line) && self.prose.unfenced.last() != Some(&line) {
+            self.prose.unfenced.push(line);
+        }
+    }
+
     fn inline_code(&mut self, line: usize, text: &str) {
         let is_heading = matches!(self.prose.kind, Kind::Heading(_));
         if let Some(command) = code::inline(text).filter(|_| !is_heading) {
@@ -190,7 +227,20 @@ impl Reader {
         let prose = std::mem::take(&mut self.prose);
         let text = prose.text.trim_end_matches(" | ").trim();
         if !text.is_empty() {
-            self.push(prose.line, text.to_owned(), prose.kind);
+            let is_heading = matches!(prose.kind, Kind::Heading(_));
+            let kept = if is_heading { HEADING_MAX } else { usize::MAX };
+            self.lead = Some(self.entries.len());
+            self.entries.push(Entry {
+                line: prose.line,
+                depth: self.lists.len(),
+                text: text.chars().take(kept).collect(),
+                kind: prose.kind,
+                unfenced: if prose.is_marked {
+                    Vec::new()
+                } else {
+                    prose.unfenced
+                },
+            });
         }
         for (line, input, skip) in prose.commands {
             let skip = prose.is_marked.then_some(MARKED).or(skip);
@@ -218,19 +268,13 @@ impl Reader {
     }
 
     fn block(&mut self, line: usize, info: &str, content: &str) {
-        let language = info.trim_start_matches(['{', '.']).to_lowercase();
+        let language = info
+            .trim_start()
+            .trim_start_matches(['{', '.'])
+            .to_lowercase();
         let language = language.split([' ', ',', ':', '{', '}']).next();
         let parts = code::split(language.unwrap_or_default(), content);
-        // The text that introduces the block, and the commands in that text.
-        let lead = (self.entries.iter()).rposition(|it| it.command().is_none());
-        let lead = lead.filter(|it| {
-            let after = &self.entries[it + 1..];
-            let step = self.entries[*it].line;
-            self.entries[*it].kind != Kind::Listing
-                && after
-                    .iter()
-                    .all(|it| it.command().is_some_and(|it| it.step == step))
-        });
+        let lead = self.lead.take();
         let intro = lead.map_or("", |it| &self.entries[it].text);
         let skip = is_warning(intro).then_some(WARNED);
         let name = FILE_NAME.find(info).or(FILE_NAME.find_iter(intro).last());
@@ -243,18 +287,20 @@ impl Reader {
             });
         }
         // Inline code that only names a command of the block is not played as well.
-        let inline = self
-            .entries
-            .split_off(lead.map_or(self.entries.len(), |it| it + 1));
-        let is_spelled_out = |entry: &Entry| {
-            let words = code::words(entry.command().map_or("", |it| &it.input));
-            parts.iter().any(|part| {
-                matches!(part, Part::Command(_, input)
-                    if words.iter().all(|it| code::words(input).contains(it)))
-            })
-        };
-        self.entries
-            .extend(inline.into_iter().filter(|it| !is_spelled_out(it)));
+        let inline = (self.entries).split_off(lead.map_or(self.entries.len(), |it| it + 1));
+        let words = |input: &str| code::words(input).into_iter().collect::<SortedSet<_>>();
+        let spelled = parts.iter().filter_map(|part| match part {
+            Part::Command(_, input) if !inline.is_empty() => Some(words(input)),
+            _ => None,
+        });
+        let spelled: Vec<_> = spelled.collect();
+        for (index, entry) in inline.into_iter().enumerate() {
+            let own = words(entry.command().map_or("", |it| &it.input));
+            let has_all = |all: &SortedSet<String>| own.iter().all(|it| all.contains(it));
+            if index >= COMPARED_MAX || !spelled.iter().any(has_all) {
+                self.entries.push(entry);
+            }
+        }
         for part in parts {
             match part {
                 Part::Command(index, input) => {
@@ -266,22 +312,26 @@ impl Reader {
         }
     }
 
+    /// Whether a `kdrill: skip` comment covers this line.
+    const fn is_marked(&self, line: usize) -> bool {
+        match self.skipping {
+            Skipping::Nothing | Skipping::NextBlock => false,
+            Skipping::UpToLine(last) => line <= last,
+            Skipping::Section(_) => true,
+        }
+    }
+
     fn push_command(
         &mut self,
         (line, step): (usize, usize),
         input: String,
         skip: Option<&'static str>,
     ) {
-        let is_marked = match self.skipping {
-            Skipping::Nothing | Skipping::NextBlock => false,
-            Skipping::UpToLine(last) => line <= last,
-            Skipping::Section(_) => true,
-        };
         let command = Command {
             input,
             step,
             missing: Vec::new(),
-            skip: is_marked.then_some(MARKED).or(skip),
+            skip: self.is_marked(line).then_some(MARKED).or(skip),
         };
         self.push(line, String::new(), Kind::Command(command));
     }
@@ -292,6 +342,7 @@ impl Reader {
             depth: self.lists.len(),
             text,
             kind,
+            unfenced: Vec::new(),
         });
     }
 }
@@ -303,13 +354,14 @@ fn is_warning(text: &str) -> bool {
 }
 
 fn unescaped(html: &str) -> Cow<'_, str> {
-    static ENTITY: LazyLock<Regex> = LazyLock::new(|| pattern("&(lt|gt|amp|quot|#39);"));
+    static ENTITY: LazyLock<Regex> = LazyLock::new(|| pattern("&(lt|gt|amp|quot|#39|nbsp|#160);"));
     ENTITY.replace_all(html, |found: &Captures<'_>| match &found[1] {
         "lt" => "<",
         "gt" => ">",
         "amp" => "&",
         "quot" => "\"",
-        _ => "'",
+        "#39" => "'",
+        _ => " ",
     })
 }
 
@@ -323,12 +375,12 @@ fn write_files(entries: &mut Vec<Entry>, files: &[File]) {
         let Some(user) = entries.iter().find(names).filter(|it| lines.end <= it.line) else {
             continue;
         };
+        // No line of the file may end its here-document.
+        let tags = file.content.lines().filter(|it| it.starts_with("EOF"));
+        let tag = "EOF".to_owned() + &"_".repeat(tags.map(str::len).max().unwrap_or(0));
+        let (name, content) = (&file.name, file.content.trim_end());
         let command = Command {
-            input: format!(
-                "cat > {} <<'EOF'\n{}\nEOF",
-                file.name,
-                file.content.trim_end()
-            ),
+            input: format!("cat > {name} <<'{tag}'\n{content}\n{tag}"),
             step: file.line,
             missing: Vec::new(),
             skip: user.command().and_then(|it| it.skip),

@@ -3,7 +3,7 @@
 use std::str::FromStr;
 use std::sync::LazyLock;
 
-use regex::{Captures, Regex};
+use regex::Regex;
 
 use super::code::pattern;
 
@@ -11,10 +11,10 @@ use super::code::pattern;
 static HOLE: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
         r"(?x) <<
-        | < (?<angled> [A-Za-z] (?: [A-Za-z0-9_\x20.,:/|-]{0,60} [A-Za-z0-9_] )? ) >
-        | \{\{ \x20* (?<braced> [A-Za-z] [A-Za-z0-9_.-]* ) \x20* \}\}
-        | \$ (?<variable> [A-Za-z_] [A-Za-z0-9_]* )
-        | \$\{ (?<enclosed> [A-Za-z_] [A-Za-z0-9_]* ) (?: :?[-?=] [^}]* )? \}",
+        | < [A-Za-z] (?: [A-Za-z0-9_\x20.,:/|-]{0,60} [A-Za-z0-9_] )? >
+        | \{\{ \x20* [A-Za-z] [A-Za-z0-9_.-]* \x20* \}\}
+        | \$ [A-Za-z_] [A-Za-z0-9_]*
+        | \$\{ [A-Za-z_] [A-Za-z0-9_]* (?: :?[-?=] (?: [^{}] | \{ [^{}]* \} )* )? \}",
     )
 });
 /// The text before a value that kdrill ignores.
@@ -24,6 +24,8 @@ static IGNORED: LazyLock<Regex> =
 const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserver"];
 /// Bytes before a placeholder that are searched for its flag.
 const LOOK_BACK: usize = 100;
+/// The most placeholders without a value that are named for one command.
+const MISSING_MAX: usize = 20;
 
 /// `NAME=VALUE`.
 #[derive(Clone, Debug, PartialEq)]
@@ -52,11 +54,29 @@ fn key(name: &str) -> String {
         .to_lowercase()
 }
 
-fn placeholder<'a>(hole: &Captures<'a>) -> Option<&'a str> {
-    let braced = hole.name("braced");
+/// The name in a match of [`HOLE`], unless that is a shell variable.
+fn placeholder(hole: &str) -> Option<&str> {
+    let name = hole.trim_matches(['<', '>', '{', '}', ' ']);
     // These belong to the Go templates of kubectl and docker.
-    let braced = braced.filter(|it| !["end", "else"].contains(&it.as_str()));
-    Some(hole.name("angled").or(braced)?.as_str())
+    let is_template = hole.starts_with('{') && ["end", "else"].contains(&name);
+    (!name.is_empty() && !hole.starts_with('$') && !is_template).then_some(name)
+}
+
+fn variable(hole: &str) -> Option<&str> {
+    let rest = hole.strip_prefix('$')?.trim_start_matches('{');
+    rest.split([':', '-', '?', '=', '}']).next()
+}
+
+/// The input with what `value` returns for the offset and text of each match of [`HOLE`].
+fn substituted(input: &str, mut value: impl FnMut(usize, &str) -> Option<String>) -> String {
+    let (mut text, mut done) = (String::new(), 0);
+    for hole in HOLE.find_iter(input) {
+        if let Some(value) = value(hole.start(), hole.as_str()) {
+            text.extend([&input[done..hole.start()], &value]);
+            done = hole.end();
+        }
+    }
+    text + &input[done..]
 }
 
 /// The input with its values, and the names of the placeholders that remain. Shell variables
@@ -68,33 +88,28 @@ pub(super) fn fill(
 ) -> (String, Vec<String>) {
     let mut missing = Vec::new();
     let comment = super::code::comment_start(input);
-    let filled = HOLE.replace_all(input, |hole: &Captures<'_>| {
-        let variable = hole.name("variable").or(hole.name("enclosed"));
-        let name = placeholder(hole).or(variable.map(|it| it.as_str()));
-        let wanted = key(name.unwrap_or_default());
-        if let Some(index) = variables.iter().rposition(|it| key(&it.name) == wanted) {
+    let keys: Vec<_> = variables.iter().map(|it| key(&it.name)).collect();
+    let filled = substituted(input, |start, hole| {
+        let wanted = key(placeholder(hole).or(variable(hole))?);
+        if let Some(index) = keys.iter().rposition(|it| *it == wanted) {
             is_used[index] = true;
-            return variables[index].value.clone();
+            return Some(variables[index].value.clone());
         }
-        let start = hole.get(0).map_or(0, |it| it.start());
-        if let Some(name) = placeholder(hole).filter(|_| start < comment) {
-            let from =
-                (start.saturating_sub(LOOK_BACK)..start).find(|it| input.is_char_boundary(*it));
-            let before = &input[from.unwrap_or(start)..start];
-            if IGNORED.is_match(before) || IGNORED_NAMES.contains(&wanted.as_str()) {
-                return wanted;
-            }
-            if !missing.iter().any(|it| it == name) {
-                missing.push(name.to_owned());
-            }
+        let name = placeholder(hole).filter(|_| start < comment)?;
+        let from = (start.saturating_sub(LOOK_BACK)..start).find(|it| input.is_char_boundary(*it));
+        let before = &input[from.unwrap_or(start)..start];
+        if IGNORED.is_match(before) || IGNORED_NAMES.contains(&wanted.as_str()) {
+            return Some(wanted);
         }
-        hole[0].to_owned()
+        if missing.len() < MISSING_MAX && !missing.iter().any(|it| it == name) {
+            missing.push(name.to_owned());
+        }
+        None
     });
-    (filled.into_owned(), missing)
+    (filled, missing)
 }
 
 /// The input with this text for each placeholder.
 pub(super) fn replaced(input: &str, text: &str) -> String {
-    let each = |hole: &Captures<'_>| placeholder(hole).map_or(&hole[0], |_| text).to_owned();
-    HOLE.replace_all(input, each).into_owned()
+    substituted(input, |_, hole| placeholder(hole).map(|_| text.to_owned()))
 }

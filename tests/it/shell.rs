@@ -1,11 +1,14 @@
 //! Commands as runbooks write them, in a run of four brokers of which broker 3 is dead.
 
+mod blocks;
 mod filters;
 mod hosts;
+mod markdown;
 mod prompt;
 mod runbook_lines;
 mod safety;
 mod syntax;
+mod work;
 
 use std::path::{Path, PathBuf};
 use std::sync::{LazyLock, Mutex};
