@@ -180,8 +180,20 @@ mod tests {
         texts
     }
 
+    /// What blocks, quotes, expansions and filters are made of.
+    const SHELL: &str = "if true;then |fi|for i in 1 2;do |done|case a in |esac|f()|{ |}|(|)|[[ |]]|\
+        $(|$((|${X:-|'|\"|`|\\|\n|;|&&|#|<<E|\nE\n|>f|X=|é|a|1|<topic>|echo |query |set -e|\
+        grep -o a*|sed s/a*/b/g|jq -n |awk |broker stop 1";
+    const MARKDOWN: &str =
+        "\n```sh\n|\n```\n|\n\n|# |- |> |$ |~~|<pre>|</pre>|<!-- kdrill: skip -->|{{ a }}|\u{a0}";
+
+    fn text_of(parts: &[&'static str]) -> impl Strategy<Value = String> + use<> {
+        let parts = parts.iter().flat_map(|it| it.split('|')).chain(["|", " "]);
+        prop::collection::vec(select(Vec::from_iter(parts)), 0..16).prop_map(|it| it.concat())
+    }
+
     fn parse_as_everything(text: &str) {
-        for target in [scenario, properties, importers, scripts] {
+        for target in [scenario, properties, importers, scripts, rules] {
             target(text);
         }
         text.lines().take(6).for_each(commands);
@@ -193,6 +205,25 @@ mod tests {
             rng_seed: RngSeed::Fixed(1),
             ..ProptestConfig::default()
         })]
+
+        #[test]
+        fn shell_inputs_never_panic(text in text_of(&[SHELL])) {
+            shell(&text);
+        }
+
+        #[test]
+        fn runbooks_never_panic(text in text_of(&[SHELL, MARKDOWN, MARKDOWN])) {
+            markdown(&text);
+            markdown(&format!("```sh\n{text}"));
+        }
+
+        #[test]
+        fn a_block_is_one_command_whatever_is_in_it(text in text_of(&[SHELL])) {
+            prop_assume!(!text.contains("fi") && !text.contains("```"));
+            let text = format!("```sh\nif false; then\n{text}\nbroker stop 2\nfi\n```\n");
+            let runbook = Runbook::parse(Path::new("r.md"), &text, &[], &[]).unwrap();
+            prop_assert_eq!(runbook.commands().count(), 1);
+        }
 
         #[test]
         fn mutated_fixtures_never_panic(
