@@ -24,6 +24,9 @@ const PART_BYTES: usize = 64;
 const DISTINCTIVE_BYTES: usize = 6;
 /// While a known value is being typed, it is masked from this length on.
 const TYPED_BYTES: usize = 3;
+/// The work of scanning a byte, and of learning a value.
+const BYTE_COST: usize = 20;
+const VALUE_COST: usize = 5_000;
 
 /// The credentials that a run has seen. A clone is cheap.
 #[derive(Clone, Default, PartialEq)]
@@ -32,6 +35,8 @@ pub(crate) struct Secrets {
     known: Arc<SortedMap<Vec<u8>, Known>>,
     /// The names of topics, groups and clients, which are never credentials.
     public: Arc<SortedSet<String>>,
+    /// The work of learning since [`Secrets::take_cost`], in about nanoseconds of a release build.
+    cost: usize,
 }
 
 impl Eq for Secrets {}
@@ -66,10 +71,20 @@ impl Secrets {
         self.public = Arc::new(names.map(str::to_owned).collect());
     }
 
+    /// The work of learning since the last call, for the shell's allowance.
+    pub(crate) fn take_cost(&mut self) -> usize {
+        std::mem::take(&mut self.cost)
+    }
+
     /// Learns the credentials in a text.
     pub(crate) fn learn(&mut self, text: &str, syntax: Syntax) -> Result<(), TooMany> {
         let is_data = syntax != Syntax::Command;
-        for found in self.find(text, syntax) {
+        let all = self.find(text, syntax);
+        self.cost += text.len() * BYTE_COST + all.len() * VALUE_COST;
+        if all.len() > KNOWN_MAX {
+            return Err(TooMany);
+        }
+        for found in all {
             let value = &text[found.value.clone()];
             if is_reference(value) {
                 continue;
@@ -88,7 +103,8 @@ impl Secrets {
         if names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value) {
             self.learn_value(value, true, true)?;
             // An unquoted expansion splits it, and `env` prints it after its name.
-            for word in value.split_whitespace().filter(|it| it.len() > TYPED_BYTES) {
+            let words = value.split_whitespace().filter(|it| it.len() > TYPED_BYTES);
+            for word in words.take(KNOWN_MAX) {
                 self.learn_value(word, true, true)?;
             }
             if value.len() <= TYPED_BYTES && !value.is_empty() {
@@ -125,7 +141,11 @@ impl Secrets {
         is_data: bool,
     ) -> Result<bool, TooMany> {
         let mut is_known = None;
-        for line in value.lines() {
+        for (number, line) in value.lines().enumerate() {
+            self.cost += VALUE_COST / 5 + line.len() * BYTE_COST;
+            if number > KNOWN_MAX {
+                return Err(TooMany);
+            }
             let line = line.trim_end_matches([' ', '\\']).trim();
             let word = line
                 .split([' ', '\t', ',', '&', '<'])

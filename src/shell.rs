@@ -144,6 +144,8 @@ impl State {
         text: &str,
     ) -> Result<String, CommandProblem> {
         self.watch = None;
+        // Work between inputs, such as reading a runbook, is not this input's.
+        self.secrets.take_cost();
         self.secrets.set_public(backend.names().all());
         Machine::new(self, backend, text).run(None)
     }

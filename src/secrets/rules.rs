@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
+use super::KNOWN_MAX;
 use super::names::{is_in, names_credential, suggests_credential};
 use crate::kafka::config::secrets::is_plausible_key;
 use crate::kafka::config::shown;
@@ -156,6 +157,9 @@ impl<'a> Scan<'a> {
         let mut at = 0;
         while let Some(skipped) = self.text[at..].find(is_name) {
             let start = at + skipped;
+            if self.found.len() > KNOWN_MAX {
+                return self.push(start, start..self.text.len(), true);
+            }
             let rest = &self.text[start..];
             at = start + rest.find(|c| !is_name(c)).unwrap_or(rest.len());
             let name = &self.text[start..at];
@@ -284,7 +288,11 @@ impl<'a> Scan<'a> {
 
     /// Finds a YAML value on the more deeply indented lines below its key, if there is one.
     fn block(&mut self, label: usize, at: usize) -> bool {
-        let mut lines = self.after(at).split_inclusive('\n');
+        let rest = self.after(at);
+        if bounded(rest, |c| c == '\n') > WINDOW {
+            return false;
+        }
+        let mut lines = rest.split_inclusive('\n');
         let header = lines.next().unwrap_or_default();
         let indicator = header.split('#').next().unwrap_or_default().trim();
         let is_scalar = indicator.starts_with(['|', '>']) && indicator.len() <= 3;

@@ -211,6 +211,7 @@ impl<'a> Machine<'a> {
 
     pub(super) fn step(&mut self) -> Result<(), Stop> {
         interrupt::check()?;
+        work::spend(self.state.secrets.take_cost(), 1)?;
         self.steps += 1;
         if self.steps > STEPS_MAX {
             return Err(format!("stopped after {STEPS_MAX} commands").into());
