@@ -10,7 +10,6 @@
 use std::fmt;
 
 use crate::command::units;
-use crate::shell::input::is_incomplete;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// When a line is typed.
@@ -58,14 +57,7 @@ pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let problem = |text| ScriptProblem { line: number, text };
-        let line = parse_line(line, number).map_err(problem)?;
-        // The rest of its block would be played as commands of their own.
-        if is_incomplete(&line.command) {
-            let text = "the command is incomplete; write a block or quote on one line";
-            return Err(problem(text.to_owned()));
-        }
-        lines.push(line);
+        lines.push(parse_line(line, number).map_err(|text| ScriptProblem { line: number, text })?);
     }
     Ok(lines)
 }

@@ -120,9 +120,9 @@ fn a_block_keeps_its_condition_in_every_style_of_code() {
 }
 
 #[test]
-fn a_rehearsal_script_cannot_spread_a_block_over_moments() {
-    let text = format!("at 5s if false; then\nat 1s {STOP}\nat 6s fi\n");
-    let problem = script::parse(&text).expect_err("it is incomplete");
-    assert_eq!(problem.line, 1);
-    assert!(script::parse(&format!("at 5s if false; then {STOP}; fi")).is_ok());
+fn a_rehearsal_script_ends_at_a_block_that_it_spreads_over_lines() {
+    let text = format!("at 40s if false; then\nat 40s {STOP}\nat 40s fi\n");
+    let (mut shell, lines) = (Shell::new(), script::parse(&text).unwrap());
+    let problem = kdrill::headless::rehearse::play(&mut shell.0, &lines).unwrap_err();
+    assert_eq!((problem.line, shell.0.journal().len()), (1, 0));
 }
