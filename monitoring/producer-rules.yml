@@ -1,6 +1,9 @@
 # Alerts for Kafka producers: `kdrill alerts builtin` tests them.
 # They read only what real processes export: the JMX exporter on Java clients, librdkafka's
 # statistics and kafka_exporter. The thresholds are starting points.
+#
+# From version 1.0, the JMX exporter removes `_total` from a client's metric unless its type is set
+# to counter, so the rules accept both names. Their ranges need a scrape interval of at most 1m.
 groups:
   - name: java-producer
     rules:
@@ -38,7 +41,9 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps retrying. Without idempotence, that duplicates records."
       - alert: ProducerLosingConnections
-        expr: increase(kafka_producer_producer_metrics_connection_close_total[2m]) > 5
+        expr: |
+          increase(kafka_producer_producer_metrics_connection_close_total[2m]) > 5
+            or increase(kafka_producer_producer_metrics_connection_close[2m]) > 5
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -58,7 +63,9 @@ groups:
         annotations:
           summary: "Records of {{ $labels.instance }} take {{ $value | humanize }} ms on average."
       - alert: ProducerRecreated
-        expr: resets(kafka_producer_producer_metrics_request_total[3m]) >= 2
+        expr: |
+          resets(kafka_producer_producer_metrics_request_total[3m]) >= 2
+            or resets(kafka_producer_producer_metrics_request[3m]) >= 2
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps recreating its client. Check for a shared transactional.id."
@@ -66,14 +73,22 @@ groups:
         expr: |
           increase(kafka_producer_producer_metrics_failed_authentication_total[2m]) > 0
             or increase(kafka_producer_producer_metrics_failed_reauthentication_total[2m]) > 0
+            or increase(kafka_producer_producer_metrics_failed_authentication[2m]) > 0
+            or increase(kafka_producer_producer_metrics_failed_reauthentication[2m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} fails to authenticate. Check its credentials and certificates."
       - alert: ProducerStoppedCommitting
         expr: |
-          changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[1m]) == 0
-            and changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[10m]) > 1
-            and increase(kafka_producer_producer_metrics_record_send_total[1m]) > 0
+          (
+            changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[2m]) == 0
+              and changes(kafka_producer_producer_metrics_txn_commit_time_ns_total[10m]) > 1
+              and increase(kafka_producer_producer_metrics_record_send_total[2m]) > 0
+          ) or (
+            changes(kafka_producer_producer_metrics_txn_commit_time_ns[2m]) == 0
+              and changes(kafka_producer_producer_metrics_txn_commit_time_ns[10m]) > 1
+              and increase(kafka_producer_producer_metrics_record_send[2m]) > 0
+          )
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -115,7 +130,7 @@ groups:
       - alert: ConsumerLagGrowing
         expr: |
           max by (consumergroup, topic) (
-            kafka_consumergroup_lag > 1000 and delta(kafka_consumergroup_lag[1m]) > 0
+            kafka_consumergroup_lag > 1000 and delta(kafka_consumergroup_lag[2m]) > 0
           )
         for: 1m
         labels: { severity: warning }
@@ -124,7 +139,7 @@ groups:
       - alert: ConsumerPartitionStuck
         expr: |
           count by (consumergroup, topic) (
-            changes(kafka_consumergroup_current_offset[1m]) == 0 and delta(kafka_consumergroup_lag[1m]) > 0
+            changes(kafka_consumergroup_current_offset[2m]) == 0 and delta(kafka_consumergroup_lag[2m]) > 0
           )
         for: 30s
         labels: { severity: critical }
