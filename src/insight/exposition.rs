@@ -22,6 +22,9 @@ pub(crate) const UP: &str = "up";
 /// The start of the names of series that only a simulator can report.
 pub(crate) const SIMULATOR_PREFIX: &str = "kdrill_";
 
+/// The label that tells the kinds of target apart.
+const JOB: &str = "job";
+
 const PROFILES: [(&str, Profile); 6] = [
     ("kdrill", Profile::Kdrill),
     ("strimzi", Profile::Strimzi),
@@ -100,7 +103,7 @@ impl fmt::Display for Profile {
     }
 }
 
-/// A profile, and the labels that the user adds to every series.
+/// A profile, and the labels that the user adds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Naming {
     pub(crate) profile: Profile,
@@ -112,7 +115,7 @@ pub(crate) struct Naming {
 pub(crate) type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
 
 impl Naming {
-    /// Reads `NAME=VALUE`.
+    /// Reads `[TARGET:]NAME=VALUE`.
     pub(crate) fn parse_label(text: &str) -> Result<(String, String), String> {
         let (name, value) = text
             .split_once('=')
@@ -152,9 +155,13 @@ impl Naming {
                 continue;
             }
             let own = self.target_labels(target, simulation);
-            let own: Vec<_> = own.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
+            let mut own: Vec<_> = own.iter().map(|(k, v)| (k.as_str(), v.as_str())).collect();
             if wants_up {
                 out(UP, &own, is_up.into());
+            }
+            if let Some(job) = self.borrowed_job(target) {
+                own.retain(|it| it.0 != JOB);
+                own.push((JOB, job));
             }
             if is_up {
                 target.read(
@@ -179,14 +186,47 @@ impl Naming {
         target: Target,
         simulation: &Simulation,
     ) -> Vec<(String, String)> {
+        let set = self.labels_of(target);
         let defaults = target.labels(self.profile, simulation).into_iter();
-        let kept = defaults.filter(|(name, _)| self.labels.iter().all(|it| it.0 != *name));
+        let kept = defaults.filter(|(name, _)| set.iter().all(|it| it.0 != *name));
         let kept = kept.map(|(name, value)| (name.to_owned(), value));
-        kept.chain(self.added_labels().cloned()).collect()
+        let added = set.iter().filter(|it| !it.1.is_empty());
+        kept.chain(added.map(|it| (it.0.to_owned(), it.1.to_owned())))
+            .collect()
     }
 
+    /// The labels that the user sets on a target. One that names its kind wins over a plain one.
+    fn labels_of(&self, target: Target) -> Vec<(&str, &str)> {
+        let scoped = self.labels.iter().filter_map(|(key, value)| {
+            let name = key.strip_prefix(target.kind())?.strip_prefix(':')?;
+            Some((name, value.as_str()))
+        });
+        let mut labels: Vec<_> = scoped.collect();
+        for (name, value) in self.labels.iter().filter(|it| !it.0.contains(':')) {
+            let applies = name != JOB || value.is_empty() || matches!(target, Target::Broker(_));
+            if applies && labels.iter().all(|it| it.0 != name) {
+                labels.push((name, value));
+            }
+        }
+        labels
+    }
+
+    /// The brokers' `job`, for the metrics of a dedicated controller that has none of its own.
+    /// Rules that were written for combined nodes look for controller metrics there.
+    fn borrowed_job(&self, target: Target) -> Option<&str> {
+        let job = self.labels.iter().find(|it| it.0 == JOB)?;
+        let borrows = matches!(target, Target::Controller(_))
+            && self.labels_of(target).iter().all(|it| it.0 != JOB);
+        borrows.then_some(&job.1)
+    }
+
+    /// The user's labels for sampled series, which have no target. In kdrill's own profile, those
+    /// include the brokers' series.
     pub(crate) fn added_labels(&self) -> impl Iterator<Item = &(String, String)> {
-        self.labels.iter().filter(|(_, value)| !value.is_empty())
+        self.labels.iter().filter(|(name, value)| {
+            let applies = name != JOB || self.profile == Profile::Kdrill;
+            applies && !name.contains(':') && !value.is_empty()
+        })
     }
 }
 
@@ -206,8 +246,16 @@ impl NamingOverrides {
     }
 }
 
-/// Checks the name of a label that the user adds.
-pub(crate) fn check_label(name: &str) -> Result<(), String> {
+/// Checks the name of a label that the user adds, which a kind of target and `:` may precede.
+pub(crate) fn check_label(key: &str) -> Result<(), String> {
+    let name = match key.split_once(':') {
+        None => key,
+        Some((kind, name)) if Target::KINDS.contains(&kind) => name,
+        Some((kind, _)) => {
+            let (kind, known) = (escaped(kind), listed(&Target::KINDS, "or"));
+            return Err(format!("unknown kind of target `{kind}`; expected {known}"));
+        }
+    };
     let is_valid = name.starts_with(|c: char| !c.is_ascii_digit())
         && !name.starts_with("__")
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
@@ -253,13 +301,13 @@ mod tests {
                 profile,
                 labels: Vec::new(),
             };
-            naming.set_label("job", "ours").unwrap();
+            naming.set_label("env", "ours").unwrap();
             let names: BTreeSet<_> = naming.metric_names().collect();
             let mut seen = BTreeSet::new();
             let wanted = |name: &str| !name.starts_with("kafka_log");
             naming.scrape(&insight, &simulation, &wanted, &mut |name, labels, _| {
                 let keys: BTreeSet<_> = labels.iter().map(|it| it.0).collect();
-                assert!(keys.len() == labels.len() && labels.contains(&("job", "ours")));
+                assert!(keys.len() == labels.len() && labels.contains(&("env", "ours")));
                 assert!(wanted(name) && names.contains(name), "{name}");
                 assert!(
                     seen.insert(format!("{name} {labels:?}")),

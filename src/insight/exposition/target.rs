@@ -33,6 +33,32 @@ pub(crate) enum Target {
 }
 
 impl Target {
+    /// The values of [`Target::kind`].
+    pub(super) const KINDS: [&str; 8] = [
+        "kafka-broker",
+        "kafka-controller",
+        "producer",
+        "consumer",
+        "kafka-exporter",
+        "burrow",
+        "node",
+        "kdrill",
+    ];
+
+    /// What a label of the user's can be limited to. It is also the default `job`.
+    pub(super) const fn kind(self) -> &'static str {
+        Self::KINDS[match self {
+            Self::Broker(_) => 0,
+            Self::Controller(_) => 1,
+            Self::Producer(_) => 2,
+            Self::Consumer(_) => 3,
+            Self::KafkaExporter => 4,
+            Self::Burrow => 5,
+            Self::Disk(_) => 6,
+            Self::Simulator => 7,
+        }]
+    }
+
     /// Every target, and whether a scrape of it succeeds. Clients appear when they first start.
     pub(crate) fn all(profile: Profile, run: &Reading<'_>) -> Vec<(Self, bool)> {
         let (simulation, config) = (run.simulation, run.simulation.config());
@@ -151,7 +177,7 @@ impl Target {
         simulation: &Simulation,
     ) -> Vec<(&'static str, String)> {
         let config = simulation.config();
-        let (job, mut host, port) = self.address(config);
+        let (mut host, port) = self.address(config);
         let mut labels = Vec::new();
         let mut add = |name, value: &str| labels.push((name, value.to_owned()));
         let is_in_cluster = matches!(self.role(), Role::Server | Role::KafkaExporter);
@@ -204,7 +230,7 @@ impl Target {
             (Profile::Strimzi, Self::Disk(_)) => "kubelet",
             (Profile::Strimzi, _) if is_in_cluster => "kafka/kafka-resources-metrics",
             (Profile::Wikimedia, Self::Broker(_) | Self::Controller(_)) => "jmx_kafka",
-            _ => job,
+            _ => self.kind(),
         };
         add("job", job);
         add("instance", &format!("{host}:{port}"));
@@ -225,29 +251,29 @@ impl Target {
         add("container", "kafka");
     }
 
-    /// Its job, host and port. Dedicated controllers have the ids after the brokers'.
-    fn address(self, config: &Config) -> (&'static str, String, u16) {
+    /// Its host and port. Dedicated controllers have the ids after the brokers'.
+    fn address(self, config: &Config) -> (String, u16) {
         let broker = |it| format!("kafka-{}", names::broker(config, it));
         match self {
-            Self::Broker(it) => ("kafka-broker", broker(it), 9404),
+            Self::Broker(it) => (broker(it), 9404),
             Self::Controller(it) => {
                 let last = config.brokers.iter().map(|it| u64::from(it.id)).max();
                 let id = last.unwrap_or(0) + 1 + u64::from(it);
-                ("kafka-controller", format!("controller-{id}"), 9404)
+                (format!("controller-{id}"), 9404)
             }
             Self::Producer(it) => {
                 let name = names::producer(config, it);
-                ("producer", format!("producer-{name}"), 9404)
+                (format!("producer-{name}"), 9404)
             }
             Self::Consumer(it) => {
                 let consumer = &config.consumers[it.index()];
                 let (group, number) = (names::group(config, consumer.group), consumer.number);
-                ("consumer", format!("consumer-{group}-{number}"), 9404)
+                (format!("consumer-{group}-{number}"), 9404)
             }
-            Self::KafkaExporter => ("kafka-exporter", "kafka-exporter".to_owned(), 9308),
-            Self::Burrow => ("burrow", "burrow".to_owned(), 8000),
-            Self::Disk(it) => ("node", broker(it), 9100),
-            Self::Simulator => ("kdrill", "kdrill".to_owned(), 9464),
+            Self::KafkaExporter => ("kafka-exporter".to_owned(), 9308),
+            Self::Burrow => ("burrow".to_owned(), 8000),
+            Self::Disk(it) => (broker(it), 9100),
+            Self::Simulator => ("kdrill".to_owned(), 9464),
         }
     }
 }
