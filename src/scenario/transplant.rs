@@ -9,10 +9,14 @@ mod phrases;
 mod roles;
 mod victims;
 
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
 use toml::{Table, Value};
 
 use crate::command::units::show_duration;
 use crate::insight::metrics::registry::Scope;
+use crate::insight::monitor::Setup;
 use crate::kafka::metric_name::MetricUnit;
 use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
@@ -94,6 +98,7 @@ impl Incident {
         Self::cover_client(&mut root, host, victims);
         // The host's own alerts stay, and win if a name is the same.
         if let Some(Value::Array(alerts)) = root.get_mut("alert") {
+            widen_ranges(alerts, host);
             let own = items(&own, "alert");
             alerts.retain(|alert| own.iter().all(|it| it.get("name") != alert.get("name")));
             alerts.extend_from_slice(own);
@@ -205,6 +210,27 @@ fn allow_restart(root: &mut Table, producer: &str) {
                 "{} Restart {producer} if it has exited after a transaction timed out.",
                 cause.trim_end()
             );
+        }
+    }
+}
+
+/// The ranges of an incident's alerts have enough samples at the default scrape interval. A host
+/// that is scraped less often needs longer ones.
+fn widen_ranges(alerts: &mut [Value], host: &Host) {
+    static RANGE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\[([0-9]{1,6})([smh])\]").expect("a valid pattern"));
+    let interval = host.loaded.monitor.scrape_interval.as_millis();
+    let factor = interval.div_ceil(Setup::default().scrape_interval.as_millis());
+    let widen = |range: &Captures<'_>| {
+        format!(
+            "[{}{}]",
+            range[1].parse().unwrap_or(0_u64) * factor,
+            &range[2]
+        )
+    };
+    for alert in alerts {
+        if let Some(Value::String(expr)) = alert.get_mut("expr") {
+            *expr = RANGE.replace_all(expr, widen).into_owned();
         }
     }
 }
