@@ -1,4 +1,5 @@
 //! `PromQL` and Prometheus rules over an in-memory store, with the semantics of Prometheus 2.42.
+//! As in Prometheus 3, ranges and the lookback exclude their start.
 //!
 //! Times are milliseconds since the Unix epoch. `docs/promql.md` lists what is supported.
 
@@ -13,6 +14,7 @@ mod store;
 mod template;
 #[cfg(test)]
 mod tests;
+mod work;
 
 pub(crate) use eval::Value;
 pub(crate) use evaluator::{Evaluator, State, Transition};
@@ -20,6 +22,7 @@ pub(crate) use labels::Labels;
 pub(crate) use query::{Query, QueryError};
 pub(crate) use selector::Selector;
 pub(crate) use store::Store;
+pub(crate) use work::Work;
 
 /// A regular expression that is compiled once.
 macro_rules! pattern {

@@ -23,6 +23,8 @@ pub(crate) use setup::{INLINE, RuleId, Setup, detect_profile};
 pub(crate) const RETENTION_MS: i64 = 3_600_000;
 /// Firings that are remembered at most.
 const FIRINGS_MAX: usize = 4_096;
+/// The memory of their labels and summaries.
+const FIRINGS_BYTES_MAX: usize = 64 << 20;
 /// A rule whose series have not appeared by then is reported.
 const MATCHED_BY: SimSpan = SimSpan::from_seconds(15);
 
@@ -39,9 +41,10 @@ pub(crate) struct Monitor {
     evaluator: Evaluator,
     active: SortedMap<RuleId, Active>,
     firings: Vec<Arc<Firing>>,
+    firings_bytes: usize,
     /// For rules that still lack series, which of their selectors have matched any.
     unmatched: SortedMap<RuleId, Vec<bool>>,
-    /// The first evaluation error of each rule.
+    /// The first evaluation error of each rule, or the limit that stopped it.
     errors: SortedMap<RuleId, String>,
     has_reported_unmatched: bool,
     /// The events of the latest evaluation that had any.
@@ -89,6 +92,7 @@ impl Monitor {
             evaluator: Evaluator::new(Arc::clone(&setup.groups), interval_ms),
             active: SortedMap::new(),
             firings: Vec::new(),
+            firings_bytes: 0,
             unmatched: queries().map(|(id, it)| (id, derived(it))).collect(),
             errors: SortedMap::new(),
             has_reported_unmatched: false,
@@ -211,7 +215,9 @@ impl Monitor {
                     name.clone(),
                     and_more(text, alerts.len()),
                 ));
-                if self.firings.len() < FIRINGS_MAX {
+                if self.firings.len() < FIRINGS_MAX && self.firings_bytes < FIRINGS_BYTES_MAX {
+                    let bytes = alerts.iter().map(|it| it.0.bytes() + it.1.len());
+                    self.firings_bytes += bytes.sum::<usize>();
                     self.firings.push(Arc::new(Firing {
                         rule,
                         at: now,
@@ -259,11 +265,14 @@ impl Monitor {
         let reports_unmatched = !self.has_reported_unmatched && SimTime::ZERO + MATCHED_BY <= now;
         self.has_reported_unmatched |= reports_unmatched;
         for (id, rule) in self.setup.rules() {
-            if let Some(error) = self
-                .evaluator
-                .error(id)
-                .filter(|_| !self.errors.contains_key(&id))
-            {
+            if now == SimTime::ZERO {
+                events.extend(self.setup.short_range(rule).map(|it| problem(rule, it)));
+            }
+            let is_new = |error: &&str| {
+                let known = self.errors.get(&id);
+                known.is_none_or(|it| self.evaluator.is_stopped(id) && it != error)
+            };
+            if let Some(error) = self.evaluator.error(id).filter(is_new) {
                 self.errors.insert(id, error.to_owned());
                 events.push(problem(rule, format!("failed: {error}")));
             }

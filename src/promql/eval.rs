@@ -6,23 +6,21 @@ mod functions;
 mod math;
 mod relabel;
 
-use std::cell::Cell;
-
 use promql_parser::parser::LabelModifier;
 
 use super::index::Index;
 use super::labels::{NAME_KEY, key};
-use super::{Labels, Point, Selector, Store, Vector};
+use super::{Labels, Point, Selector, Store, Vector, Work};
 
 pub(super) use aggregate::Aggregation;
 pub(super) use binary::Binary;
-pub(super) use functions::Function;
+pub(super) use functions::{COMPARING, Function};
 pub(super) use relabel::Relabel;
 #[cfg(test)]
 pub(super) use {aggregate::AGGREGATIONS, binary::OPERATORS, functions::FUNCTIONS};
 
-/// Series that one evaluation may select, plus the steps and points of its subqueries.
-const WORK_MAX: usize = 10_000_000;
+/// The work of evaluating one node, besides that for its series.
+const NODE_UNITS: usize = 16;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Value {
@@ -131,28 +129,19 @@ impl Grouping {
 }
 
 pub(super) struct Context<'a> {
-    store: &'a Store,
-    selectors: &'a [Selector],
-    default_step_ms: i64,
-    work: Cell<usize>,
+    pub(super) store: &'a Store,
+    pub(super) selectors: &'a [Selector],
+    pub(super) default_step_ms: i64,
+    pub(super) work: &'a Work,
 }
 
-impl<'a> Context<'a> {
-    pub(super) fn new(store: &'a Store, selectors: &'a [Selector], default_step_ms: i64) -> Self {
-        Self {
-            store,
-            selectors,
-            default_step_ms,
-            work: Cell::new(0),
-        }
-    }
-
+impl Context<'_> {
     pub(super) fn value(&self, node: &Node, at_ms: i64) -> Result<Value, String> {
-        Ok(match node {
+        let value = match node {
             Node::Number(number) => Value::Scalar(*number),
             Node::String(string) => Value::String(string.clone()),
             Node::Instant(selector, offset_ms) => {
-                Value::Vector(self.instant(*selector, at_ms - offset_ms, |(_, value)| value)?)
+                Value::Vector(self.instant(*selector, at_ms - offset_ms, |(_, value)| value))
             }
             Node::Range(..) | Node::Subquery(..) => {
                 let mut matrix = Vec::new();
@@ -167,10 +156,15 @@ impl<'a> Context<'a> {
                 _ => return Err("expected a scalar or an instant vector".to_owned()),
             },
             Node::Call(function, arguments) => function.call(self, arguments, at_ms)?,
-            Node::Relabel(it) => Value::Vector(it.1.apply(self.vector(&it.0, at_ms)?)?),
+            Node::Relabel(it) => Value::Vector(it.1.apply(self.vector(&it.0, at_ms)?, self.work)?),
             Node::Aggregate(aggregation) => Value::Vector(aggregation.eval(self, at_ms)?),
             Node::Binary(binary) => binary.eval(self, at_ms)?,
-        })
+        };
+        if let Value::Vector(vector) = &value {
+            self.work.add(vector.len());
+        }
+        self.work.spend(NODE_UNITS)?;
+        Ok(value)
     }
 
     fn vector(&self, node: &Node, at_ms: i64) -> Result<Vector, String> {
@@ -187,15 +181,8 @@ impl<'a> Context<'a> {
         }
     }
 
-    fn instant(
-        &self,
-        selector: usize,
-        at_ms: i64,
-        map: fn(Point) -> f64,
-    ) -> Result<Vector, String> {
-        let vector = self.store.instant(&self.selectors[selector], at_ms, map);
-        self.spend(vector.len())?;
-        Ok(vector)
+    fn instant(&self, selector: usize, at_ms: i64, map: fn(Point) -> f64) -> Vector {
+        (self.store).instant(&self.selectors[selector], at_ms, map, self.work)
     }
 
     /// Visits the series of a range vector. Each has at least one point.
@@ -207,21 +194,18 @@ impl<'a> Context<'a> {
     ) -> Result<(), String> {
         match node {
             Node::Range(selector, window) => {
-                let (selector, mut count) = (&self.selectors[*selector], 0);
-                (self.store).range(selector, window.bounds(at_ms), &mut |labels, points| {
-                    count += 1;
-                    visit(labels, points);
-                });
-                self.spend(count)
+                let selector = &self.selectors[*selector];
+                (self.store).range(selector, window.bounds(at_ms), self.work, visit);
+                self.work.check()
             }
             Node::Subquery(inner, window, step_ms) => {
                 let step_ms = step_ms.unwrap_or(self.default_step_ms);
                 let (start_ms, end_ms) = window.bounds(at_ms);
                 let (mut rows, mut matrix) = (Index::default(), Vec::new());
                 // Steps are multiples of the step, whatever the time of evaluation.
-                for step in (start_ms - 1).div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms) {
+                for step in start_ms.div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms) {
                     let vector = self.vector(inner, step * step_ms)?;
-                    self.spend(1 + vector.len())?;
+                    self.work.spend(vector.len())?;
                     for (labels, value) in vector {
                         let (row, is_new) = rows.insert(labels.id());
                         matrix.extend(is_new.then(|| (labels, Vec::new())));
@@ -235,14 +219,6 @@ impl<'a> Context<'a> {
             }
             _ => Err("expected a range vector".to_owned()),
         }
-    }
-
-    fn spend(&self, work: usize) -> Result<(), String> {
-        self.work.set(self.work.get() + work);
-        if self.work.get() > WORK_MAX {
-            return Err(format!("the query needs more than {WORK_MAX} samples"));
-        }
-        Ok(())
     }
 }
 

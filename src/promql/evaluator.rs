@@ -4,11 +4,19 @@ use std::sync::Arc;
 
 use super::eval::has_duplicates;
 use super::index::Index;
-use super::labels::NAME;
+use super::labels::{NAME, name_id};
 use super::rules::{Group, Kind, Rule};
-use super::store::Written;
-use super::{Labels, Store, Value, Vector, template};
-use crate::compact::Sort;
+use super::store::{Size, Written};
+use super::work::UNITS_MAX;
+use super::{Labels, Store, Value, Vector, Work, template};
+use crate::compact::{Sort, SortedMap};
+
+/// The series that all rules together may have in the store, including those of `ALERTS`.
+const RECORDED_SERIES_MAX: usize = 100_000;
+/// The memory of their labels and samples.
+const RECORDED_BYTES_MAX: usize = 256 << 20;
+/// The work of all rules at one time, after which no further rule starts.
+const ROUND_UNITS_MAX: usize = 2 * UNITS_MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum State {
@@ -55,6 +63,44 @@ struct RuleState {
     alerts: Vec<Alert>,
     written: Written,
     error: Option<String>,
+    /// It exceeded one of kdrill's limits, and is not evaluated again.
+    is_stopped: bool,
+}
+
+/// What the rules have in the store.
+#[derive(Clone, Debug, Default)]
+struct Recorded {
+    /// By the id of the metric's name, as of its latest write.
+    sizes: SortedMap<u64, Size>,
+    total: Size,
+}
+
+impl Recorded {
+    /// Accounts for a write, unless it would exceed a limit.
+    fn admit(&mut self, store: &Store, name: &str, samples: &Vector) -> Result<(), String> {
+        let id = name_id(name);
+        let (before, after) = (
+            self.sizes.entry(id).or_default(),
+            store.size_with(id, samples),
+        );
+        let total = Size {
+            series: self.total.series - before.series + after.series,
+            bytes: self.total.bytes - before.bytes + after.bytes,
+        };
+        if total.series > RECORDED_SERIES_MAX && !samples.is_empty() {
+            return Err(format!(
+                "the rules exceed the limit of {RECORDED_SERIES_MAX} recorded series"
+            ));
+        }
+        if total.bytes > RECORDED_BYTES_MAX && !samples.is_empty() {
+            let limit = RECORDED_BYTES_MAX >> 20;
+            return Err(format!(
+                "the rules exceed the limit of {limit} MiB of recorded series"
+            ));
+        }
+        (*before, self.total) = (after, total);
+        Ok(())
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -65,6 +111,7 @@ pub(crate) struct Evaluator {
     last_ms: Option<i64>,
     /// By group and rule.
     states: Vec<Vec<Arc<RuleState>>>,
+    recorded: Recorded,
 }
 
 impl Evaluator {
@@ -75,6 +122,7 @@ impl Evaluator {
             groups,
             default_interval_ms: default_interval_ms.max(1),
             last_ms: None,
+            recorded: Recorded::default(),
         }
     }
 
@@ -82,7 +130,7 @@ impl Evaluator {
     ///
     /// The first call runs all groups. Transitions are ordered by rule, then by labels.
     pub(crate) fn evaluate_due(&mut self, store: &mut Store, at_ms: i64) -> Vec<Transition> {
-        let mut transitions = Vec::new();
+        let (mut transitions, mut units) = (Vec::new(), 0);
         let last_ms = self.last_ms.replace(at_ms);
         for (number, (group, states)) in self.groups.iter().zip(&mut self.states).enumerate() {
             let interval_ms = group.interval_ms.unwrap_or(self.default_interval_ms).max(1);
@@ -91,15 +139,27 @@ impl Evaluator {
                 continue;
             }
             for (index, (rule, state)) in group.rules.iter().zip(states).enumerate() {
+                if state.is_stopped {
+                    continue;
+                }
                 let mut run = Run {
                     group,
                     rule,
                     id: (number, index),
                     at_ms,
+                    default_step_ms: self.default_interval_ms,
+                    work: Work::default(),
                     transitions: Vec::new(),
                 };
                 let state = Arc::make_mut(state);
-                state.error = run.evaluate(state, store, self.default_interval_ms).err();
+                if units > ROUND_UNITS_MAX {
+                    let limit =
+                        format!("all rules exceed the limit of {ROUND_UNITS_MAX} units of work");
+                    run.stop(state, &limit);
+                } else {
+                    run.evaluate(state, store, &mut self.recorded);
+                }
+                units += run.work.used().min(UNITS_MAX);
                 run.transitions
                     .stable_sort_by(|a, b| a.labels.cmp(&b.labels));
                 transitions.append(&mut run.transitions);
@@ -111,6 +171,11 @@ impl Evaluator {
     /// The pending and firing alerts, ordered by rule.
     pub(crate) fn alerts(&self) -> impl Iterator<Item = &Alert> {
         self.states.iter().flatten().flat_map(|state| &state.alerts)
+    }
+
+    /// Whether the rule exceeded one of kdrill's limits. Its error then names the limit.
+    pub(crate) fn is_stopped(&self, (group, index): (usize, usize)) -> bool {
+        self.states[group][index].is_stopped
     }
 
     /// Why the rule's latest evaluation failed, if it did.
@@ -125,50 +190,91 @@ struct Run<'a> {
     rule: &'a Rule,
     id: (usize, usize),
     at_ms: i64,
+    default_step_ms: i64,
+    work: Work,
     transitions: Vec<Transition>,
 }
 
 impl Run<'_> {
-    /// A failure writes nothing and leaves the alerts as they are, unless they exceed the limit.
-    fn evaluate(
-        &mut self,
-        state: &mut RuleState,
-        store: &mut Store,
-        default_step_ms: i64,
-    ) -> Result<(), String> {
-        let query = self.rule.query.as_ref().map_err(ToString::to_string)?;
-        let query_ms = self.at_ms - self.group.query_offset_ms;
-        let result = match query.eval_unordered(store, query_ms, default_step_ms)? {
-            Value::Vector(vector) => vector,
-            Value::Scalar(value) => vec![(Labels::new([]), value)],
-            _ => return Err("rule result is not a vector or scalar".to_owned()),
-        };
-        let limit = self.group.limit.unwrap_or(usize::MAX);
-        let announced = self.group.limit.map(|_| state.alerts.clone());
-        let samples = match self.rule.kind {
-            Kind::Record => self.record(result)?,
-            Kind::Alert => {
-                self.alert(&mut state.alerts, result)?;
-                (state.alerts.iter().map(|it| (it.series.clone(), 1.0))).collect()
+    /// An error writes nothing and leaves the alerts as they are. A limit ends them.
+    fn evaluate(&mut self, state: &mut RuleState, store: &mut Store, recorded: &mut Recorded) {
+        let (announced, query_ms) = (
+            state.alerts.clone(),
+            self.at_ms - self.group.query_offset_ms,
+        );
+        let samples = self.samples(&mut state.alerts, store, query_ms);
+        let name = self.rule.metric_name();
+        let allowed = self.work.check().and_then(|()| match &samples {
+            Ok(samples) if !self.exceeds_group_limit(samples) => {
+                recorded.admit(store, name, samples)
             }
-        };
-        if samples.len() > limit {
-            state.alerts.clear();
-            self.transitions.clear();
-            announced.iter().flatten().for_each(|alert| self.end(alert));
-            return Err(format!(
-                "exceeded limit of {limit} with {} series",
-                samples.len()
-            ));
+            _ => Ok(()),
+        });
+        match (allowed, samples) {
+            (Err(limit), _) => {
+                state.alerts = announced;
+                self.stop(state, &limit);
+            }
+            (_, Err(error)) => state.error = Some(error),
+            (_, Ok(samples)) if self.exceeds_group_limit(&samples) => {
+                let (limit, count) = (self.group.limit.unwrap_or(0), samples.len());
+                state.alerts = announced;
+                self.end_all(
+                    state,
+                    format!("exceeded limit of {limit} with {count} series"),
+                );
+            }
+            (_, Ok(samples)) => {
+                state.written = store.write(query_ms, &state.written, samples);
+                state.error = None;
+            }
         }
-        state.written = store.write(query_ms, &state.written, samples);
-        Ok(())
+    }
+
+    fn exceeds_group_limit(&self, samples: &Vector) -> bool {
+        self.group.limit.is_some_and(|limit| samples.len() > limit)
+    }
+
+    fn stop(&mut self, state: &mut RuleState, limit: &str) {
+        state.is_stopped = true;
+        self.end_all(state, format!("{limit}; it is not evaluated again"));
+    }
+
+    /// Replaces this evaluation's transitions with the end of every alert.
+    fn end_all(&mut self, state: &mut RuleState, error: String) {
+        self.transitions.clear();
+        for alert in std::mem::take(&mut state.alerts) {
+            self.end(&alert);
+        }
+        state.error = Some(error);
+    }
+
+    /// The samples that the rule writes. An alerting rule also updates its alerts.
+    fn samples(
+        &mut self,
+        alerts: &mut Vec<Alert>,
+        store: &Store,
+        query_ms: i64,
+    ) -> Result<Vector, String> {
+        let query = self.rule.query.as_ref().map_err(ToString::to_string)?;
+        let result =
+            match query.eval_unordered(store, query_ms, self.default_step_ms, &self.work)? {
+                Value::Vector(vector) => vector,
+                Value::Scalar(value) => vec![(Labels::new([]), value)],
+                _ => return Err("rule result is not a vector or scalar".to_owned()),
+            };
+        if self.rule.kind == Kind::Record {
+            return self.record(result);
+        }
+        self.alert(alerts, result)?;
+        Ok(alerts.iter().map(|it| (it.series.clone(), 1.0)).collect())
     }
 
     fn record(&self, mut result: Vector) -> Result<Vector, String> {
         for (labels, _) in &mut result {
             let own = self.rule.labels.iter().map(|it| (&*it.0, &*it.1));
             *labels = labels.with(own.chain([(NAME, &*self.rule.name)]));
+            self.work.spend_on_labels(labels)?;
         }
         if has_duplicates(&result) {
             return Err(DUPLICATES.to_owned());
@@ -177,7 +283,7 @@ impl Run<'_> {
     }
 
     fn alert(&mut self, alerts: &mut Vec<Alert>, result: Vector) -> Result<(), String> {
-        let labelled = self.label(alerts, &result);
+        let labelled = self.label(alerts, &result)?;
         if has_duplicates(&labelled) {
             return Err(DUPLICATES.to_owned());
         }
@@ -211,18 +317,20 @@ impl Run<'_> {
     }
 
     /// The labels of the alert for each sample. Known ones are reused if they cannot change.
-    fn label(&self, alerts: &[Alert], result: &Vector) -> Vector {
+    fn label(&self, alerts: &[Alert], result: &Vector) -> Result<Vector, String> {
         let varies = (self.rule.labels.iter()).any(|(_, text)| template::uses_value(text));
         let sources = alerts.iter().filter(|_| !varies).map(|it| it.source.id());
         let sources: Index = sources.collect();
         let label = |(source, value): &(Labels, f64)| {
             if let Some(at) = sources.get(source.id()) {
-                return (alerts[at].labels.clone(), *value);
+                return Ok((alerts[at].labels.clone(), *value));
             }
-            let own = expand(&self.rule.labels, source, *value);
+            let own = expand(&self.rule.labels, source, *value, &self.work);
             let own = own.iter().map(|it| (&*it.0, &*it.1));
             let fixed = [(NAME, ""), ("alertname", &*self.rule.name)];
-            (source.with(own.chain(fixed)), *value)
+            let labels = source.with(own.chain(fixed));
+            self.work.spend_on_labels(&labels)?;
+            Ok((labels, *value))
         };
         result.iter().map(label).collect()
     }
@@ -278,7 +386,7 @@ impl Run<'_> {
             labels: alert.labels.clone(),
             to,
             value: alert.value,
-            annotations: expand(annotations, &alert.source, alert.value),
+            annotations: expand(annotations, &alert.source, alert.value, &self.work),
         });
     }
 }
@@ -286,14 +394,17 @@ impl Run<'_> {
 const DUPLICATES: &str =
     "vector contains metrics with the same labelset after applying rule labels";
 
+/// A template that fails stays as written. The result is incomplete if the work runs out.
 pub(super) fn expand(
     templates: &[(String, String)],
     labels: &Labels,
     value: f64,
+    work: &Work,
 ) -> Vec<(String, String)> {
     let expand = |(name, text): &(String, String)| {
-        let expanded = template::expand(text, labels, value);
-        (name.clone(), expanded.unwrap_or_else(|_| text.clone()))
+        let expanded = template::expand(text, labels, value, work);
+        work.spend_on_text(64 + name.len()).ok()?;
+        Some((name.clone(), expanded.unwrap_or_else(|_| text.clone())))
     };
-    templates.iter().map(expand).collect()
+    templates.iter().map_while(expand).collect()
 }

@@ -111,6 +111,12 @@ impl Labels {
         self.pairs().map(|pair| self.text(pair))
     }
 
+    /// The memory that the set takes, including its hidden labels.
+    pub(crate) fn bytes(&self) -> usize {
+        // Fixed sizes, so that limits are the same on every platform.
+        96 + self.set.text.len() + 32 * self.set.pairs.len()
+    }
+
     /// A hash of all labels.
     pub(super) fn id(&self) -> u64 {
         self.id

@@ -1,19 +1,24 @@
 //! Parses an expression, checks its size, and lowers it to the tree that is evaluated.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::panic::catch_unwind;
 use std::time::Duration;
 
 use promql_parser::parser::value::ValueType;
 use promql_parser::parser::{self as ast, Expr, Offset};
+use promql_parser::util::unquote_string;
+use regex::Regex;
 
-use super::eval::{Aggregation, Binary, Context, Function, Node, Relabel, Window};
+use super::eval::{Aggregation, Binary, COMPARING, Context, Function, Node, Relabel, Window};
 use super::store::LOOKBACK_MS;
-use super::{Selector, Store, Value, pattern};
+use super::{Selector, Store, Value, Work, pattern};
 use crate::compact::Sort;
 
 /// Words and symbols of an expression at most. This bounds the parser's recursion.
 const TOKENS_MAX: usize = 2_000;
+/// The work of parsing one token.
+const TOKEN_UNITS: usize = 40;
 /// Levels of the tree at most.
 const DEPTH_MAX: usize = 128;
 /// Evaluations of a subquery's expression at most, multiplied through nested subqueries.
@@ -47,6 +52,8 @@ pub(crate) struct Query {
     root: Node,
     selectors: Vec<Selector>,
     reach_ms: i64,
+    /// The position and range of each selector whose function needs two samples.
+    compared: Vec<(usize, i64)>,
 }
 
 impl Query {
@@ -58,6 +65,7 @@ impl Query {
             root: Node::Number(0.0),
             selectors: Vec::new(),
             reach_ms: 0,
+            compared: Vec::new(),
         };
         let scope = Scope {
             depth: 0,
@@ -66,6 +74,26 @@ impl Query {
         };
         query.root = query.lower(&parsed.map_err(parser_error)?, scope)?;
         Ok(query)
+    }
+
+    /// Pays for parsing an expression, so that too many can be refused before any is parsed.
+    pub(crate) fn admit(text: &str, work: &Work) -> Result<(), String> {
+        work.spend_on_text(text.len())?;
+        work.spend(TOKEN_UNITS * count_tokens(&code_of(text)))?;
+        let relabels = text.contains("label_replace");
+        let (mut follows_tilde, mut start) = (false, 0);
+        for literal in strings_and_comments().find_iter(text) {
+            let before = text[start..literal.start()].trim_end();
+            follows_tilde = before.ends_with('~') || follows_tilde && before.is_empty();
+            start = literal.end();
+            // The pattern is the last argument of `label_replace`.
+            let is_pattern =
+                follows_tilde || relabels && text[start..].trim_start().starts_with([')', '#']);
+            if is_pattern && let Ok(pattern) = unquote_string(literal.as_str()) {
+                work.spend_on_regex(&pattern)?;
+            }
+        }
+        Ok(())
     }
 
     /// Every selector, in the order written.
@@ -85,6 +113,12 @@ impl Query {
         inputs.err().map(|index| &self.selectors[index])
     }
 
+    /// The selectors whose range needs two samples, but has at most one at this interval.
+    pub(crate) fn short_ranges(&self, interval_ms: i64) -> impl Iterator<Item = &Selector> {
+        let short = self.compared.iter().filter(move |it| it.1 <= interval_ms);
+        short.map(|it| &self.selectors[it.0])
+    }
+
     /// The age of the oldest sample that can affect the result, including the lookback.
     pub(crate) fn reach_ms(&self) -> i64 {
         self.reach_ms
@@ -92,7 +126,7 @@ impl Query {
 
     /// Series are ordered by labels, unless the outermost operation orders them by value.
     pub(crate) fn eval(&self, store: &Store, at_ms: i64) -> Result<Value, String> {
-        let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS)?;
+        let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS, &Work::default())?;
         match &mut value {
             Value::Vector(vector) if !self.root.orders() => {
                 vector.stable_sort_by(|a, b| a.0.cmp(&b.0));
@@ -108,8 +142,15 @@ impl Query {
         store: &Store,
         at_ms: i64,
         default_step_ms: i64,
+        work: &Work,
     ) -> Result<Value, String> {
-        Context::new(store, &self.selectors, default_step_ms).value(&self.root, at_ms)
+        let context = Context {
+            store,
+            selectors: &self.selectors,
+            default_step_ms,
+            work,
+        };
+        context.value(&self.root, at_ms)
     }
 
     fn lower(&mut self, expr: &Expr, mut scope: Scope) -> Result<Node, QueryError> {
@@ -191,6 +232,11 @@ impl Query {
             let relabel = Relabel::new(name, &arguments[1..]).map_err(QueryError::Syntax)?;
             return Ok(Node::Relabel(Box::new((arguments.swap_remove(0), relabel))));
         }
+        if let Some(Node::Range(selector, window)) = arguments.first()
+            && COMPARING.contains(&name)
+        {
+            self.compared.push((*selector, window.range_ms));
+        }
         Ok(Node::Call(function, arguments))
     }
 }
@@ -218,17 +264,29 @@ fn parser_error(message: String) -> QueryError {
     }
 }
 
+fn strings_and_comments() -> &'static Regex {
+    pattern!(r#"(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\r\n]*"#)
+}
+
+fn code_of(text: &str) -> Cow<'_, str> {
+    strings_and_comments().replace_all(text, " ")
+}
+
+/// Counts up to one more than [`TOKENS_MAX`].
+fn count_tokens(code: &str) -> usize {
+    let tokens = pattern!(r"\w+|\S").find_iter(code);
+    tokens.take(TOKENS_MAX + 1).count()
+}
+
 /// Rejects what would make the parser panic or exhaust the stack. Catching a panic is not enough,
 /// because the panic hook runs first.
 fn check_text(text: &str) -> Result<(), QueryError> {
-    let code = pattern!(r#"(?s)"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|`[^`]*`|#[^\r\n]*"#);
-    let code = code.replace_all(text, " ");
-    if pattern!(r"\w+|\S")
-        .find_iter(&code)
-        .nth(TOKENS_MAX)
-        .is_some()
-    {
+    let code = code_of(text);
+    if count_tokens(&code) > TOKENS_MAX {
         return unsupported(format!("an expression of more than {TOKENS_MAX} tokens"));
+    }
+    if Query::admit(text, &Work::default()).is_err() {
+        return unsupported("an expression with so much text or such large regular expressions");
     }
     let brackets = pattern!(r"\[[^\]]*|(?i)(?:\boffset\b[\s+-]*)+(?:[eE][+-]|[\w.])+");
     for place in brackets.find_iter(&code) {

@@ -1,12 +1,30 @@
-//! Reads Prometheus rule files and `PrometheusRule` resources.
+//! Reads Prometheus rule files, and the Kubernetes resources that hold them.
 
 pub(super) mod yaml;
 
 use std::fmt;
 
 use super::labels::{NAME, is_label_name};
-use super::{Query, QueryError, pattern, template};
+use super::{Query, QueryError, Work, pattern, template};
+use crate::compact::SortedSet;
 use yaml::Node;
+
+/// The kinds whose `spec` is a rule file: those of the Prometheus operator, Google's managed
+/// service, the `VictoriaMetrics` operator and `OpenShift`.
+const RULE_KINDS: [&str; 6] = [
+    "PrometheusRule",
+    "Rules",
+    "ClusterRules",
+    "GlobalRules",
+    "VMRule",
+    "AlertingRule",
+];
+/// Rules of a scenario at most.
+pub(crate) const RULES_MAX: usize = 2_000;
+/// The work of reading a group or rule, besides that for its texts.
+const ITEM_UNITS: usize = 500;
+/// Entries of one `labels` or `annotations` at most.
+const PAIRS_MAX: usize = 64;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Group {
@@ -55,13 +73,21 @@ impl Rule {
         }
     }
 
+    /// The metric that it writes.
+    pub(crate) fn metric_name(&self) -> &str {
+        match self.kind {
+            Kind::Record => &self.name,
+            Kind::Alert => "ALERTS",
+        }
+    }
+
     /// Describes the first label or annotation whose template will stay as written.
-    pub(crate) fn template_problem(&self) -> Option<String> {
+    pub(crate) fn template_problem(&self, work: &Work) -> Option<String> {
         let labels = self.labels.iter().filter(|_| self.kind == Kind::Alert);
         let annotations = self.annotations.iter().map(|it| ("annotation", it));
         let mut templates = labels.map(|it| ("label", it)).chain(annotations);
         templates.find_map(|(what, (name, text))| {
-            template::problem(text).map(|problem| format!("{what} `{name}`: {problem}"))
+            template::problem(text, work).map(|problem| format!("{what} `{name}`: {problem}"))
         })
     }
 }
@@ -92,9 +118,11 @@ const UNRENDERED: &str =
     "this is an unrendered Helm template; render it first, for example with `helm template`";
 
 /// An invalid expression or template does not fail the file: its rule reports it.
-pub(crate) fn parse(text: &str) -> Result<Vec<Group>, RuleFileError> {
+///
+/// The files of one scenario share `work`.
+pub(crate) fn parse(text: &str, work: &Work) -> Result<Vec<Group>, RuleFileError> {
     let text = text.trim_start_matches('\u{feff}');
-    let groups = read(text).map_err(|error| {
+    let groups = read(text, work).map_err(|error| {
         // Template actions can break the YAML anywhere, so name them as the cause.
         let line = text.lines().position(|line| {
             let line = line.trim_start();
@@ -112,7 +140,7 @@ pub(crate) fn parse(text: &str) -> Result<Vec<Group>, RuleFileError> {
     if groups.iter().all(|group| group.rules.is_empty()) {
         return fail(
             1,
-            "no rules found; expected `groups` or a PrometheusRule resource",
+            "no rules found; expected `groups`, or a PrometheusRule, Rules or ConfigMap resource",
         );
     }
     Ok(groups)
@@ -123,40 +151,91 @@ fn has_helm_action(text: &str) -> bool {
         .is_match(text)
 }
 
-fn read(text: &str) -> Parsed<Vec<Group>> {
+/// All groups are paid for before any expression is parsed, which is the slow part.
+fn read(text: &str, work: &Work) -> Parsed<Vec<Group>> {
     let mut groups = Vec::new();
-    for document in yaml::documents(text)? {
-        resource(&document, "", &mut groups)?;
+    for document in documents(text, 1, work)? {
+        resource(&document, "", work, &mut groups)?;
     }
-    Ok(groups)
+    let mut rules = groups.iter().flat_map(|it| it.list("rules").unwrap_or(&[]));
+    if let Some(extra) = rules.nth(RULES_MAX) {
+        return fail(extra.line, format!("too many rules (limit: {RULES_MAX})"));
+    }
+    groups.iter().try_for_each(|it| admit(it, work))?;
+    groups.iter().map(group).collect()
 }
 
-/// Items of a typed list may omit their kind, which is then `implied`.
-fn resource(node: &Node, implied: &str, out: &mut Vec<Group>) -> Parsed<()> {
+/// The documents of a text that begins at `line` of its file.
+fn documents(text: &str, line: usize, work: &Work) -> Parsed<Vec<Node>> {
+    paid(line, work.spend(ITEM_UNITS + (line + text.len()) / 4))?;
+    let documents = yaml::documents(&("\n".repeat(line.saturating_sub(1)) + text))?;
+    // Aliases can make the documents much larger than their text.
+    let bytes = documents.iter().map(|it| it.bytes).sum();
+    paid(line, work.spend_on_text(bytes))?;
+    Ok(documents)
+}
+
+fn paid(line: usize, payment: Result<(), String>) -> Parsed<()> {
+    payment.or_else(|limit| fail(line, format!("the rule set is too large: {limit}")))
+}
+
+/// Collects the groups of a resource. Items of a typed list may omit their kind, which is then
+/// `implied`.
+fn resource(node: &Node, implied: &str, work: &Work, out: &mut Vec<Node>) -> Parsed<()> {
     node.entries()?;
-    let kind = node.get("kind").map_or(Ok(implied), Node::text)?;
-    let body = match kind {
-        "" => Some(node),
-        "PrometheusRule" => {
+    match node.get("kind").map_or(Ok(implied), Node::text)? {
+        "" => rule_file(node, out),
+        "ConfigMap" => config_map(node, work, out),
+        kind if RULE_KINDS.contains(&kind) => {
             node.check_keys(&["apiVersion", "kind", "metadata", "spec", "status"])?;
-            node.get("spec")
+            node.get("spec").map_or(Ok(()), |it| rule_file(it, out))
         }
-        "List" | "PrometheusRuleList" => {
-            let implied = kind.trim_end_matches("List");
-            let mut items = node.list("items")?.iter();
-            return items.try_for_each(|item| resource(item, implied, out));
+        kind => match kind.strip_suffix("List") {
+            Some(implied) => {
+                (node.list("items")?.iter()).try_for_each(|it| resource(it, implied, work, out))
+            }
+            None => Ok(()),
+        },
+    }
+}
+
+/// Its other files, such as `prometheus.yml` or a dashboard, are skipped.
+fn config_map(node: &Node, work: &Work, out: &mut Vec<Node>) -> Parsed<()> {
+    for file in node.get("data").map_or(Ok(&[][..]), Node::entries)? {
+        let text = file.value.text()?;
+        if pattern!(r#"(?m)^["']?groups["']?\s*:|\A\s*\{?\s*"?groups"?\s*:"#).is_match(text) {
+            for document in documents(text, file.value.line, work)? {
+                rule_file(&document, out)?;
+            }
         }
-        _ => None,
-    };
-    let Some(body) = body else { return Ok(()) };
-    body.check_keys(&["groups"])?;
-    let first = out.len();
-    for node in body.list("groups")? {
-        let group = group(node)?;
-        if out[first..].iter().any(|it| it.name == group.name) {
-            return fail(node.line, format!("group `{}` is repeated", group.name));
+    }
+    Ok(())
+}
+
+fn rule_file(node: &Node, out: &mut Vec<Node>) -> Parsed<()> {
+    // The last key is for Mimir, and has no effect here.
+    node.check_keys(&["groups", "namespace"])?;
+    let mut names = SortedSet::new();
+    for group in node.list("groups")? {
+        if let Some(name) = text(group, "name")?.filter(|it| !names.insert(*it)) {
+            return fail(group.line, format!("group `{name}` is repeated"));
         }
-        out.push(group);
+        out.push(group.clone());
+    }
+    Ok(())
+}
+
+/// Pays for reading a group. Each rule gets a copy of the group's labels.
+fn admit(group: &Node, work: &Work) -> Parsed<()> {
+    let labels = pairs(group, "labels")?;
+    let shared: usize = labels.iter().map(|it| 64 + it.0.len() + it.1.len()).sum();
+    paid(group.line, work.spend(ITEM_UNITS))?;
+    for rule in group.list("rules")? {
+        work.add(ITEM_UNITS + shared / 4);
+        paid(
+            rule.line,
+            Query::admit(text(rule, "expr")?.unwrap_or(""), work),
+        )?;
     }
     Ok(())
 }
@@ -256,6 +335,9 @@ fn pairs(node: &Node, key: &str) -> Parsed<Vec<(String, String)>> {
         Ok((entry.key.clone(), entry.value.text()?.to_owned()))
     };
     let entries = node.get(key).map_or(Ok(&[][..]), Node::entries)?;
+    if let Some(extra) = entries.get(PAIRS_MAX) {
+        return fail(extra.line, format!("too many `{key}` (limit: {PAIRS_MAX})"));
+    }
     entries.iter().map(pair).collect()
 }
 

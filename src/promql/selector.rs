@@ -55,6 +55,11 @@ impl Selector {
             && self.on_labels.iter().all(|(_, it)| accepts(it, labels))
     }
 
+    /// The number of conditions besides an exact metric name.
+    pub(super) fn matchers(&self) -> usize {
+        self.on_name.len() + self.on_labels.len()
+    }
+
     /// Tests all labels except the name. Values repeat across series, so results are remembered.
     pub(super) fn label_filter(&self) -> impl FnMut(&Labels) -> bool {
         let mut memos = vec![[None; MEMO_SLOTS]; self.on_labels.len()];

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::index::Index;
 use super::labels::name_id;
-use super::{Labels, Point, Selector, Vector};
+use super::{Labels, Point, Selector, Vector, Work};
 use crate::compact::{Sort, SortedMap};
 
 /// How far an instant selector looks back for a sample.
@@ -35,6 +35,15 @@ struct Metric {
 struct Series {
     labels: Vec<Labels>,
     rows: Index,
+    /// The memory of the labels.
+    bytes: usize,
+}
+
+/// What a metric takes in the store. Its series count until their samples have expired.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Size {
+    pub(super) series: usize,
+    pub(super) bytes: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -100,16 +109,39 @@ impl Store {
         Arc::new(written)
     }
 
+    /// The size that a metric would have after one more write of these samples.
+    pub(super) fn size_with(&self, name_id: u64, samples: &Vector) -> Size {
+        let empty = Metric::default();
+        let metric = self.metrics.get(&name_id).map_or(&empty, |it| it);
+        let (mut series, mut bytes) = (metric.series.labels.len(), metric.series.bytes);
+        for (labels, _) in samples {
+            if metric.series.rows.get(labels.id()).is_none() {
+                series += 1;
+                bytes += labels.bytes();
+            }
+        }
+        bytes += (metric.columns.len() + 1) * (64 + 8 * series);
+        Size { series, bytes }
+    }
+
     /// Maps the latest sample of each selected series that is not stale.
-    pub(super) fn instant(&self, selector: &Selector, at_ms: i64, map: fn(Point) -> f64) -> Vector {
+    pub(super) fn instant(
+        &self,
+        selector: &Selector,
+        at_ms: i64,
+        map: fn(Point) -> f64,
+        work: &Work,
+    ) -> Vector {
         let mut vector = Vec::new();
         let mut accepts = selector.label_filter();
-        for metric in self.select(selector) {
+        for metric in self.select(selector, work) {
             let columns = metric.between(at_ms - LOOKBACK_MS, at_ms);
             vector.reserve(metric.series.labels.len());
             for (row, labels) in metric.series.labels.iter().enumerate() {
                 let mut cells = columns.iter().rev().map(|it| (it.at_ms, it.cell(row)));
-                if let Some((at_ms, cell)) = cells.find(|(_, cell)| *cell != MISSING)
+                let latest = cells.find(|(_, cell)| *cell != MISSING);
+                work.add((columns.len() - cells.len()) / 4);
+                if let Some((at_ms, cell)) = latest
                     && cell != STALE
                     && accepts(labels)
                 {
@@ -120,20 +152,25 @@ impl Store {
         vector
     }
 
-    /// Visits each selected series that has samples in the range, which includes both ends.
+    /// Visits each selected series that has samples in the range, which excludes its start.
     pub(super) fn range(
         &self,
         selector: &Selector,
         (start_ms, end_ms): (i64, i64),
+        work: &Work,
         visit: &mut dyn FnMut(&Labels, &[Point]),
     ) {
         let mut accepts = selector.label_filter();
-        for metric in self.select(selector) {
+        for metric in self.select(selector, work) {
             let columns = metric.between(start_ms, end_ms).iter();
             let columns: Vec<_> = columns.map(|it| (it.at_ms, &it.cells[..])).collect();
+            work.add(columns.len() / 4);
             let mut points = vec![(0, 0.0); columns.len()];
             let series = metric.series.labels.iter().enumerate();
             for (row, labels) in series.filter(|(_, labels)| accepts(labels)) {
+                if work.spend(columns.len() / 4).is_err() {
+                    return;
+                }
                 let mut count = 0;
                 for (at_ms, cells) in &columns {
                     let cell = cells.get(row).copied().unwrap_or(MISSING);
@@ -148,11 +185,14 @@ impl Store {
     }
 
     /// The metrics whose name matches, ordered by name.
-    fn select(&self, selector: &Selector) -> Vec<&Metric> {
+    fn select(&self, selector: &Selector, work: &Work) -> Vec<&Metric> {
         let ids = selector.name().map(name_id);
         let ids = ids.map_or(0..=u64::MAX, |id| id..=id);
         let mut metrics: Vec<_> = self.metrics.range(ids).map(|(_, it)| &**it).collect();
+        let visited = metrics.len();
         metrics.retain(|metric| selector.matches_name(metric.name()));
+        let series: usize = metrics.iter().map(|it| it.series.labels.len()).sum();
+        work.add((8 + visited + series) * (1 + selector.matchers()));
         metrics.stable_sort_by_key(|metric| metric.name());
         metrics
     }
@@ -164,9 +204,10 @@ impl Metric {
         first.and_then(Labels::name).unwrap_or("")
     }
 
+    /// The columns after `start_ms`, up to and including `end_ms`.
     fn between(&self, start_ms: i64, end_ms: i64) -> &[Column] {
         let columns = &self.columns[..self.columns.partition_point(|it| it.at_ms <= end_ms)];
-        &columns[columns.partition_point(|it| it.at_ms < start_ms)..]
+        &columns[columns.partition_point(|it| it.at_ms <= start_ms)..]
     }
 
     /// Series in `stale` get a marker unless they have a sample at this time.
@@ -227,6 +268,7 @@ impl Metric {
 impl Series {
     fn push(&mut self, labels: Labels) -> usize {
         let (row, _) = self.rows.insert(labels.id());
+        self.bytes += labels.bytes();
         self.labels.push(labels);
         row
     }

@@ -6,11 +6,13 @@ mod syntax;
 
 use std::fmt;
 
-use super::Labels;
+use super::{Labels, Work};
 use syntax::{Item, Term};
 
 /// Bytes of any text that a template produces at most.
 const TEXT_BYTES_MAX: usize = 65_536;
+/// The work of parsing and evaluating one term, besides that for its text.
+const TERM_UNITS: usize = 32;
 
 #[derive(Clone, Debug)]
 enum Value {
@@ -63,13 +65,20 @@ const VARIABLES: [(&str, &str); 4] = [
     ("$externalURL", "ExternalURL"),
 ];
 
-pub(super) fn expand(text: &str, labels: &Labels, value: f64) -> Result<String, String> {
+pub(super) fn expand(
+    text: &str,
+    labels: &Labels,
+    value: f64,
+    work: &Work,
+) -> Result<String, String> {
+    work.spend_on_text(text.len())?;
     if !text.contains("{{") {
         return Ok(text.to_owned());
     }
     let mut expansion = Expansion {
         labels,
         value,
+        work,
         variables: Vec::new(),
         output: String::new(),
     };
@@ -78,9 +87,21 @@ pub(super) fn expand(text: &str, labels: &Labels, value: f64) -> Result<String, 
 }
 
 /// Why `text` cannot be expanded: a syntax error, or a failure for an alert whose values are all 1.
-pub(super) fn problem(text: &str) -> Option<String> {
+pub(super) fn problem(text: &str, work: &Work) -> Option<String> {
+    if !text.contains("{{") {
+        return None;
+    }
+    if let Err(problem) = check_length(text.len()) {
+        return Some(problem);
+    }
     let words = super::pattern!(r"\w+").find_iter(text);
-    expand(text, &Labels::new(words.map(|it| (it.as_str(), "1"))), 1.0).err()
+    expand(
+        text,
+        &Labels::new(words.map(|it| (it.as_str(), "1"))),
+        1.0,
+        work,
+    )
+    .err()
 }
 
 /// Whether the expansion can depend on the alert's value.
@@ -91,6 +112,7 @@ pub(super) fn uses_value(text: &str) -> bool {
 struct Expansion<'a> {
     labels: &'a Labels,
     value: f64,
+    work: &'a Work,
     variables: Vec<(String, Value)>,
     output: String,
 }
@@ -130,6 +152,17 @@ impl Expansion<'_> {
     }
 
     fn term(&self, term: &Term<'_>, dot: &Value) -> Result<Value, String> {
+        let value = self.evaluate(term, dot)?;
+        self.work.spend(TERM_UNITS + self.variables.len())?;
+        self.work.spend_on_text(match &value {
+            Value::Text(text) => text.len(),
+            Value::Map(labels) => labels.bytes(),
+            _ => 0,
+        })?;
+        Ok(value)
+    }
+
+    fn evaluate(&self, term: &Term<'_>, dot: &Value) -> Result<Value, String> {
         match term {
             Term::Literal(value) => Ok(value.clone()),
             Term::Path(variable, fields) => {
@@ -146,7 +179,12 @@ impl Expansion<'_> {
             }
             Term::Call(name, function, arguments) => {
                 let arguments = arguments.iter().map(|it| self.term(it, dot));
-                let value = function(&arguments.collect::<Result<Vec<_>, _>>()?);
+                let arguments = arguments.collect::<Result<Vec<_>, _>>()?;
+                if let ("match" | "reReplaceAll", [Value::Text(pattern), ..]) = (*name, &*arguments)
+                {
+                    self.work.spend_on_regex(pattern)?;
+                }
+                let value = function(&arguments);
                 value.ok_or_else(|| format!("`{name}` cannot take these arguments"))
             }
         }

@@ -3,8 +3,14 @@
 mod alerts;
 mod files;
 mod golden;
+mod limits;
 
-use super::{Labels, Query, QueryError, Store, Value, pattern};
+use super::rules::{self, Group, RuleFileError};
+use super::{Labels, Query, QueryError, Store, Value, Work, pattern};
+
+fn parse(text: &str) -> Result<Vec<Group>, RuleFileError> {
+    rules::parse(text, &Work::default())
+}
 
 /// Reads `name{a="b"}`.
 fn labels(text: &str) -> Labels {
@@ -82,6 +88,27 @@ fn a_series_missing_from_a_scrape_is_stale_at_once() {
     assert_eq!(show(&store, "a or b", 15), r#"a{i="2"} 4"#);
     let range = r#"a{i="1"} [(0, 1.0), (30000, 6.0)]"#;
     assert_eq!(show(&store, r#"a{i="1"}[1m]"#, 30), range);
+}
+
+#[test]
+fn ranges_subqueries_and_the_lookback_exclude_their_start() {
+    let mut store = Store::default();
+    for minute in 0..3 {
+        scrape(&mut store, minute * 60, &[("a", minute as f64 * 60.0)]);
+    }
+    for (expr, seconds, expected) in [
+        ("rate(a[1m])", 120, ""),
+        ("rate(a[2m])", 120, "{} 1"),
+        ("count_over_time(a[2m])", 120, "{} 2"),
+        ("count_over_time(a[2m1ms])", 120, "{} 3"),
+        ("a[1m] offset 1m", 120, "a [(60000, 60.0)]"),
+        ("a[2m:1m]", 120, "a [(60000, 60.0), (120000, 120.0)]"),
+        ("count_over_time(vector(1)[1m:20s])", 0, "{} 3"),
+        ("a", 419, "a 120"),
+        ("a", 420, ""),
+    ] {
+        assert_eq!(show(&store, expr, seconds), expected, "{expr}");
+    }
 }
 
 #[test]

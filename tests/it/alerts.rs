@@ -1,5 +1,7 @@
 //! Prometheus rules in a run, `query`, and `kdrill alerts`.
 
+mod naming;
+
 use kdrill::session::{Memory, Session};
 
 use crate::sandbox::Sandbox;
@@ -165,6 +167,62 @@ fn an_incident_lasts_long_enough_for_a_rule() {
 }
 
 #[test]
+fn a_range_of_one_scrape_interval_is_silent_and_reported() {
+    let sandbox = sandbox();
+    let rule =
+        |name, range| format!("{{alert: {name}, expr: 'delta(kafka_brokers[{range}]) < 0'}}");
+    let (short, long) = (rule("Short", "15s"), rule("Long", "30s"));
+    sandbox.write(
+        "r.yml",
+        format!("groups: [{{name: g, rules: [{short}, {long}]}}]"),
+    );
+    let report = sandbox
+        .run("alerts r.yml stop.toml --format json", 0)
+        .json();
+    let [long, short] = [0, 1].map(|it| &report["rules"][it]);
+    assert!(
+        long["caught"][0] == "stop" && long["problem"].is_null(),
+        "{long}"
+    );
+    assert!(short["caught"][0].is_null(), "{short}");
+    assert!(
+        short["problem"]
+            .as_str()
+            .unwrap()
+            .contains("needs two samples")
+    );
+    let run = sandbox.run("run stop.toml --rules r.yml --headless", 0);
+    run.has("rule Short needs two samples of kafka_brokers");
+}
+
+#[test]
+fn the_builtin_rules_have_enough_samples_at_the_default_interval_of_prometheus() {
+    let line = "alerts builtin stop.toml --set prometheus.scrape-interval=1m";
+    let report = sandbox().run(line, 0).out;
+    assert!(!report.contains("samples"), "{report}");
+}
+
+#[test]
+fn a_rule_that_exceeds_a_limit_is_reported_once_and_the_run_goes_on() {
+    let sandbox = sandbox();
+    let copy = |digit| format!(r#"label_replace(r, "a", "${{1}}{digit}", "a", "(.*)")"#);
+    let expr = format!("{} or {} or vector(1)", copy(0), copy(1));
+    sandbox.write(
+        "r.yml",
+        format!("groups: [{{name: g, rules: [{{record: r, expr: '{expr}'}}]}}]"),
+    );
+    let trace = sandbox
+        .run("run stop.toml --until 6m --rules r.yml --trace -", 0)
+        .out;
+    let problems: Vec<_> = trace
+        .lines()
+        .filter(|it| it.contains("rule-problem"))
+        .collect();
+    assert_eq!(problems.len(), 1, "{problems:?}");
+    assert!(problems[0].contains("limit of 100000 recorded series"));
+}
+
+#[test]
 fn the_builtin_rules_catch_a_quota_and_a_hanging_transaction() {
     let report = sandbox().run("alerts builtin slow-reports stuck-payroll --format json", 0);
     let report = report.json();
@@ -187,6 +245,11 @@ fn every_query_of_the_grafana_dashboard_can_be_evaluated() {
             .map(|it| session.command(&query(it)).unwrap())
             .collect();
         assert!(tables[0].contains("VALUE"), "{}", tables[0]);
+    }
+    // From version 1.0, the JMX exporter removes `_total`.
+    for (at, _) in text.match_indices("_total[") {
+        let name = text[..at].rsplit('(').next().unwrap();
+        assert!(text.contains(&format!("({name}[")), "{name}");
     }
 }
 

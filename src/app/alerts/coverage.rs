@@ -48,8 +48,11 @@ pub(super) struct Page {
 pub(super) struct RuleResult {
     pub(super) name: String,
     pub(super) is_evaluated: bool,
-    /// Why it is not evaluated, fails, or finds no series.
+    /// Why it is not evaluated, fails, or finds no series or too few samples.
     pub(super) problem: Option<String>,
+    /// It reads a series that nothing exports or records.
+    #[serde(skip)]
+    pub(super) lacks_series: bool,
     pub(super) caught: Vec<String>,
     /// The scenarios in whose healthy run it fires.
     pub(super) fires_when_healthy: Vec<String>,
@@ -132,6 +135,7 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
                 .entry((&skipped.name, usize::MAX - index))
                 .or_default();
             (result.name, result.problem) = (skipped.name.clone(), Some(skipped.reason.clone()));
+            result.lacks_series = skipped.lacks_series;
         }
         for (id, rule) in setup.rules() {
             let Some(key) = key(run, id) else { continue };
@@ -147,6 +151,9 @@ fn rules(outcomes: &[Outcome]) -> SortedMap<Key<'_>, RuleResult> {
                     result.problem = Some(format!("no series matches {selector}"));
                 }
                 _ => {}
+            }
+            if result.problem.is_none() {
+                result.problem = setup.short_range(rule);
             }
         }
     }

@@ -8,6 +8,8 @@ use crate::text::strings::{append, escaped, escaped_lines};
 use crate::text::wrap;
 
 const COLUMNS: usize = 80;
+const OWN_NAMES: &str = "If your exporter has its own name for a metric, a recording rule can \
+    supply it: put your name in `record` and kdrill's in `expr`, and add that file with --rules.";
 
 pub(super) fn text(coverage: &Coverage) -> String {
     let mut text = String::new();
@@ -48,6 +50,10 @@ pub(super) fn text(coverage: &Coverage) -> String {
             .collect()
     };
     section(&mut text, "Rules that are not evaluated", &problems(false));
+    if rules().any(|it| it.lacks_series) {
+        text.push('\n');
+        line(&mut text, 0, OWN_NAMES);
+    }
     section(&mut text, "Rules without data", &problems(true));
     section(&mut text, "Rules that fire on a healthy run", &noisy);
     if !coverage.missed.is_empty() {

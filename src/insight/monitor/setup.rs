@@ -14,6 +14,11 @@ use crate::text::strings::nearest;
 /// The default scrape and evaluation interval.
 const INTERVAL: SimSpan = SimSpan::from_seconds(15);
 
+/// How far the removal of a recording rule is followed through the rules that depend on it.
+const DEPENDENCY_LEVELS_MAX: usize = 16;
+/// Unknown series that get a suggestion, each of which compares it with all known names.
+const SUGGESTIONS_MAX: usize = 100;
+
 /// The name of the group of `[[alert]]` tables; a rule file cannot have an empty one.
 pub(crate) const INLINE: &str = "";
 
@@ -36,6 +41,8 @@ pub(crate) struct Skipped {
     pub(crate) group: usize,
     pub(crate) name: String,
     pub(crate) reason: String,
+    /// It reads a series that nothing exports or records.
+    pub(crate) lacks_series: bool,
 }
 
 impl Default for Setup {
@@ -91,7 +98,20 @@ impl Setup {
 
     /// Why a query can have no result in any scenario.
     pub(crate) fn unknown_series(&self, query: &Query) -> Option<String> {
-        unknown_series(query, &known_names(&self.groups, &self.naming))
+        let known = known_names(&self.groups, &self.naming);
+        missing(query, &known).map(|it| unknown_series(it, Some(&known)))
+    }
+
+    /// Why a rule that compares the samples of a range never has two of them.
+    pub(crate) fn short_range(&self, rule: &Rule) -> Option<String> {
+        let interval_ms = self.scrape_interval.as_millis() as i64;
+        let mut short = rule.query.as_ref().ok()?.short_ranges(interval_ms);
+        let selector = short.find(|it| !self.is_derived(it))?;
+        let seconds = self.scrape_interval.as_seconds();
+        Some(format!(
+            "needs two samples of {selector}, but its range is not longer than the scrape \
+             interval of {seconds} s"
+        ))
     }
 
     /// Whether rules write the series that a selector reads.
@@ -100,7 +120,7 @@ impl Setup {
     }
 }
 
-/// The profile under which the most rules can be evaluated.
+/// The profile that has the series of the most rules. `[[alert]]` tables only break a tie.
 pub(crate) fn detect_profile(groups: &[Group]) -> Profile {
     let mut texts = groups.iter().flat_map(|it| &it.rules).flat_map(|rule| {
         let annotations = rule.annotations.iter().map(|it| &it.1);
@@ -113,8 +133,15 @@ pub(crate) fn detect_profile(groups: &[Group]) -> Profile {
         Profile::Jmx
     };
     let candidates = std::iter::once(preferred).chain(Profile::VARIANTS.iter().copied());
-    let skipped = |&it: &Profile| remove_unusable(&mut groups.to_vec(), &naming_of(it)).len();
-    candidates.min_by_key(skipped).unwrap_or(preferred)
+    let unusable = |&profile: &Profile| {
+        let known = known_names(groups, &naming_of(profile));
+        [false, true].map(|is_inline| {
+            let groups = groups.iter().filter(|it| (it.name == INLINE) == is_inline);
+            let queries = groups.flat_map(|it| &it.rules).flat_map(|it| &it.query);
+            queries.filter(|it| missing(it, &known).is_some()).count()
+        })
+    };
+    candidates.min_by_key(unusable).unwrap_or(preferred)
 }
 
 fn naming_of(profile: Profile) -> Naming {
@@ -127,12 +154,16 @@ fn naming_of(profile: Profile) -> Naming {
 /// Repeats, because a rule can depend on a recording rule that is removed.
 fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
     let mut skipped = Vec::new();
-    while groups.iter().any(|it| !it.rules.is_empty()) {
+    if groups.is_empty() {
+        return skipped;
+    }
+    for _ in 0..DEPENDENCY_LEVELS_MAX {
         let (known, before) = (known_names(groups, naming), skipped.len());
         for (group, it) in groups.iter_mut().enumerate() {
             it.rules.retain(|rule| {
+                let similar = (skipped.len() < SUGGESTIONS_MAX).then_some(&known);
                 let reason = match &rule.query {
-                    Ok(query) => unknown_series(query, &known),
+                    Ok(query) => missing(query, &known).map(|it| unknown_series(it, similar)),
                     Err(error) if rule.line == 0 => Some(error.to_string()),
                     Err(error) => Some(format!("{error} (line {})", rule.line)),
                 };
@@ -142,6 +173,7 @@ fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
                     group,
                     name,
                     reason,
+                    lacks_series: rule.query.is_ok(),
                 });
                 false
             });
@@ -155,10 +187,7 @@ fn remove_unusable(groups: &mut [Group], naming: &Naming) -> Vec<Skipped> {
 
 fn written_names(groups: &[Group]) -> impl Iterator<Item = &str> {
     let rules = groups.iter().flat_map(|it| &it.rules);
-    rules.map(|rule| match rule.kind {
-        Kind::Record => rule.name.as_str(),
-        Kind::Alert => "ALERTS",
-    })
+    rules.map(Rule::metric_name)
 }
 
 fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
@@ -168,16 +197,18 @@ fn known_names(groups: &[Group], naming: &Naming) -> SortedSet<String> {
         .collect()
 }
 
-fn unknown_series(query: &Query, known: &SortedSet<String>) -> Option<String> {
-    let missing = query.missing(&|_, selector| match selector.name() {
+fn missing<'a>(query: &'a Query, known: &SortedSet<String>) -> Option<&'a Selector> {
+    query.missing(&|_, selector| match selector.name() {
         Some(name) => known.contains(name),
         None => known.iter().any(|name| selector.matches_name(name)),
-    })?;
-    let name = missing
-        .name()
-        .map_or_else(|| missing.to_string(), str::to_owned);
-    Some(match nearest(&name, known.iter().map(String::as_str)) {
+    })
+}
+
+/// Suggests the nearest of the `known` names.
+fn unknown_series(selector: &Selector, known: Option<&SortedSet<String>>) -> String {
+    let name = (selector.name()).map_or_else(|| selector.to_string(), str::to_owned);
+    match known.and_then(|known| nearest(&name, known.iter().map(String::as_str))) {
         Some(near) => format!("unknown series `{name}`; did you mean `{near}`?"),
         None => format!("unknown series `{name}`"),
-    })
+    }
 }

@@ -7,7 +7,7 @@ use crate::compact::Sort;
 use crate::promql::index::Index;
 use crate::promql::labels::{is_label_name, key};
 use crate::promql::query::unsupported;
-use crate::promql::{QueryError, Vector};
+use crate::promql::{QueryError, Vector, Work};
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::promql) enum Kind {
@@ -80,7 +80,7 @@ impl Aggregation {
         let mut input = context.vector(&self.input, at_ms)?;
         let mut parameter = 0.0;
         match &self.parameter {
-            Some(Node::String(label)) => label_with_values(&mut input, label),
+            Some(Node::String(label)) => label_with_values(&mut input, label, context.work)?,
             Some(node) => parameter = context.scalar(node, at_ms)?,
             None => {}
         }
@@ -129,7 +129,7 @@ impl Aggregation {
     }
 }
 
-fn label_with_values(vector: &mut Vector, label: &str) {
+fn label_with_values(vector: &mut Vector, label: &str, work: &Work) -> Result<(), String> {
     for (labels, value) in vector {
         let text = match *value {
             f64::INFINITY => "+Inf".to_owned(),
@@ -137,5 +137,7 @@ fn label_with_values(vector: &mut Vector, label: &str) {
             value => value.to_string(),
         };
         *labels = labels.with([(label, &*text)]);
+        work.spend_on_labels(labels)?;
     }
+    Ok(())
 }

@@ -7,7 +7,7 @@ use super::{Context, Grouping, Node, Value, has_duplicates, map_values, unique};
 use crate::promql::index::Index;
 use crate::promql::labels::key;
 use crate::promql::query::unsupported;
-use crate::promql::{Labels, QueryError, Vector};
+use crate::promql::{Labels, QueryError, Vector, Work};
 
 #[derive(Clone, Copy, Debug)]
 pub(in crate::promql) enum Operator {
@@ -89,8 +89,8 @@ impl Binary {
                     let rest = self.filter(b, &a, false);
                     a.into_iter().chain(rest).collect()
                 }
-                _ if self.many_on_right => self.join(b, &a)?,
-                _ => self.join(a, &b)?,
+                _ if self.many_on_right => self.join(b, &a, context.work)?,
+                _ => self.join(a, &b, context.work)?,
             },
             _ => return Err("expected scalars or instant vectors".to_owned()),
         };
@@ -123,7 +123,7 @@ impl Binary {
         vector
     }
 
-    fn join(&self, many: Vector, one: &Vector) -> Result<Vector, String> {
+    fn join(&self, many: Vector, one: &Vector, work: &Work) -> Result<Vector, String> {
         if many.is_empty() {
             return Ok(many);
         }
@@ -148,7 +148,11 @@ impl Binary {
             if self.copied.is_none() && std::mem::replace(&mut is_taken[row], true) {
                 return Err("multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)".to_owned());
             }
-            output.push((self.result_labels(labels, &one[row].0), value));
+            let labels = self.result_labels(labels, &one[row].0);
+            if self.copied.as_ref().is_some_and(|it| !it.is_empty()) {
+                work.spend_on_labels(&labels)?;
+            }
+            output.push((labels, value));
         }
         if self.copied.is_none() {
             return unique(output);

@@ -107,6 +107,19 @@ pub(in crate::promql) const FUNCTIONS: &[(&str, Function)] = &[
     ("year", Date(|it| it.year().max(0) as u32)),
 ];
 
+/// The functions that compare the samples of a range, and so need at least two.
+pub(in crate::promql) const COMPARING: [&str; 9] = [
+    "rate",
+    "irate",
+    "increase",
+    "delta",
+    "idelta",
+    "deriv",
+    "predict_linear",
+    "changes",
+    "resets",
+];
+
 impl Function {
     pub(in crate::promql) fn named(name: &str) -> Option<Self> {
         FUNCTIONS.iter().find(|it| it.0 == name).map(|it| it.1)
@@ -150,7 +163,7 @@ impl Function {
             (Date(field), []) => single(date(field, seconds(at_ms))),
             (Date(field), _) => map_values(vector(0)?, |value| date(field, value))?,
             (Self::Timestamp, [Node::Instant(selector, offset_ms)]) => {
-                let times = context.instant(*selector, at_ms - offset_ms, |it| seconds(it.0))?;
+                let times = context.instant(*selector, at_ms - offset_ms, |it| seconds(it.0));
                 map_values(times, |it| it)?
             }
             (Self::Timestamp, _) => map_values(vector(0)?, |_| seconds(at_ms))?,
@@ -239,11 +252,15 @@ fn absent(context: &Context<'_>, node: &Node, at_ms: i64) -> Result<Vector, Stri
     } else {
         is_absent = context.vector(node, at_ms)?.is_empty();
     }
-    let labels = || match node {
+    if !is_absent {
+        return Ok(Vec::new());
+    }
+    let labels = match node {
         Node::Instant(at, _) | Node::Range(at, _) => context.selectors[*at].fixed_labels(),
         _ => Labels::new([]),
     };
-    Ok(Vec::from_iter(is_absent.then(|| (labels(), 1.0))))
+    context.work.spend_on_labels(&labels)?;
+    Ok(vec![(labels, 1.0)])
 }
 
 fn histogram_quantile(q: f64, vector: Vector) -> Result<Vector, String> {

@@ -4,7 +4,7 @@ use regex::Regex;
 
 use super::{Node, unique};
 use crate::promql::labels::is_label_name;
-use crate::promql::{Labels, Vector};
+use crate::promql::{Labels, Vector, Work};
 
 #[derive(Clone, Debug)]
 pub(in crate::promql) struct Relabel {
@@ -45,13 +45,20 @@ impl Relabel {
         })
     }
 
-    pub(super) fn apply(&self, mut vector: Vector) -> Result<Vector, String> {
+    pub(super) fn apply(&self, mut vector: Vector, work: &Work) -> Result<Vector, String> {
+        // A source is read once and copied once per reference. The text is copied once per source.
+        let passes = 2 + self.text.matches('$').count();
         for (labels, _) in &mut vector {
+            for source in &self.sources {
+                let bytes = labels.get(source).map_or(0, str::len);
+                work.spend_on_text(4 + bytes * passes + self.text.len())?;
+            }
             if let Some(value) = self.value(labels) {
                 if value.len() > VALUE_BYTES_MAX {
                     return Err(format!("a label value exceeds {VALUE_BYTES_MAX} bytes"));
                 }
                 *labels = labels.with([(&*self.target, &*value)]);
+                work.spend_on_labels(labels)?;
             }
         }
         unique(vector)

@@ -16,6 +16,8 @@ const DEPTH_MAX: usize = 64;
 #[derive(Clone)]
 pub(in crate::promql) struct Node {
     pub(super) line: usize,
+    /// Its size with aliases expanded.
+    pub(super) bytes: usize,
     /// Levels from this node down, through aliases.
     height: usize,
     content: Content,
@@ -120,8 +122,7 @@ pub(in crate::promql) fn documents(text: &str) -> Parsed<Vec<Node>> {
 
 struct Reader<'a> {
     parser: Parser<'a, StrInput<'a>>,
-    /// Each anchor's node and expanded size.
-    anchors: SortedMap<usize, (Node, usize)>,
+    anchors: SortedMap<usize, Node>,
     /// The expanded size so far.
     bytes: usize,
 }
@@ -135,12 +136,14 @@ impl<'a> Reader<'a> {
         }
     }
 
-    fn node(&mut self, (event, line): (Event<'a>, usize), depth: usize) -> Parsed<Node> {
+    fn node(&mut self, (event, mut line): (Event<'a>, usize), depth: usize) -> Parsed<Node> {
         let before = self.bytes;
         self.grow(NODE_BYTES, depth, line)?;
         let (content, anchor) = match event {
             Event::Scalar(text, style, anchor, _) => {
                 self.grow(text.len(), depth, line)?;
+                // The text of a block scalar begins below its indicator.
+                line += usize::from(matches!(style, ScalarStyle::Literal | ScalarStyle::Folded));
                 let is_null = style == ScalarStyle::Plain
                     && matches!(&*text, "" | "~" | "null" | "Null" | "NULL");
                 (
@@ -163,10 +166,10 @@ impl<'a> Reader<'a> {
             }
             Event::MappingStart(anchor, _) => (Content::Map(self.map(depth + 1)?.into()), anchor),
             Event::Alias(anchor) => {
-                let Some((node, bytes)) = self.anchors.get(&anchor).cloned() else {
+                let Some(node) = self.anchors.get(&anchor).cloned() else {
                     return fail(line, "invalid YAML: an anchor contains its own alias");
                 };
-                self.grow(bytes, depth + node.height, line)?;
+                self.grow(node.bytes, depth + node.height, line)?;
                 return Ok(node);
             }
             _ => return fail(line, "invalid YAML: expected a value"),
@@ -179,11 +182,12 @@ impl<'a> Reader<'a> {
         let height = below.unwrap_or(0) + 1;
         let node = Node {
             line,
+            bytes: self.bytes - before,
             height,
             content,
         };
         if anchor != 0 {
-            (self.anchors).insert(anchor, (node.clone(), self.bytes - before));
+            self.anchors.insert(anchor, node.clone());
         }
         Ok(node)
     }

@@ -1,8 +1,8 @@
 //! Intervals, failures, limits, forks and faulty templates.
 
-use super::{labels, scrape, show};
+use super::{labels, parse, scrape, show};
 use crate::promql::rules::{self, Rule};
-use crate::promql::{Evaluator, State, Store, template};
+use crate::promql::{Evaluator, State, Store, Work, template};
 
 #[derive(Clone)]
 struct Prometheus {
@@ -12,7 +12,7 @@ struct Prometheus {
 
 impl Prometheus {
     fn new(groups: &str) -> Self {
-        let groups = rules::parse(&format!("groups: [{groups}]")).unwrap();
+        let groups = parse(&format!("groups: [{groups}]")).unwrap();
         Self {
             store: Store::default(),
             evaluator: Evaluator::new(groups.into(), 15_000),
@@ -118,7 +118,7 @@ fn a_faulty_template_is_reported_and_stays_as_written() {
         let mut rule = Rule::alert("A", "1", 0);
         rule.annotations.push(("a".to_owned(), text.to_owned()));
         assert_eq!(
-            rule.template_problem(),
+            rule.template_problem(&Work::default()),
             Some(format!("annotation `a`: {problem}"))
         );
         let group = rules::Group {
@@ -133,9 +133,49 @@ fn a_faulty_template_is_reported_and_stays_as_written() {
 #[test]
 fn a_template_may_read_a_number_from_a_label() {
     let text = "{{ $labels.size | humanize }}";
-    assert_eq!(template::problem(text), None);
+    assert_eq!(template::problem(text, &Work::default()), None);
     assert_eq!(
-        template::expand(text, &labels(r#"{size="1500"}"#), 0.0).unwrap(),
+        template::expand(text, &labels(r#"{size="1500"}"#), 0.0, &Work::default()).unwrap(),
         "1.5k"
     );
+}
+
+/// From version 1.0, the JMX exporter removes `_total` unless a metric is typed as a counter.
+#[test]
+fn the_builtin_rules_fire_with_either_name_of_a_total() {
+    let groups = parse(include_str!("../../../monitoring/producer-rules.yml")).unwrap();
+    for suffixes in [&["_total"][..], &[""], &["_total", ""]] {
+        for interval in [15, 60] {
+            let mut it = Prometheus {
+                store: Store::default(),
+                evaluator: Evaluator::new(groups.clone().into(), interval * 1000),
+            };
+            for step in 0..=420 / interval {
+                let seconds = (step * interval) as f64;
+                let totals = [
+                    ("failed_authentication", seconds),
+                    ("connection_close", seconds),
+                    ("request", 1000.0 - seconds),
+                    ("txn_commit_time_ns", seconds.min(180.0)),
+                    ("record_send", seconds),
+                ];
+                let mut samples = Vec::new();
+                for (name, value) in totals {
+                    let name = |it| format!("kafka_producer_producer_metrics_{name}{it}");
+                    samples.extend(suffixes.iter().map(|it| (name(it), value)));
+                }
+                let samples: Vec<_> = samples.iter().map(|it| (&*it.0, it.1)).collect();
+                it.step(step * interval, &samples);
+            }
+            let firing = it.evaluator.alerts().filter(|it| it.state == State::Firing);
+            let firing: Vec<_> = firing.filter_map(|it| it.labels.get("alertname")).collect();
+            let expected = [
+                "ProducerLosingConnections",
+                "ProducerRecreated",
+                "ProducerAuthenticationFailing",
+                "ProducerStoppedCommitting",
+            ];
+            assert_eq!(firing, expected, "{suffixes:?} every {interval} s");
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use crate::promql::rules::parse;
+use super::parse;
 
 const PLAIN: &str = "\
 groups:
@@ -23,6 +23,24 @@ fn resource(kind: &str) -> String {
     )
 }
 
+/// The file begins at line 6.
+fn config_map(file: &str) -> String {
+    let file = file.replace('\n', "\n    ");
+    format!(
+        "kind: ConfigMap\ndata:\n  prometheus.yml: 'rule_files: [a.yml]'\n  run.sh: '{{ x'\n  a.yml: |\n    {file}"
+    )
+}
+
+#[test]
+fn lines_in_a_config_map_are_those_of_the_whole_file() {
+    assert_eq!(parse(&config_map(PLAIN)).unwrap()[0].rules[0].line, 9);
+    let error = parse(&config_map(&PLAIN.replace("for:", "fro:"))).unwrap_err();
+    assert!(
+        error.to_string().starts_with("line 13: unknown key `fro`"),
+        "{error}"
+    );
+}
+
 #[test]
 fn every_form_gives_the_same_rule() {
     let item = resource("PrometheusRule").replace('\n', "\n  ");
@@ -39,6 +57,17 @@ fn every_form_gives_the_same_rule() {
         format!(
             "kind: PrometheusRuleList\nitems:\n- {}",
             item.replace("kind: PrometheusRule", "metadata:")
+        ),
+        resource("Rules"),
+        resource("ClusterRules"),
+        resource("VMRule"),
+        format!("namespace: mimir\n{PLAIN}"),
+        config_map(PLAIN),
+        config_map(&format!("# Ours\n---\n{PLAIN}")),
+        config_map(json),
+        format!(
+            "kind: List\nitems:\n- {}",
+            config_map(PLAIN).replace('\n', "\n  ")
         ),
         json.to_owned(),
         json.replace(',', ",\n\t").replace("\":", "\":\t"),

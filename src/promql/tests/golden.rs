@@ -1,15 +1,17 @@
 //! Runs the files in `tests/golden/promql`, which `.ci/promql` runs through the real promtool.
+//!
+//! No range starts at a sample, so that Prometheus 2 and 3 select the same samples.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::labels;
+use super::{labels, parse};
 use crate::promql::eval::{AGGREGATIONS, FUNCTIONS, OPERATORS};
 use crate::promql::evaluator::expand;
 use crate::promql::rules::yaml::{self, Node};
-use crate::promql::rules::{self, Group, Kind, duration_ms};
+use crate::promql::rules::{Group, Kind, duration_ms};
 use crate::promql::store::Written;
-use crate::promql::{Evaluator, Labels, Query, State, Store, Transition, Value, pattern};
+use crate::promql::{Evaluator, Labels, Query, State, Store, Transition, Value, Work, pattern};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/promql");
 
@@ -26,9 +28,7 @@ fn files() -> Vec<(Node, Arc<[Group]>)> {
         let names = list(&file, "rule_files")
             .iter()
             .map(|it| it.text().unwrap());
-        let groups = names
-            .flat_map(|it| rules::parse(&read(it)).unwrap())
-            .collect();
+        let groups = names.flat_map(|it| parse(&read(it)).unwrap()).collect();
         (file, groups)
     };
     names
@@ -131,7 +131,12 @@ fn check_alerts(case: &Node, groups: &[Group], evaluator: &Evaluator, changes: &
         if rule.name == name && alert.state == State::Firing {
             let annotations = match changes.iter().find(|it| it.labels == alert.labels) {
                 Some(transition) => transition.annotations.clone(),
-                None => expand(&rule.annotations, &alert.source, alert.value),
+                None => expand(
+                    &rule.annotations,
+                    &alert.source,
+                    alert.value,
+                    &Work::default(),
+                ),
             };
             let annotations = Labels::new(annotations.iter().map(|it| (&*it.0, &*it.1)));
             actual.insert(alert.labels.clone(), annotations);
@@ -208,7 +213,7 @@ fn rules_that_fire_cover_every_function_and_operator() {
         let rules = groups.iter().flat_map(|group| &group.rules);
         for rule in rules.filter(|rule| rule.kind == Kind::Alert) {
             assert!(firing.contains(&&*rule.name), "{} never fires", rule.name);
-            assert_eq!(rule.template_problem(), None);
+            assert_eq!(rule.template_problem(&Work::default()), None);
             let tokens = pattern!(r#""[^"]*"|[\w:]+|[=!<>][=~]?|\S"#).find_iter(&rule.expr);
             used.extend(tokens.map(|it| it.as_str().to_owned()));
             count += 1;

@@ -166,7 +166,11 @@ pub(crate) fn lower(
     }
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
-    let naming = prometheus::lower(&mut world, root, sample);
+    let rules = prometheus::RuleSet::read(&mut world, root);
+    let translated = rules.translate(root);
+    let table = translated.as_ref().unwrap_or(root.table);
+    let root = Fields { table, ..root };
+    let naming = prometheus::lower(&mut world, root, rules, sample);
     let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
     let plan = rehearsal::plan(&mut world, root, &config, first);
     let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());

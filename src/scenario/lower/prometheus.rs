@@ -4,32 +4,126 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::World;
+use crate::compact::SortedMap;
 use crate::insight::exposition::{Naming, Profile};
 use crate::insight::monitor::{INLINE, RuleId, Setup, detect_profile};
 use crate::os::input::FileKind;
-use crate::promql::rules::{self, Group, Rule};
+use crate::promql::rules::{self, Group, RULES_MAX, Rule};
+use crate::promql::{Query, Work};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Location;
-use crate::scenario::tree::Node;
+use crate::scenario::tree::{Node, SourceId, Table, Value};
 use crate::sim::time::SimSpan;
 
 /// The name that stands for [`BUILTIN_RULES`] in place of a path.
 pub(crate) const BUILTIN: &str = "builtin";
 const BUILTIN_RULES: &str = include_str!("../../../monitoring/producer-rules.yml");
-const RULES_MAX: usize = 2_000;
+
+/// The rules of a scenario's files and `[[alert]]` tables, and the profile that they get.
+pub(super) struct RuleSet {
+    groups: Vec<Group>,
+    profile: Profile,
+    /// What reading them has cost.
+    work: Work,
+    /// A file exceeded the allowance, which has been reported.
+    is_refused: bool,
+    /// The series of the scenario's own texts that have another name in `profile`.
+    renamed: SortedMap<String, String>,
+}
+
+impl RuleSet {
+    pub(super) fn read(world: &mut World<'_>, root: Fields<'_>) -> Self {
+        let (table, work) = (root.table("prometheus"), Work::default());
+        let files = (table.iter()).flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
+        let files = files.flatten().take_while(|_| work.check().is_ok());
+        let mut groups: Vec<_> = files.flat_map(|it| read(world, it, &work)).collect();
+        let (files, is_refused) = (groups.len(), work.check().is_err());
+        groups.extend(inline(root, &work));
+        let profile = stated_profile(root).unwrap_or_else(|| detect_profile(&groups));
+        let own = detect_profile(&groups[files..]);
+        let mut renamed = SortedMap::new();
+        if own != profile {
+            renamed.extend(own.renamed_in(profile));
+        }
+        for rule in groups.iter().flat_map(|it| &it.rules) {
+            renamed.remove(rule.metric_name());
+        }
+        Self {
+            groups,
+            profile,
+            work,
+            is_refused,
+            renamed,
+        }
+    }
+
+    /// The scenario with the profile's series names in its alerts, steps, solution and captions,
+    /// so that it can be played with any team's rules.
+    pub(super) fn translate(&self, root: Fields<'_>) -> Option<Table> {
+        if self.renamed.is_empty() {
+            return None;
+        }
+        // A file that states a profile must use its names.
+        let naming = root.table("prometheus").and_then(|it| it.node("naming"));
+        let mut table = root.table.clone();
+        for key in ["alert", "step", "rehearsal", "narration"] {
+            if let Some(node) = table.get_mut(key) {
+                self.rename(node, naming.map(|it| it.place.source));
+            }
+        }
+        Some(table)
+    }
+
+    fn rename(&self, node: &mut Node, except: Option<SourceId>) {
+        match &mut node.value {
+            Value::Text(text) if Some(node.place.source) != except => {
+                let is_gap = |c: char| !c.is_ascii_alphanumeric() && c != '_';
+                // A colon inside a word belongs to the name of a recorded series.
+                let parts = text.split_inclusive(|c| is_gap(c) && c != ':');
+                let parts = parts.flat_map(|part| {
+                    let (word, gap) = part.split_at(part.trim_end_matches(is_gap).len());
+                    [self.renamed.get(word).map_or(word, String::as_str), gap]
+                });
+                *text = parts.collect();
+            }
+            Value::Array(items) => items.iter_mut().for_each(|it| self.rename(it, except)),
+            Value::Table(table) => {
+                (table.entries.iter_mut()).for_each(|it| self.rename(&mut it.node, except));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn stated_profile(root: Fields<'_>) -> Option<Profile> {
+    root.table("prometheus")?.text("naming")?.parse().ok()
+}
 
 /// Configures the simulated Prometheus, and returns the naming of exports.
-pub(super) fn lower(world: &mut World<'_>, root: Fields<'_>, sample: SimSpan) -> Naming {
+pub(super) fn lower(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    rules: RuleSet,
+    sample: SimSpan,
+) -> Naming {
+    let RuleSet {
+        mut groups,
+        profile,
+        work,
+        is_refused,
+        renamed,
+    } = rules;
     let table = root.table("prometheus");
-    let files = (table.iter()).flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
-    let mut groups: Vec<_> = files.flatten().flat_map(|it| read(world, it)).collect();
-    groups.extend(inline(root));
+    if !renamed.is_empty() {
+        // The `[[alert]]` tables have been translated since they were read.
+        groups.retain(|it| it.name != INLINE);
+        groups.extend(inline(root, &work));
+    }
     if groups.iter().map(|it| it.rules.len()).sum::<usize>() > RULES_MAX {
         world.problem(Problem::new(format!("too many rules (limit: {RULES_MAX})")));
         groups.clear();
     }
-    let profile = table.and_then(|it| it.text("naming")?.parse::<Profile>().ok());
     let labels = table.map(|it| labels(world, &it)).unwrap_or_default();
     let naming = |profile| Naming {
         profile,
@@ -44,16 +138,21 @@ pub(super) fn lower(world: &mut World<'_>, root: Fields<'_>, sample: SimSpan) ->
         span.unwrap_or(Setup::default().scrape_interval).max(sample)
     };
     let intervals = (interval("scrape-interval"), interval("evaluation-interval"));
-    let of_rules = naming(profile.unwrap_or_else(|| detect_profile(&groups)));
-    let setup = Setup::new(groups, of_rules, intervals);
+    let setup = Setup::new(groups, naming(profile), intervals);
     for (_, rule) in setup.rules() {
-        if let Some(problem) = rule.template_problem() {
+        if let Some(problem) = rule
+            .template_problem(&work)
+            .filter(|_| work.check().is_ok())
+        {
             let text = format!("rule {}: {problem}; it is shown as written", rule.name);
             world.findings.note(Problem::new(text));
         }
     }
+    if !is_refused && let Err(limit) = work.check() {
+        world.problem(Problem::new(format!("the rule set is too large: {limit}")));
+    }
     world.monitor = Arc::new(setup);
-    naming(profile.unwrap_or_default())
+    naming(stated_profile(root).unwrap_or_default())
 }
 
 fn labels(world: &mut World<'_>, table: &Fields<'_>) -> Vec<(String, String)> {
@@ -68,7 +167,7 @@ fn labels(world: &mut World<'_>, table: &Fields<'_>) -> Vec<(String, String)> {
     naming.labels
 }
 
-fn read(world: &mut World<'_>, node: &Node) -> Vec<Group> {
+fn read(world: &mut World<'_>, node: &Node, work: &Work) -> Vec<Group> {
     let Some(path) = node.as_text() else {
         return Vec::new();
     };
@@ -83,7 +182,7 @@ fn read(world: &mut World<'_>, node: &Node) -> Vec<Group> {
     };
     let groups = source.and_then(|source| {
         let shown = world.sources.path(source);
-        let groups = rules::parse(world.sources.text(source));
+        let groups = rules::parse(world.sources.text(source), work);
         groups.map_err(|error| Problem::new(format!("{shown}: {error}")))
     });
     groups.unwrap_or_else(|problem| {
@@ -99,7 +198,10 @@ fn read(world: &mut World<'_>, node: &Node) -> Vec<Group> {
 }
 
 /// It comes last, so that it sees the results of recording rules.
-fn inline(root: Fields<'_>) -> Option<Group> {
+fn inline(root: Fields<'_>, work: &Work) -> Option<Group> {
+    let tables = root.tables("alert");
+    let mut exprs = tables.iter().filter_map(|it| it.text("expr"));
+    exprs.try_for_each(|it| Query::admit(it, work)).ok()?;
     let rule = |fields: &Fields<'_>| {
         let millis = |key| fields.duration(key).map_or(0, |it| it.as_millis() as i64);
         let mut rule = Rule::alert(fields.text("name")?, fields.text("expr")?, millis("for"));
@@ -110,7 +212,7 @@ fn inline(root: Fields<'_>) -> Option<Group> {
         rule.annotations.extend(say);
         Some(rule)
     };
-    let rules: Vec<_> = root.tables("alert").iter().filter_map(rule).collect();
+    let rules: Vec<_> = tables.iter().filter_map(rule).take(RULES_MAX + 1).collect();
     (!rules.is_empty()).then(|| Group {
         name: INLINE.to_owned(),
         rules,

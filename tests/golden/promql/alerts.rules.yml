@@ -3,7 +3,7 @@ groups:
   - name: alerts
     rules:
       - record: client:sent:rate1m
-        expr: rate(sent_total[1m])
+        expr: rate(sent_total[61s])
         labels: { source: rule }
       - record: sent:rate1m
         expr: sum(client:sent:rate1m)

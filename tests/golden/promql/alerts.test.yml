@@ -104,23 +104,23 @@ tests:
       - series: timeline{alertname="Numbers",n="9"}
         values: 0 _ 0 _ 2 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0
     promql_expr_test:
-      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[10m:30s])
+      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 33 }
-      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[10m:30s])
+      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 121 }
@@ -128,29 +128,29 @@ tests:
         eval_time: 300s
         exp_samples:
           - { labels: 'client:sent:rate1m{client="a",source="rule"}', value: 3 }
-          - { labels: 'client:sent:rate1m{client="b",source="rule"}', value: 4.666666666666666 }
+          - { labels: 'client:sent:rate1m{client="b",source="rule"}', value: 4.666666666666667 }
       - expr: client:sent:rate1m
         eval_time: 450s
         exp_samples:
           - { labels: 'client:sent:rate1m{client="a",source="rule"}', value: 0.6333333333333333 }
-          - { labels: 'client:sent:rate1m{client="b",source="rule"}', value: 2.9166666666666665 }
-      - expr: sum_over_time(client:sent:rate1m[10m])
+          - { labels: 'client:sent:rate1m{client="b",source="rule"}', value: 2.945355191256831 }
+      - expr: sum_over_time(client:sent:rate1m[601s])
         eval_time: 600s
         exp_samples:
-          - { labels: '{client="a",source="rule"}', value: 29.35 }
-          - { labels: '{client="b",source="rule"}', value: 29.96666666666667 }
+          - { labels: '{client="a",source="rule"}', value: 29.332786885245902 }
+          - { labels: '{client="b",source="rule"}', value: 29.993442622950823 }
       - expr: sent:rate1m
         eval_time: 300s
         exp_samples:
-          - { labels: 'sent:rate1m', value: 7.666666666666666 }
+          - { labels: 'sent:rate1m', value: 7.666666666666667 }
       - expr: sent:rate1m
         eval_time: 450s
         exp_samples:
-          - { labels: 'sent:rate1m', value: 3.55 }
-      - expr: sum_over_time(sent:rate1m[10m])
+          - { labels: 'sent:rate1m', value: 3.5786885245901643 }
+      - expr: sum_over_time(sent:rate1m[601s])
         eval_time: 600s
         exp_samples:
-          - { labels: '{}', value: 59.31666666666667 }
+          - { labels: '{}', value: 59.326229508196725 }
       - expr: lag:high
         eval_time: 300s
         exp_samples:
@@ -159,7 +159,7 @@ tests:
       - expr: lag:high
         eval_time: 450s
         exp_samples: []
-      - expr: sum_over_time(lag:high[10m])
+      - expr: sum_over_time(lag:high[601s])
         eval_time: 600s
         exp_samples:
           - { labels: '{partition="0",topic="orders"}', value: 1070 }
@@ -172,7 +172,7 @@ tests:
         eval_time: 450s
         exp_samples:
           - { labels: 'uptime', value: 450 }
-      - expr: sum_over_time(uptime[10m])
+      - expr: sum_over_time(uptime[601s])
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 6300 }
@@ -236,11 +236,11 @@ tests:
       - alertname: FromRecordingRules
         eval_time: 240s
         exp_alerts:
-          - { exp_labels: {}, exp_annotations: { value: "3.2916666666666665" } }
+          - { exp_labels: {}, exp_annotations: { value: "3.294535519125683" } }
       - alertname: FromRecordingRules
         eval_time: 450s
         exp_alerts:
-          - { exp_labels: {}, exp_annotations: { value: "3.55" } }
+          - { exp_labels: {}, exp_annotations: { value: "3.5786885245901643" } }
       - alertname: RecordedSeriesGoesStale
         eval_time: 120s
         exp_alerts:

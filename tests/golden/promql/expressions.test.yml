@@ -67,25 +67,25 @@ tests:
         exp_samples:
           - { labels: '{n="inf",value="+Inf"}', value: 1 }
           - { labels: '{n="one",value="1"}', value: 1 }
-      - expr: count_values without () ("value", sum_over_time(odd[1m]))
+      - expr: count_values without () ("value", sum_over_time(odd[61s]))
         eval_time: 60s
         exp_samples:
           - { labels: '{n="inf",value="+Inf"}', value: 1 }
           - { labels: '{n="nan",value="NaN"}', value: 1 }
           - { labels: '{n="one",value="3"}', value: 1 }
-      - expr: count_values without () ("value", avg_over_time(odd[1m]))
+      - expr: count_values without () ("value", avg_over_time(odd[61s]))
         eval_time: 60s
         exp_samples:
           - { labels: '{n="inf",value="+Inf"}', value: 1 }
           - { labels: '{n="nan",value="NaN"}', value: 1 }
           - { labels: '{n="one",value="-242833611528216130000000000000000000000000000000000000000000000000000000000000000000"}', value: 1 }
-      - expr: count_values without () ("value", max_over_time(odd[1m]))
+      - expr: count_values without () ("value", max_over_time(odd[61s]))
         eval_time: 60s
         exp_samples:
           - { labels: '{n="inf",value="+Inf"}', value: 1 }
           - { labels: '{n="nan",value="1"}', value: 1 }
           - { labels: '{n="one",value="10000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000000"}', value: 1 }
-      - expr: count_values without () ("value", changes(odd[1m]))
+      - expr: count_values without () ("value", changes(odd[61s]))
         eval_time: 60s
         exp_samples:
           - { labels: '{n="inf",value="3"}', value: 1 }
@@ -111,7 +111,7 @@ tests:
         eval_time: 60s
         exp_samples:
           - { labels: '{}', value: .inf }
-      - expr: quantile_over_time(-1, heartbeat[1m])
+      - expr: quantile_over_time(-1, heartbeat[61s])
         eval_time: 60s
         exp_samples:
           - { labels: '{job="relay"}', value: -.inf }
@@ -130,7 +130,7 @@ tests:
         exp_samples:
           - { labels: 'lag', value: 8 }
           - { labels: 'limit', value: 80 }
-      - expr: last_over_time(heartbeat[1m])
+      - expr: last_over_time(heartbeat[61s])
         eval_time: 60s
         exp_samples:
           - { labels: 'heartbeat{job="relay"}', value: 1 }
@@ -193,7 +193,7 @@ tests:
         exp_samples:
           - { labels: '{}', value: 7 }
       - expr: heartbeat
-        eval_time: 360s
+        eval_time: 359s
         exp_samples:
           - { labels: 'heartbeat{job="relay"}', value: 1 }
       - expr: heartbeat

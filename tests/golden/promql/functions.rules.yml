@@ -48,7 +48,7 @@ groups:
         expr: absent(heartbeat)
         annotations: *value
       - alert: Histogram
-        expr: histogram_quantile(0.9, rate(wait_bucket[1m])) > 1
+        expr: histogram_quantile(0.9, rate(wait_bucket[61s])) > 1
         annotations: *value
       - alert: Replace
         expr: label_replace(up, "broker", "b$1", "instance", "kafka-(\\d+):.*") == 0

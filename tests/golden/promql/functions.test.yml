@@ -28,7 +28,7 @@ tests:
       - series: renewed{cert="a"}
         values: 1706655000+1234567x40
       - series: heartbeat{job="relay"}
-        values: 1x4
+        values: 1x5
       - series: timeline{alertname="Abs",host="a"}
         values: 2 _ 2 _ 2 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 2 _ 2 _ 2 _ 2 _ 2
       - series: timeline{alertname="Ceil",host="a"}
@@ -102,22 +102,22 @@ tests:
       - series: timeline{alertname="Year",cert="a"}
         values: 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2
     promql_expr_test:
-      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[10m:30s])
+      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[601s]))
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[10m:30s])
+      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 187 }
@@ -301,11 +301,11 @@ tests:
       - alertname: Timestamp
         eval_time: 180s
         exp_alerts:
-          - { exp_labels: { job: "relay" }, exp_annotations: { value: "120" } }
+          - { exp_labels: { job: "relay" }, exp_annotations: { value: "105" } }
       - alertname: Timestamp
         eval_time: 360s
         exp_alerts:
-          - { exp_labels: { job: "relay" }, exp_annotations: { value: "300" } }
+          - { exp_labels: { job: "relay" }, exp_annotations: { value: "285" } }
       - alertname: Minute
         eval_time: 180s
         exp_alerts:

@@ -126,22 +126,22 @@ tests:
       - series: timeline{alertname="Unless",team="shop",topic="orders"}
         values: 2 _ 2 _ 2 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2
     promql_expr_test:
-      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[10m:30s])
+      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[601s]))
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[10m:30s])
+      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 361 }

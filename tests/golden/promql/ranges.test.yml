@@ -94,23 +94,23 @@ tests:
       - series: timeline{alertname="SubqueryWithDefaultStep"}
         values: 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 0 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 2 _ 0 _ 0
     promql_expr_test:
-      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="pending"} unless ignoring (alertstate) timeline == 1)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[10m:30s])
+      - expr: count_over_time((timeline == 1 unless ignoring (alertstate) ALERTS{alertstate="pending"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="pending"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 17 }
-      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[10m:30s])
+      - expr: count_over_time((ALERTS{alertstate="firing"} unless ignoring (alertstate) timeline == 2)[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[10m:30s])
+      - expr: count_over_time((timeline == 2 unless ignoring (alertstate) ALERTS{alertstate="firing"})[601s:30s])
         eval_time: 600s
         exp_samples: []
-      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[10m]))
+      - expr: sum(count_over_time(ALERTS{alertstate="firing"}[601s]))
         eval_time: 600s
         exp_samples:
           - { labels: '{}', value: 196 }
@@ -126,11 +126,11 @@ tests:
       - alertname: RateOfNewSeries
         eval_time: 120s
         exp_alerts:
-          - { exp_labels: { client: "b" }, exp_annotations: { value: "0.058333333333333334" } }
+          - { exp_labels: { client: "b" }, exp_annotations: { value: "0.058139534883720936" } }
       - alertname: RateOfNewSeries
         eval_time: 240s
         exp_alerts:
-          - { exp_labels: { client: "b" }, exp_annotations: { value: "0.21" } }
+          - { exp_labels: { client: "b" }, exp_annotations: { value: "0.20930232558139536" } }
       - alertname: RateWithOffset
         eval_time: 300s
         exp_alerts:
@@ -146,7 +146,7 @@ tests:
       - alertname: Increase
         eval_time: 510s
         exp_alerts:
-          - { exp_labels: { client: "a" }, exp_annotations: { value: "82" } }
+          - { exp_labels: { client: "a" }, exp_annotations: { value: "82.68333333333334" } }
       - alertname: InstantRate
         eval_time: 120s
         exp_alerts:
@@ -310,8 +310,8 @@ tests:
       - alertname: SubqueryWithDefaultStep
         eval_time: 270s
         exp_alerts:
-          - { exp_labels: {}, exp_annotations: { value: "537" } }
+          - { exp_labels: {}, exp_annotations: { value: "541.475" } }
       - alertname: SubqueryWithDefaultStep
         eval_time: 540s
         exp_alerts:
-          - { exp_labels: {}, exp_annotations: { value: "516" } }
+          - { exp_labels: {}, exp_annotations: { value: "520.3" } }

@@ -1,0 +1,75 @@
+//! The allowance that bounds the time and memory of reading and evaluating rules.
+
+use std::cell::Cell;
+
+use regex::RegexBuilder;
+
+use super::{Labels, pattern};
+
+/// A unit is about one series in one operation, four samples of a range, or four bytes of text.
+pub(super) const UNITS_MAX: usize = 10_000_000;
+/// Labels that an expression or rule may give one series.
+const LABELS_MAX: usize = 64;
+
+/// Counts work in units, which are the same on every machine.
+#[derive(Debug, Default)]
+pub(crate) struct Work(Cell<usize>);
+
+impl Work {
+    pub(super) fn used(&self) -> usize {
+        self.0.get()
+    }
+
+    /// Counts work without checking the limit.
+    pub(super) fn add(&self, units: usize) {
+        self.0.set(self.used().saturating_add(units));
+    }
+
+    /// Fails once the allowance is exceeded.
+    pub(crate) fn check(&self) -> Result<(), String> {
+        if self.used() > UNITS_MAX {
+            return Err(format!(
+                "it needs more than the limit of {UNITS_MAX} units of work"
+            ));
+        }
+        Ok(())
+    }
+
+    pub(super) fn spend(&self, units: usize) -> Result<(), String> {
+        self.add(units);
+        self.check()
+    }
+
+    /// Pays for copying or scanning this many bytes.
+    pub(super) fn spend_on_text(&self, bytes: usize) -> Result<(), String> {
+        self.spend(bytes / 4)
+    }
+
+    /// Pays for a label set that was just built.
+    pub(super) fn spend_on_labels(&self, labels: &Labels) -> Result<(), String> {
+        if labels.iter().nth(LABELS_MAX).is_some() {
+            return Err(format!("a series has more than {LABELS_MAX} labels"));
+        }
+        self.spend(labels.bytes() / 8)
+    }
+
+    /// Pays in advance for compiling a regular expression.
+    pub(super) fn spend_on_regex(&self, text: &str) -> Result<(), String> {
+        let classes = pattern!(r"\\[dDpPsSwW]").find_iter(text).count();
+        self.spend(1_000 + 20 * text.len() + 5_000 * classes)?;
+        if pattern!(r"\(\?\w*i").is_match(text) {
+            // Case folding visits every character of a class.
+            self.spend(100_000 * (classes + text.matches('[').count()))?;
+        }
+        // A counted repetition multiplies the size, which only compiling shows.
+        if text.contains('{') {
+            for bytes in [64 << 10, 1 << 20, 10 << 20] {
+                self.spend(bytes / 8)?;
+                if RegexBuilder::new(text).size_limit(bytes).build().is_ok() {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+}
