@@ -13,7 +13,7 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka, shown};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
-use crate::promql::{self, Evaluator, Labels, Store};
+use crate::promql::{self, Evaluator, Labels, Store, Work};
 use crate::runbook::Runbook;
 use crate::scenario::{Overrides, Paint, Source, open, secrets};
 use crate::session::{Memory, Session};
@@ -135,11 +135,12 @@ pub fn markdown(text: &str) {
 /// Prometheus rule files, evaluated over three scrapes of a few series.
 pub fn rules(text: &str) {
     const INTERVAL_MS: i64 = 60_000;
-    let Ok(groups) = promql::rules::parse(text) else {
+    let work = Work::default();
+    let Ok(groups) = promql::rules::parse(text, &work) else {
         return;
     };
     for rule in groups.iter().flat_map(|it| &it.rules) {
-        let _problem = rule.template_problem();
+        let _problem = rule.template_problem(&work);
     }
     let mut evaluator = Evaluator::new(groups.into(), INTERVAL_MS);
     let mut store = Store::default();

@@ -21,7 +21,7 @@ pub struct MonitorOptions {
     /// Naming profile of exported series, rules and queries.
     #[arg(long, value_name = "PROFILE", value_parser = Profile::NAMES.to_vec())]
     pub naming: Option<String>,
-    /// Add a label to every series, such as env=prod.
+    /// Add a label to every series, such as env=prod; producer:job=shop labels only producers.
     #[arg(long = "label", value_name = "NAME=VALUE", value_parser = label)]
     pub labels: Vec<String>,
 }

@@ -82,6 +82,8 @@ impl Target {
             .consumers
             .iter()
             .filter(|it| it.state != ProcessState::NotStarted)
+            // Service discovery drops a member that is scaled away.
+            .filter(|it| simulation.deployed_at(it.index).is_some())
         {
             all.push((
                 Self::Consumer(view.index),

@@ -95,6 +95,8 @@ fn members_that_are_scaled_away_are_gone_until_they_return() {
     let scale = |count| format!("kubectl scale deployment billing --replicas={count}");
     desk.types(&scale(4)).waits(5.0).types(&scale(1)).waits(5.0);
     assert_eq!((desk.assignment(), desk.pods()), (vec![3], ready(1)));
+    desk.waits(15.0)
+        .sees("query count(up{job='consumer'})", "\n1 ");
     desk.is_refused("kubectl logs billing-3", "no host, pod or container");
     desk.types("kubectl rollout restart deployment billing");
     desk.types("kubectl rollout status deployment billing");
