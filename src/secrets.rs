@@ -78,7 +78,6 @@ impl Secrets {
 
     /// Learns the credentials in a text.
     pub(crate) fn learn(&mut self, text: &str, syntax: Syntax) -> Result<(), TooMany> {
-        let is_data = syntax != Syntax::Command;
         let all = self.find(text, syntax);
         self.cost += text.len() * BYTE_COST + all.len() * VALUE_COST;
         if all.len() > KNOWN_MAX {
@@ -90,7 +89,7 @@ impl Secrets {
                 continue;
             }
             let line = value.lines().next().unwrap_or_default();
-            if !self.learn_value(value, found.is_certain, is_data)? {
+            if !self.learn_value(value, found.is_certain, syntax)? {
                 let labelled = &text[found.label..found.value.start + line.len()];
                 self.insert(labelled, found.value.start - found.label, false)?;
             }
@@ -101,11 +100,11 @@ impl Secrets {
     /// Learns the value of a variable if its name suggests a credential, and any inside the value.
     pub(crate) fn learn_variable(&mut self, name: &str, value: &str) -> Result<(), TooMany> {
         if names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value) {
-            self.learn_value(value, true, true)?;
+            self.learn_value(value, true, Syntax::Data)?;
             // An unquoted expansion splits it, and `env` prints it after its name.
             let words = value.split_whitespace().filter(|it| it.len() > TYPED_BYTES);
             for word in words.take(KNOWN_MAX) {
-                self.learn_value(word, true, true)?;
+                self.learn_value(word, true, Syntax::Data)?;
             }
             if value.len() <= TYPED_BYTES && !value.is_empty() {
                 self.insert(&format!("{name}={value}"), name.len() + 1, false)?;
@@ -119,7 +118,7 @@ impl Secrets {
         let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
         let (stem, extension) = name.rsplit_once('.').unwrap_or((name, ""));
         if names::names_credential(stem) && !text.trim().contains(char::is_whitespace) {
-            self.learn_value(text, true, true)?;
+            self.learn_value(text, true, Syntax::Data)?;
         }
         let is_properties = extension.eq_ignore_ascii_case("properties");
         self.learn(
@@ -138,7 +137,7 @@ impl Secrets {
         &mut self,
         value: &str,
         is_certain: bool,
-        is_data: bool,
+        syntax: Syntax,
     ) -> Result<bool, TooMany> {
         let mut is_known = None;
         for (number, line) in value.lines().enumerate() {
@@ -160,7 +159,7 @@ impl Secrets {
                 let is_distinct = is_certain && is_whole && !is_common(part) || is_opaque(part);
                 let is_learned = is_distinct && !self.public.contains(part);
                 if is_learned {
-                    self.insert(part, 0, is_data)?;
+                    self.insert(part, 0, syntax != Syntax::Command)?;
                 }
                 is_known.get_or_insert(is_learned);
             }

@@ -137,13 +137,14 @@ impl Reader {
                 | TagEnd::TableHead
                 | TagEnd::TableRow,
             ) => self.end_prose(),
-            Event::Text(text) => match &mut self.code {
-                Some((_, _, content)) => content.push_str(&text),
-                None => {
+            Event::Text(text) => {
+                if let Some((_, _, content)) = &mut self.code {
+                    content.push_str(&text);
+                } else {
                     self.note_unfenced(line, &source[range.start..]);
                     self.append(line, &code::plain_spaces(&text));
                 }
-            },
+            }
             Event::Code(text) => self.inline_code(line, &code::plain_spaces(&text)),
             Event::InlineHtml(text) if text.starts_with("<!--") => {
                 self.prose.is_marked |= MARKER.is_match(&text);

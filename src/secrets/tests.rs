@@ -73,14 +73,18 @@ fn a_known_value_is_starred_while_it_is_typed() {
 
 #[test]
 fn a_long_value_is_masked_whole() {
-    let value: String = (0..150).map(|it| format!("é{it}")).collect();
+    let value: String = (0..150)
+        .flat_map(|it| ["é".to_owned(), it.to_string()])
+        .collect();
     let secrets = knowing(&[("TOKEN", &value)]);
     assert_eq!(secrets.mask(&format!("a {value} b")), "a [hidden] b");
 }
 
 #[test]
 fn too_many_values_are_refused() {
-    let text: String = (0..=KNOWN_MAX).map(|it| format!("pw=a{it}\n")).collect();
+    let text: String = (0..=KNOWN_MAX)
+        .flat_map(|it| ["\npw=a".to_owned(), it.to_string()])
+        .collect();
     assert!(Secrets::default().learn(&text, Syntax::Data).is_err());
 }
 

@@ -44,12 +44,12 @@ impl Machine<'_> {
             ExtendedTestExpr::Not(inner) => Ok(!self.extended_test(inner)?),
             ExtendedTestExpr::Parenthesized(inner) => self.extended_test(inner),
             ExtendedTestExpr::UnaryTest(test, word) => {
-                let word = expand::emptied(&mut self.word(&word.value)?);
+                let word = expand::emptied(&self.word(&word.value)?);
                 self.compare(&[&test.to_string(), &word])
             }
             ExtendedTestExpr::BinaryTest(test, left, right) => {
-                let left = expand::emptied(&mut self.word(&left.value)?);
-                let right = expand::emptied(&mut self.word(&right.value)?);
+                let left = expand::emptied(&self.word(&left.value)?);
+                let right = expand::emptied(&self.word(&right.value)?);
                 self.compare(&[&left, &test.to_string(), &right])
             }
         }

@@ -121,7 +121,7 @@ fn check_tokens(tokens: &[Token]) -> Result<(), String> {
         work::spend(1, TOKEN_COST + (TOKEN_COST / 16) * (1 << parentheses))?;
     }
     check_depth(nesting.deepest, DEPTH_MAX)?;
-    if nesting.has_case {
+    if nesting.cases > 0 {
         return Err(support::CASE.to_owned());
     }
     let mut parts = tokens.split(|it| it.to_str() == "]]");

@@ -280,7 +280,6 @@ impl<'a> Machine<'a> {
             return Err(format!("command is too long (limit: {lines} lines, {size} KiB)").into());
         }
         work::spend(text.len(), 2 * work::ITEM)?;
-        self.state.secrets.learn(text, secrets::Syntax::Command)?;
         let commands = input::split(text);
         if let Some(open) = &commands.open {
             return Err(self.unfinished(open));
@@ -301,6 +300,7 @@ impl<'a> Machine<'a> {
 
     /// Runs a text of any number of lines.
     pub(super) fn script(&mut self, text: &str) -> Status {
+        self.state.secrets.learn(text, secrets::Syntax::Command)?;
         let commands = self.commands(text)?;
         if self.depth == 0 && text.trim().is_empty() {
             return self.execute(text);

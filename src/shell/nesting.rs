@@ -66,7 +66,7 @@ pub(super) struct Nesting {
     is_in_document: bool,
     /// The most levels that were open at once, without quotes.
     pub(super) deepest: usize,
-    pub(super) has_case: bool,
+    pub(super) cases: usize,
 }
 
 /// The expansions of one word, which has no comments, here-documents or reserved words.
@@ -259,7 +259,7 @@ impl Nesting {
             ("do", Some(Open::LoopHead)) => self.replace(Open::Loop),
             ("do", _) => self.push(Open::Loop),
             ("case", _) => {
-                self.has_case = true;
+                self.cases += 1;
                 self.push(Open::Pattern);
             }
             ("{", _) => self.push(Open::Braces),

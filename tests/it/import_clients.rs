@@ -29,7 +29,12 @@ fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
     for (flag, file) in [("", "refers.toml"), ("--inline", "copies.toml")] {
         sandbox.run(&format!("new --properties {name} {flag} -o {file}"), 0);
         let loaded = sandbox.open(file, &[]);
-        let clients = Vec::from_iter(loaded.config.producers.iter().map(|it| &it.client));
+        let clients = loaded
+            .config
+            .producers
+            .iter()
+            .map(|it| &it.client)
+            .collect::<Vec<_>>();
         assert_eq!(clients, [&client], "{file}");
     }
     let acks = match client.acks() {

@@ -130,10 +130,8 @@ pub(crate) fn lower(
     topic::topics(&mut world, root);
     let link = cluster::default_link(&mut world, root);
     let links = cluster::links(&mut world, root, link);
-    let mut producers: Vec<_> = plans
-        .iter()
-        .flat_map(|plan| producer::producers(&mut world, plan))
-        .collect();
+    let lower_plan = |plan| producer::producers(&mut world, plan);
+    let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
     let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
     topic::histories(&mut world, root, &producers);
     let quotas = quota::quotas(&mut world, root);
@@ -166,11 +164,8 @@ pub(crate) fn lower(
     }
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
-    let rules = prometheus::RuleSet::read(&mut world, root);
-    let translated = rules.translate(root);
-    let table = translated.as_ref().unwrap_or(root.table);
-    let root = Fields { table, ..root };
-    let naming = prometheus::lower(&mut world, root, rules, sample);
+    let mut translated = None;
+    let (root, naming) = prometheus::lower(&mut world, root, &mut translated, sample);
     let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
     let plan = rehearsal::plan(&mut world, root, &config, first);
     let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());

@@ -21,7 +21,7 @@ pub(crate) const BUILTIN: &str = "builtin";
 const BUILTIN_RULES: &str = include_str!("../../../monitoring/producer-rules.yml");
 
 /// The rules of a scenario's files and `[[alert]]` tables, and the profile that they get.
-pub(super) struct RuleSet {
+struct RuleSet {
     groups: Vec<Group>,
     profile: Profile,
     /// What reading them has cost.
@@ -33,7 +33,7 @@ pub(super) struct RuleSet {
 }
 
 impl RuleSet {
-    pub(super) fn read(world: &mut World<'_>, root: Fields<'_>) -> Self {
+    fn read(world: &mut World<'_>, root: Fields<'_>) -> Self {
         let (table, work) = (root.table("prometheus"), Work::default());
         let files = (table.iter()).flat_map(|it| [it.items("rules"), it.items("extra-rules")]);
         let files = files.flatten().take_while(|_| work.check().is_ok());
@@ -60,7 +60,7 @@ impl RuleSet {
 
     /// The scenario with the profile's series names in its alerts, steps, solution and captions,
     /// so that it can be played with any team's rules.
-    pub(super) fn translate(&self, root: Fields<'_>) -> Option<Table> {
+    fn translate(&self, root: Fields<'_>) -> Option<Table> {
         if self.renamed.is_empty() {
             return None;
         }
@@ -100,13 +100,22 @@ fn stated_profile(root: Fields<'_>) -> Option<Profile> {
     root.table("prometheus")?.text("naming")?.parse().ok()
 }
 
-/// Configures the simulated Prometheus, and returns the naming of exports.
-pub(super) fn lower(
+/// Configures the simulated Prometheus. Returns the scenario with the series names of the chosen
+/// profile, which `translated` holds if any differ, and the naming of exports.
+pub(super) fn lower<'a>(
     world: &mut World<'_>,
-    root: Fields<'_>,
-    rules: RuleSet,
+    root: Fields<'a>,
+    translated: &'a mut Option<Table>,
     sample: SimSpan,
-) -> Naming {
+) -> (Fields<'a>, Naming) {
+    let rules = RuleSet::read(world, root);
+    *translated = rules.translate(root);
+    let table = translated.as_ref().unwrap_or(root.table);
+    let root = Fields { table, ..root };
+    (root, configure(world, root, rules, sample))
+}
+
+fn configure(world: &mut World<'_>, root: Fields<'_>, rules: RuleSet, sample: SimSpan) -> Naming {
     let RuleSet {
         mut groups,
         profile,

@@ -13,12 +13,12 @@ const SUPPORTED: &str = "sed: only the commands s, p, d, n and q are supported";
 enum Address {
     Line(usize),
     Last,
-    Match(Pattern),
+    Match(Box<Pattern>),
 }
 
 enum Action {
     Substitute {
-        pattern: Pattern,
+        pattern: Box<Pattern>,
         replacement: String,
         which: RangeInclusive<usize>,
         prints: bool,
@@ -79,11 +79,11 @@ impl Parser<'_> {
         }
     }
 
-    fn pattern(&self, text: &str, ignores_case: bool) -> Result<Pattern, String> {
+    fn pattern(&self, text: &str, ignores_case: bool) -> Result<Box<Pattern>, String> {
         if text.is_empty() {
             return Err("sed: an empty pattern is not supported".to_owned());
         }
-        Pattern::new(&translate(text, self.dialect)?, ignores_case)
+        Pattern::new(&translate(text, self.dialect)?, ignores_case).map(Box::new)
     }
 
     fn address(&mut self) -> Result<Option<Address>, String> {

@@ -257,7 +257,10 @@ pub(super) fn tr(options: &Options, input: &str) -> Result<String, String> {
         [from, to] if !to.is_empty() => (from, Some(to)),
         _ => return Err("usage: tr [-cds] SET [SET]".to_owned()),
     };
-    work::spend(input.len(), 10 + (from.len() + to.map_or(0, Vec::len)) / 2)?;
+    work::spend(
+        input.len(),
+        10 + usize::midpoint(from.len(), to.map_or(0, Vec::len)),
+    )?;
     let place = |c: char| match from.iter().position(|it| *it == c) {
         found if inverts => found.is_none().then_some(usize::MAX),
         found => found,

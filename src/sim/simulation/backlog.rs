@@ -21,7 +21,7 @@ impl Simulation {
     pub(crate) fn backlogs(&self, group: &GroupView) -> SortedMap<TopicPartition, Backlog> {
         let coverage = self.coverage.of(group.index);
         let mut backlogs = SortedMap::<_, Backlog>::new();
-        for (&name, covered) in coverage.iter() {
+        for (&name, covered) in coverage {
             backlogs.entry(name).or_default().skipped = covered.skipped;
         }
         for view in &group.partitions {

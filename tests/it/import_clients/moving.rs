@@ -12,7 +12,7 @@ const RULES: &str = "groups: [{ name: g, rules: [{ alert: Down, expr: up == 0 }]
 /// A sandbox with a project in `old/`.
 fn project() -> Sandbox {
     let sandbox = Sandbox::of("import");
-    fs::create_dir_all(sandbox.path("old/drills/deep")).unwrap();
+    fs::create_dir_all(sandbox.path("old/drills/deep")).expect("a folder");
     for (name, text) in [
         ("base.toml", &*sandbox.read("base.toml")),
         ("app.properties", "linger.ms=40"),
@@ -26,10 +26,10 @@ fn project() -> Sandbox {
 
 /// Renames the project, and opens its scenarios, which must have read `app.properties`.
 fn moved(sandbox: &Sandbox, files: &[&str]) -> Vec<Loaded> {
-    fs::rename(sandbox.path("old"), sandbox.path("new")).unwrap();
+    fs::rename(sandbox.path("old"), sandbox.path("new")).expect("it moves");
     let open = |file: &&str| {
         let loaded = sandbox.open(&format!("new/{file}"), &[]);
-        let client = loaded.config.producers[0].client.java().unwrap();
+        let client = loaded.config.producers[0].client.java().expect("Java");
         assert_eq!(client.linger_ms, 40, "{file}");
         loaded
     };
@@ -98,7 +98,9 @@ fn symbolic_links_do_not_change_what_a_path_means() {
 
 fn save(sandbox: &Sandbox, loaded: Loaded, file: &str) {
     let session = Session::open(loaded, Memory::ForwardsOnly);
-    session.save(Some(&sandbox.path(file))).unwrap();
+    session
+        .save(Some(&sandbox.path(file)))
+        .expect("it is saved");
 }
 
 #[test]
