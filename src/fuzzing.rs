@@ -190,7 +190,7 @@ mod tests {
 
     fn text_of(parts: &[&'static str]) -> impl Strategy<Value = String> + use<> {
         let parts = parts.iter().flat_map(|it| it.split('|')).chain(["|", " "]);
-        prop::collection::vec(select(Vec::from_iter(parts)), 0..16).prop_map(|it| it.concat())
+        prop::collection::vec(select(parts.collect::<Vec<_>>()), 0..16).prop_map(|it| it.concat())
     }
 
     fn parse_as_everything(text: &str) {

@@ -17,8 +17,9 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use crate::app::screenshot::Background;
+use crate::os::interrupt;
 use crate::os::output::WriteError;
-use crate::os::progress::interrupt_flag;
+use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
@@ -102,9 +103,13 @@ pub fn run_with(request: &Request, options: &Options) -> Exit {
         Ok(destination) => destination,
         Err(exit) => return exit,
     };
-    let Some(bytes) = record(scenario, journal, request, options, &interrupted) else {
+    // A key script may type a long command.
+    let supervision = supervise(&scenario.name, Some(interrupted.clone()));
+    let recorded = record(scenario, journal, request, options, &interrupted);
+    let Some(bytes) = recorded.filter(|_| interrupt::check().is_ok()) else {
         return Exit::Interrupted;
     };
+    drop(supervision);
     let mut stream = destination.stream();
     let written = stream.write_all(&bytes).and_then(|()| stream.flush());
     let written = written.map_err(|cause| WriteError {

@@ -9,13 +9,14 @@ use crate::command::CommandProblem;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
-use crate::os::interrupt::Interrupted;
+use crate::os::interrupt::{self, Interrupted, Status};
 use crate::promql::{Labels, Query, Store, Value};
 use crate::shell::input;
 use crate::sim::time::{SimSpan, SimTime};
 
 const USAGE: &str =
     "usage: query [--chart] EXPR, such as `query sum by (topic) (kafka_consumergroup_lag)`";
+const REPLAYING: &str = "replaying for the query";
 /// The longest replay for the history of a metric that was not scraped, in an interactive run.
 const REPLAY_TIME_MAX: Duration = Duration::from_secs(2);
 /// Evaluations for a chart, and for a table's trend column.
@@ -71,7 +72,23 @@ impl Session {
         }
         let step_ms = monitor.setup().scrape_interval.as_millis() as i64;
         let span_ms = (at_ms - monitor.timestamp(since)).clamp(0, RETENTION_MS);
-        let history = |steps| history(&query, &store, (at_ms, span_ms), (step_ms, steps));
+        let checkpoint = |reached_ms| {
+            interrupt::checkpoint(Status {
+                activity: "evaluating the query",
+                from: monitor.time_of(at_ms - span_ms),
+                now: monitor.time_of(reached_ms),
+                until: now,
+            })
+        };
+        let history = |steps| {
+            history(
+                &query,
+                &store,
+                (at_ms, span_ms),
+                (step_ms, steps),
+                &checkpoint,
+            )
+        };
         let chart = |history: &History| render::charts(history, &|at| monitor.time_of(at));
         let mut text = match query.eval(&store, at_ms)? {
             Value::String(text) => render::line(&text),
@@ -95,7 +112,7 @@ impl Session {
             let wanted = self.insight.monitor().wanted().chain(names);
             replay.insight.monitor_mut().want(wanted.cloned());
             replay.typed = self.typed[..self.given].to_vec();
-            replay.run_to("replaying for the query", self.now())?;
+            replay.run_to(REPLAYING, self.now())?;
             std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
         }
         let monitor = self.insight.monitor_mut();
@@ -151,6 +168,7 @@ fn history(
     store: &Store,
     (at_ms, span_ms): (i64, i64),
     (step_ms, steps): (i64, i64),
+    checkpoint: &dyn Fn(i64) -> Result<(), Interrupted>,
 ) -> History {
     let step_ms = step_ms.max((span_ms + steps - 2) / (steps - 1));
     let mut series = SortedMap::<Labels, Vec<_>>::new();
@@ -158,6 +176,10 @@ fn history(
         .rev()
         .map(|back| at_ms - back * step_ms)
     {
+        // The shell reports an interruption.
+        if checkpoint(at_ms).is_err() {
+            break;
+        }
         let vector = match query.eval(store, at_ms) {
             Ok(Value::Vector(vector)) => vector,
             Ok(Value::Scalar(value)) => vec![(Labels::new([]), value)],
@@ -173,7 +195,6 @@ fn history(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::os::interrupt;
     use crate::scenario::{Overrides, Source, open};
 
     #[test]
@@ -190,8 +211,10 @@ mod tests {
             session.run_to("", SimTime::from_seconds(2)).unwrap();
         }
         let expected = inputs.map(|it| plain.command(it).unwrap());
-        // A replay would pass a checkpoint, and fail.
-        let _supervision = interrupt::supervise(|_| Err(Interrupted));
+        let _supervision = interrupt::supervise(|status| {
+            assert_ne!(status.activity, REPLAYING);
+            Ok(())
+        });
         assert_eq!(inputs.map(|it| prepared.command(it).unwrap()), expected);
     }
 }

@@ -3,8 +3,6 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
@@ -41,7 +39,6 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
     runtime.block_on(async {
         // Signals must find their handlers before there is a terminal to give back.
         let inputs = Inputs::open()?;
-        let is_ending = signals::ending_flag()?;
         let screen = Screen::enter()?;
         App {
             screen,
@@ -51,7 +48,6 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
             drawn: None,
             grip: Grip::Free,
             drag: None,
-            is_ending,
             typed_ahead: VecDeque::new(),
         }
         .go(inputs)
@@ -95,7 +91,6 @@ struct App {
     grip: Grip,
     /// Where the pointer was dragged last. Only that is followed, once a frame: a seek takes time.
     drag: Option<MouseEvent>,
-    is_ending: Arc<AtomicBool>,
     /// Input that arrived during a long command.
     typed_ahead: VecDeque<Input>,
 }
@@ -223,7 +218,7 @@ impl App {
             }
             Stage::Run(run) => {
                 let apply = || run.apply(msg, &self.options.load);
-                let (effects, meanwhile) = busy::supervised(&self.is_ending, apply);
+                let (effects, meanwhile) = busy::supervised(apply);
                 self.typed_ahead.extend(meanwhile.inputs);
                 if meanwhile.has_drawn {
                     // The run does not make up for the real time that the command took.

@@ -4,8 +4,7 @@
 use std::cell::RefCell;
 use std::io;
 use std::rc::Rc;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crossterm::event::{self, KeyCode, KeyModifiers};
@@ -16,6 +15,7 @@ use tokio::time::Instant;
 use crate::os::interrupt::{self, Interrupted, Status, Supervision};
 use crate::os::print_error;
 use crate::tui::input::{FRAME, Input, translate};
+use crate::tui::signals::ENDING_FLAG;
 
 /// Work that ends sooner shows nothing, and leaves the keyboard alone.
 const DELAY: Duration = Duration::from_millis(200);
@@ -32,16 +32,16 @@ pub(super) struct Meanwhile {
     pub(super) inputs: Vec<Input>,
 }
 
-/// Runs `work`. `is_ending` is set by the signals that end the process.
-pub(super) fn supervised<T>(
-    is_ending: &Arc<AtomicBool>,
-    work: impl FnOnce() -> T,
-) -> (T, Meanwhile) {
+/// Runs `work`, which a key or a signal may interrupt.
+pub(super) fn supervised<T>(work: impl FnOnce() -> T) -> (T, Meanwhile) {
     let meanwhile = Rc::new(RefCell::new(Meanwhile::default()));
-    let (shared, is_ending) = (Rc::clone(&meanwhile), Arc::clone(is_ending));
+    let shared = Rc::clone(&meanwhile);
     let mut due = Instant::now() + DELAY;
     let _supervision = interrupt::supervise(move |status| {
-        if is_ending.load(Ordering::Relaxed) {
+        if ENDING_FLAG
+            .get()
+            .is_some_and(|it| it.load(Ordering::Relaxed))
+        {
             return Err(Interrupted);
         }
         if Instant::now() < due {

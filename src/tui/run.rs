@@ -18,7 +18,7 @@ use tokio::time::Instant;
 use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
-use crate::os::progress::ProgressLine;
+use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::operator::is_simulator_only;
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Scenario};
@@ -39,6 +39,7 @@ use crate::tui::rehearsing;
 use crate::tui::scene::{Scene, ask_for_series, is_secret};
 use crate::tui::seek::{self, Target, Wait};
 use crate::tui::settings::{Settings, Switch};
+use crate::tui::signals;
 use crate::tui::update::update;
 use crate::tui::view::action::Action;
 
@@ -126,6 +127,8 @@ impl Run {
     pub fn review(&mut self) -> Option<Review> {
         self.model.view_mut().shift.review.take().or_else(|| {
             self.session.give_up();
+            // An interruption leaves the comparison out.
+            let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
             self.session.at_verdict()?.review()
         })
     }

@@ -1,32 +1,17 @@
 //! The signals that the dashboard handles, by platform.
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 
 use crate::tui::input::Input;
 
 /// `SIGHUP`. A lost terminal exits with this number on every platform.
 pub(super) const HANG_UP: i32 = 1;
-#[cfg(unix)]
-const ENDING: [i32; 4] = {
-    use signal_hook::consts::{SIGINT, SIGQUIT, SIGTERM};
-    [SIGTERM, HANG_UP, SIGINT, SIGQUIT]
-};
 
-/// A flag that the signals which end the dashboard set, for work that cannot await [`Signals`].
-#[cfg_attr(
-    windows,
-    expect(clippy::unnecessary_wraps, reason = "Ctrl+C is a key there")
-)]
-pub(super) fn ending_flag() -> io::Result<Arc<AtomicBool>> {
-    let flag = Arc::default();
-    #[cfg(unix)]
-    for number in ENDING {
-        signal_hook::flag::register(number, Arc::clone(&flag))?;
-    }
-    Ok(flag)
-}
+/// Set by the signals that end the dashboard, for work that cannot await [`Signals`]. It exists
+/// once they have been opened, since their default actions never return after that.
+pub(super) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 #[cfg(unix)]
 #[derive(Debug)]
@@ -35,9 +20,15 @@ pub(super) struct Signals(Vec<(tokio::signal::unix::Signal, Input)>);
 #[cfg(unix)]
 impl Signals {
     pub(super) fn open() -> io::Result<Self> {
-        use signal_hook::consts::{SIGCONT, SIGTSTP};
+        use signal_hook::consts::{SIGCONT, SIGINT, SIGQUIT, SIGTERM, SIGTSTP};
         use tokio::signal::unix::{SignalKind, signal};
-        let ending = ENDING.map(|number| (number, Input::Ended(number)));
+        let ending = [SIGTERM, HANG_UP, SIGINT, SIGQUIT];
+        let flag = ENDING_FLAG.get_or_init(Arc::default);
+        flag.store(false, std::sync::atomic::Ordering::Relaxed);
+        for number in ending {
+            signal_hook::flag::register(number, Arc::clone(flag))?;
+        }
+        let ending = ending.map(|number| (number, Input::Ended(number)));
         let all = ending
             .into_iter()
             .chain([(SIGTSTP, Input::Suspended), (SIGCONT, Input::Continued)]);

@@ -152,7 +152,7 @@ impl Cluster {
     /// Sets `broker_count`, once all files are read.
     pub(crate) fn count_brokers(&mut self) -> Result<(), String> {
         let nodes = &self.nodes;
-        let clusters = Vec::from_iter(nodes.clusters.iter().filter(|it| !it.is_empty()));
+        let clusters: Vec<_> = nodes.clusters.iter().filter(|it| !it.is_empty()).collect();
         if clusters.len() > 1 {
             self.notes.push(format!(
                 "the resources of several Kafka clusters are merged ({}); describe only one",

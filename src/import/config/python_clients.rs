@@ -129,7 +129,9 @@ impl PythonClient {
             ),
         ];
         let applying = numbers.into_iter().filter(|(.., applies)| *applies);
-        let mut defaults = Vec::from_iter(applying.map(|(key, value, _)| (key, value.to_string())));
+        let mut defaults: Vec<_> = applying
+            .map(|(key, value, _)| (key, value.to_string()))
+            .collect();
         if is_weak && !is_idempotent {
             defaults.push(("enable.idempotence", "false".to_owned()));
         }

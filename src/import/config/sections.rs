@@ -86,7 +86,7 @@ pub(super) fn named<'a, 'b>(
         name => find(name),
     };
     find(wanted).or_else(owner).ok_or_else(|| {
-        let names = Vec::from_iter(sections.iter().map(|it| &it.name));
+        let names: Vec<_> = sections.iter().map(|it| &it.name).collect();
         format!(
             "unknown section `{wanted}`; the file has {}",
             abridged(&names)
