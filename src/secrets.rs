@@ -210,6 +210,21 @@ impl Secrets {
         replaced(text, self.occurrences(text, &|_, _| true))
     }
 
+    /// [`Secrets::mask`] for an error about a command, which may quote only a part of a value.
+    pub(crate) fn mask_error(&self, message: &str, command: &str) -> String {
+        let is_gap = |c: char| c.is_whitespace() || ".,:;=/`'\"".contains(c);
+        let values = self.spans(command).into_iter().map(|it| &command[it]);
+        let parts: SortedSet<_> = values.flat_map(|it| it.split(is_gap)).collect();
+        let (mut safe, mut is_quoted) = (String::new(), false);
+        for piece in self.mask(message).split_inclusive(is_gap) {
+            let (word, gap) = piece.split_at(piece.trim_end_matches(is_gap).len());
+            let is_part = is_quoted && !word.is_empty() && parts.contains(word);
+            safe.extend([if is_part { MASK } else { word }, gap]);
+            is_quoted ^= gap == "`";
+        }
+        safe
+    }
+
     /// A command for the engine, which stores it, without the values of variables and files. A
     /// value that is an ordinary word, such as `kafka`, is masked only as a whole argument.
     pub(crate) fn mask_arguments(&self, line: &str) -> String {

@@ -72,6 +72,12 @@ fn a_known_value_is_starred_while_it_is_typed() {
 }
 
 #[test]
+fn an_error_does_not_quote_a_part_of_a_value() {
+    let message = knowing(&[]).mask_error("no metric `token=ab`, or `cd`", "chart token=ab.cd");
+    assert_eq!(message, "no metric `token=[hidden]`, or `[hidden]`");
+}
+
+#[test]
 fn a_long_value_is_masked_whole() {
     let value: String = (0..150)
         .flat_map(|it| ["é".to_owned(), it.to_string()])

@@ -221,7 +221,8 @@ impl<'a> Machine<'a> {
         Ok(work::spend(self.input.len(), 1)?)
     }
 
-    fn fail(&mut self, problem: CommandProblem) {
+    fn fail(&mut self, mut problem: CommandProblem) {
+        problem.message = self.state.secrets.mask_error(&problem.message, self.input);
         self.transcript += &error_line(&problem);
         self.failures.push(problem);
         self.state.status = 1;

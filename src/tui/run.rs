@@ -267,7 +267,7 @@ fn typed(run: &mut Run, line: String) -> Msg {
         Err(error) => rehearsing::failed(&String::from(error)),
     };
     run.model.prompt.secrets = run.session.secrets().clone();
-    let outcome = masked(outcome, &run.model.prompt.secrets);
+    let outcome = masked(outcome, &line, &run.model.prompt.secrets);
     if run.session.partial_output().is_none() {
         run.model.tick_command(&line, &outcome);
     }
@@ -275,10 +275,10 @@ fn typed(run: &mut Run, line: String) -> Msg {
 }
 
 /// The outcome of a command without credentials, since an error may quote the command.
-fn masked(mut outcome: Msg, secrets: &Secrets) -> Msg {
+fn masked(mut outcome: Msg, line: &str, secrets: &Secrets) -> Msg {
     if let Msg::Answered(Err(trouble)) | Msg::Refused(trouble) = &mut outcome {
         for text in std::iter::once(&mut trouble.text).chain(&mut trouble.hint) {
-            *text = secrets.mask(text);
+            *text = secrets.mask_error(text, line);
         }
     }
     outcome
