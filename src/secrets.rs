@@ -11,6 +11,8 @@ use std::fmt;
 use std::ops::{Bound, Range};
 use std::sync::Arc;
 
+use strum::VariantArray;
+
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::MASK;
 
@@ -99,8 +101,10 @@ impl Secrets {
 
     /// Learns the value of a variable if its name suggests a credential, and any inside the value.
     pub(crate) fn learn_variable(&mut self, name: &str, value: &str) -> Result<(), TooMany> {
-        if names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value) {
-            self.learn_value(value, true, Syntax::Data)?;
+        if is_credential(name, value) {
+            for quoting in Quoting::VARIANTS {
+                self.learn_value(&quoting.escape(value), true, Syntax::Data)?;
+            }
             // An unquoted expansion splits it, and `env` prints it after its name.
             let words = value.split_whitespace().filter(|it| it.len() > TYPED_BYTES);
             for word in words.take(KNOWN_MAX) {
@@ -323,6 +327,38 @@ pub(crate) fn masked(command: &str) -> String {
 /// Where [`masked`] finds credentials.
 pub(crate) fn spans(command: &str) -> Vec<Range<usize>> {
     Secrets::default().spans(command)
+}
+
+/// Whether a variable holds a credential.
+pub(crate) fn is_credential(name: &str, value: &str) -> bool {
+    names::suggests_credential(&name.replace(' ', "-")) && !is_reference(value)
+}
+
+/// Where a value is written. [`Secrets`] learn the value of a variable in each of these forms.
+#[derive(Clone, Copy, VariantArray)]
+pub(crate) enum Quoting {
+    None,
+    Single,
+    Double,
+    HereDocument,
+    Json,
+}
+
+impl Quoting {
+    pub(crate) fn escape(self, value: &str) -> String {
+        match self {
+            Self::None => value.to_owned(),
+            Self::Single => value.replace('\'', r"'\''"),
+            Self::Double => escaped(value, r#"\"$`"#),
+            Self::HereDocument => escaped(value, r"\$`"),
+            Self::Json => escaped(value, r#"\""#),
+        }
+    }
+}
+
+fn escaped(value: &str, special: &str) -> String {
+    let each = |c: char| special.contains(c).then_some('\\').into_iter().chain([c]);
+    value.chars().flat_map(each).collect()
 }
 
 /// Whether a value stands for a credential that is elsewhere: `$PASSWORD`, `$(…)` or `<token>`.

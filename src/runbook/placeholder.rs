@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::code::pattern;
+use crate::secrets::{Quoting, is_credential};
 
 /// A placeholder or a shell variable. `<<` is matched so that it does not begin a placeholder.
 static HOLE: LazyLock<Regex> = LazyLock::new(|| {
@@ -24,6 +25,8 @@ static IGNORED: LazyLock<Regex> =
 const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserver"];
 /// Bytes before a placeholder that are searched for its flag.
 const LOOK_BACK: usize = 100;
+/// A credential is quoted only this far into an input, which keeps the work linear.
+const QUOTED_BYTES_MAX: usize = 4_096;
 /// The most placeholders without a value that are named for one command.
 const MISSING_MAX: usize = 20;
 
@@ -45,6 +48,32 @@ impl FromStr for Variable {
             name: name.trim_matches(['<', '>', '$', '{', '}', ' ']).to_owned(),
             value: value.to_owned(),
         })
+    }
+}
+
+impl Variable {
+    /// What replaces a placeholder that follows `before`. A credential is quoted, because the shell
+    /// would otherwise run parts of it, and name them in errors. Any other value is shell text.
+    fn text_after(&self, before: &str) -> String {
+        static DOCUMENT: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(['"]?)\w+.*\n"#));
+        let value = &self.value;
+        let is_plain = value
+            .chars()
+            .all(|c| c.is_alphanumeric() || "-_./:,=@+%".contains(c));
+        if is_plain || before.len() > QUOTED_BYTES_MAX || !is_credential(&self.name, value) {
+            return value.clone();
+        }
+        match DOCUMENT.captures(before) {
+            Some(tag) if tag[1].is_empty() => return Quoting::HereDocument.escape(value),
+            Some(_) => return value.clone(),
+            None => {}
+        }
+        let is_closed_by = |quote: &str| shell_words::split(&format!("{before}{quote}")).is_ok();
+        match ["", "'", "\""].into_iter().find(|it| is_closed_by(it)) {
+            Some("\"") => Quoting::Double.escape(value),
+            Some("'") => Quoting::Single.escape(value),
+            _ => format!("'{}'", Quoting::Single.escape(value)),
+        }
     }
 }
 
@@ -93,7 +122,7 @@ pub(super) fn fill(
         let wanted = key(placeholder(hole).or(variable(hole))?);
         if let Some(index) = keys.iter().rposition(|it| *it == wanted) {
             is_used[index] = true;
-            return Some(variables[index].value.clone());
+            return Some(variables[index].text_after(&input[..start]));
         }
         let name = placeholder(hole).filter(|_| start < comment)?;
         let from = (start.saturating_sub(LOOK_BACK)..start).find(|it| input.is_char_boundary(*it));

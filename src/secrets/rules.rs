@@ -174,7 +174,7 @@ impl<'a> Scan<'a> {
     fn assignment(&mut self, label: Range<usize>, separator: char, at: usize) {
         let (name, rest) = (&self.text[label.clone()], self.after(at));
         let is_certain = match separator {
-            ' ' if name.starts_with('-') => suggests_credential(name),
+            ' ' | ',' if name.starts_with('-') => suggests_credential(name),
             ' ' | ',' => name.contains('.') && names_credential(name) && suggests_credential(name),
             _ => suggests_credential(name) && !self.is_location(label.clone(), separator, rest),
         };
@@ -381,6 +381,8 @@ fn separator(name: &str, rest: &str) -> Option<(char, usize)> {
                 .then_some(('=', &next[1..]))?
         }
         ',' if rest.starts_with(QUOTES) => (',', &next[1..]),
+        // A YAML list of arguments.
+        '\n' | '\r' if name.starts_with('-') => (' ', next.trim_start().strip_prefix("- ")?),
         '-' | '|' | '\n' => return None,
         _ if rest.starts_with([' ', '\t']) && name.contains(['-', '.']) => {
             (' ', next.strip_prefix("\\\n").unwrap_or(next))

@@ -341,8 +341,9 @@ pub(super) fn is_plain(command: &str, names: &Names, is_set: impl Fn(&str) -> bo
 
 /// Replaces each unquoted `<name>`, which a shell would read as two redirections.
 pub(super) fn replace_placeholders(command: &str, replace: impl Fn(&str) -> String) -> String {
-    static PLACEHOLDER: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r#"'[^']*'|"(?:\\.|[^"\\])*"|<[A-Za-z](?:[\w:.,/ -]*\w)?>"#));
+    static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| {
+        pattern(r#"\\['"]|'[^']*'|"(?:\\.|[^"\\])*"|<[A-Za-z](?:[\w:.,/ -]*\w)?>"#)
+    });
     let (head, body) = match command.find("<<") {
         Some(at) => command.split_at(at),
         None => (command, ""),

@@ -4,12 +4,13 @@
 //! characters, terminal escapes and bidirectional overrides are shown as what they are.
 
 use std::borrow::Cow;
-use std::fmt::Write;
 
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
+
+use crate::text::strings::append;
 
 /// Whether a character would do something to a terminal instead of standing on it.
 fn is_active(c: char) -> bool {
@@ -38,12 +39,11 @@ pub fn visible(text: &str) -> Cow<'_, str> {
 
 /// Appends the escape of one code: `\x1b`, or `\u{202e}` where two digits are not enough.
 fn escape(out: &mut String, code: u32) {
-    let written = if code < 0x100 {
-        write!(out, "\\x{code:02x}")
+    if code < 0x100 {
+        append(out, format_args!("\\x{code:02x}"));
     } else {
-        write!(out, "\\u{{{code:04x}}}")
-    };
-    assert!(written.is_ok(), "a String takes everything");
+        append(out, format_args!("\\u{{{code:04x}}}"));
+    }
 }
 
 /// Bytes of a key or value as text, with what is not text shown as `\xff`.

@@ -67,6 +67,11 @@ const FILES: &[(&str, &str)] = &[
         "key.txt",
         "-----BEGIN PRIVATE KEY-----\n§\n-----END PRIVATE KEY-----\n",
     ),
+    (
+        "args.json",
+        r#"{"args": ["--password", "§", "--topic", "t"]}"#,
+    ),
+    ("args.yml", "args:\n- --sasl-password\n- §\n"),
     ("token.txt", "§\n"),
 ];
 
@@ -203,4 +208,25 @@ fn data_is_not_masked_on_its_way() {
     ] {
         assert_eq!(session.command(input).as_deref(), Ok(output), "{input}");
     }
+}
+
+#[test]
+fn a_password_with_shell_syntax_stays_one_value() {
+    let password = r#"zq7 $zq7b;zq7c'zq7d"zq7e\zq7f&<zq7g>"#;
+    let sandbox = Sandbox::of("runbook");
+    let commands = [
+        "echo <password>",
+        "echo \"$PASSWORD\"",
+        "echo '{{ password }}'",
+        "cat <<EOF\n<password>\nEOF",
+        "cat <<'EOF'\n<password>\nEOF",
+    ];
+    let blocks = commands.map(|it| format!("```sh\n{{ {it}\n}} > f\nwc -c < f\njq -R . f\n```\n"));
+    sandbox.write("r.md", blocks.concat());
+    let variable = shell_words::quote(password);
+    let line = format!("runbook r.md base.toml --format json --var password={variable}");
+    let printed = sandbox.run(&line, 0);
+    assert_clean("the report", &printed.out);
+    let length = format!(r#""output": "{}\n""#, password.len() + 1);
+    assert_eq!(printed.out.matches(&length).count(), commands.len());
 }
