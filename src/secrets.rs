@@ -26,8 +26,9 @@ const PART_BYTES: usize = 64;
 const DISTINCTIVE_BYTES: usize = 6;
 /// While a known value is being typed, it is masked from this length on.
 const TYPED_BYTES: usize = 3;
-/// The work of scanning a byte, and of learning a value.
+/// The work of scanning a byte, of judging a name, and of learning a value.
 const BYTE_COST: usize = 20;
+const NAME_COST: usize = 1_000;
 const VALUE_COST: usize = 5_000;
 
 /// The credentials that a run has seen. A clone is cheap.
@@ -81,7 +82,8 @@ impl Secrets {
     /// Learns the credentials in a text.
     pub(crate) fn learn(&mut self, text: &str, syntax: Syntax) -> Result<(), TooMany> {
         let all = self.find(text, syntax);
-        self.cost += text.len() * BYTE_COST + all.len() * VALUE_COST;
+        let names = text.matches(['=', ':']).count();
+        self.cost += text.len() * BYTE_COST + names * NAME_COST + all.len() * VALUE_COST;
         if all.len() > KNOWN_MAX {
             return Err(TooMany);
         }
