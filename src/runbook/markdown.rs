@@ -31,6 +31,9 @@ static FRONT_MATTER: LazyLock<Regex> = LazyLock::new(|| {
 /// Without an empty line after it, such a line would make the code below it HTML.
 static FOLD: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"(?m)^( *)(?:</?details[^>\n]*> *|<summary>(.*?)</summary> *)+$"));
+/// The mark of a heading or list item, and a no-break space that would make it ordinary text.
+static BLOCK_MARK: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"(?m)^( *(?:#{1,6}|[-*+]|[0-9]+[.)]))\u{a0}"));
 static PRE: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>"));
 static FILE_NAME: LazyLock<Regex> =
@@ -48,6 +51,7 @@ pub(super) fn read(text: &str) -> Vec<Entry> {
     let blank = |found: &Captures<'_>| "\n".repeat(found[0].matches('\n').count());
     let text = FRONT_MATTER.replace(text, blank);
     let text = FOLD.replace_all(&text, "$1$2");
+    let text = BLOCK_MARK.replace_all(&text, "$1 ");
     let mut reader = Reader {
         line_ends: text.match_indices('\n').map(|(at, _)| at).collect(),
         ..Reader::default()

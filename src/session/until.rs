@@ -68,3 +68,34 @@ impl Session {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{Overrides, Source, open};
+    use crate::session::Memory;
+
+    #[test]
+    fn an_interrupted_command_changes_nothing_and_ends_its_input() {
+        let loaded = open(
+            Source::Embedded("full-buffer".to_owned()),
+            &Overrides::default(),
+        );
+        let start = Session::open(loaded.unwrap(), Memory::ForwardsOnly);
+        for command in [
+            "sleep 10",
+            "kafka-producer-perf-test.sh --topic events --num-records 50000000 \
+             --record-size 100 --throughput -1",
+            "kafka-console-consumer.sh --topic events --timeout-ms 5000",
+        ] {
+            let mut session = start.clone();
+            let _supervision = interrupt::supervise(|_| Err(Interrupted));
+            let result = session.command(&format!("{command} || true; broker kill 1"));
+            assert!(
+                result.unwrap_err().message.starts_with("interrupted"),
+                "{command}"
+            );
+            assert_eq!((session.now(), session.typed.len()), (SimTime::ZERO, 0));
+        }
+    }
+}

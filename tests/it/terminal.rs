@@ -439,7 +439,7 @@ fn a_cell_of_the_heat_map_opens_on_the_dashboard_which_returns_to_the_map() {
 }
 
 /// Overrides that make `full-buffer` take many minutes of real time.
-const ENDLESS: [&str; 2] = ["--set", "scenario.duration=24h"];
+const ENDLESS: [&str; 2] = ["--set", "scenario.duration=720h"];
 
 /// The dashboard, while it shows the progress of a command.
 fn busy_with(command: &str) -> Pty {
@@ -452,12 +452,9 @@ fn busy_with(command: &str) -> Pty {
 
 #[test]
 fn a_long_command_stops_at_a_key_and_its_rest_is_not_run() {
-    let perf_test = "kafka-producer-perf-test.sh --topic other --num-records 50000000 \
-                     --record-size 100 --throughput -1";
     for (command, key) in [
-        ("sleep 80000", b"\x1b"),
-        ("for i in {1..400}; do sleep 200 || true; done", b"\x03"),
-        (perf_test, b"\x1b"),
+        ("sleep 2500000", b"\x1b"),
+        ("for i in {1..400}; do sleep 6000 || true; done", b"\x03"),
     ] {
         let mut pty = busy_with(&format!("{command}; broker kill 1"));
         pty.press(key);
@@ -469,7 +466,7 @@ fn a_long_command_stops_at_a_key_and_its_rest_is_not_run() {
 
 #[test]
 fn a_signal_ends_a_long_command_and_gives_the_terminal_back() {
-    let pty = busy_with("sleep 80000");
+    let pty = busy_with("sleep 2500000");
     pty.signal("-TERM");
     pty.assert_given_back(143);
 }
@@ -478,7 +475,7 @@ fn a_signal_ends_a_long_command_and_gives_the_terminal_back() {
 fn a_sleeping_runbook_shows_progress_and_stops_without_replacing_its_report() {
     let folder = new_home();
     let [runbook, report] = ["r.md", "report"].map(|it| folder.path().join(it));
-    std::fs::write(&runbook, "```sh\nsleep 80000\n```").unwrap();
+    std::fs::write(&runbook, "```sh\nsleep 2500000\n```").unwrap();
     std::fs::write(&report, "earlier").unwrap();
     let [runbook, output] = [&runbook, &report].map(|it| it.to_str().unwrap());
     for signal in ["-INT", "-TERM"] {

@@ -60,6 +60,12 @@ fn no_break_spaces_are_spaces_in_all_code_and_in_warnings() {
 }
 
 #[test]
+fn a_heading_may_have_a_no_break_space() {
+    let report = play("##\u{a0}Check\n\nRun `echo a`.\n", 0).json();
+    assert_eq!(report["lines"][0]["section"], "Check");
+}
+
+#[test]
 fn no_line_of_a_saved_file_is_played() {
     let text = "Save as `a.json`:\n```json\nEOF\necho 1\n```\n```sh\ncat a.json\n```\n";
     let found = outcomes(&play(text, 0));
