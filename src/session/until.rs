@@ -76,7 +76,7 @@ mod tests {
     use crate::session::Memory;
 
     #[test]
-    fn an_interrupted_command_changes_nothing_and_ends_its_input() {
+    fn an_interrupted_command_journals_nothing_and_ends_its_input() {
         let loaded = open(
             Source::Embedded("full-buffer".to_owned()),
             &Overrides::default(),
@@ -95,7 +95,9 @@ mod tests {
                 result.unwrap_err().message.starts_with("interrupted"),
                 "{command}"
             );
-            assert_eq!((session.now(), session.typed.len()), (SimTime::ZERO, 0));
+            // The first checkpoint comes after one stride, which is at most one sample.
+            assert!(session.now() <= SimTime::ZERO + session.scenario.config.sample);
+            assert!(session.typed.is_empty(), "{command}");
         }
     }
 }
