@@ -29,11 +29,13 @@ pub use crate::text::strings as text;
 pub use tools::output as tool;
 
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
+pub(crate) use deploy::hosts;
 pub use names::Names;
 pub use parse::parse;
 pub(crate) use parse::{Parsed, parse_action, parse_line};
 pub use problem::CommandProblem;
 pub use reference::reference;
+pub(crate) use reference::{is_simulator_only, operator_reference};
 pub use render::render;
 pub use tools::configs::output::completed;
 pub(crate) use tools::render_action;

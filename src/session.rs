@@ -11,6 +11,7 @@
 //!   digest. Going back in time is exactly such a replay, from a snapshot.
 //! - Nobody can look into the future: a command after going back drops the journal behind it.
 
+mod compat;
 mod journal;
 mod known;
 mod logs;
@@ -44,19 +45,19 @@ use crate::logs::Logs;
 use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::attempt::Attempt;
-use crate::rehearsal::meaning::Meaning;
+use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::narration::Narrator;
-use crate::rehearsal::typed::{Deed, DeedKind};
-use crate::scenario::continued::TypedAction;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
 use crate::sim::command::Command;
-use crate::sim::extension::Action;
 use crate::sim::fact::Stamped;
 use crate::sim::ids::TopicIndex;
+use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Output, Progress, Simulation};
 
+use journal::Views;
 use known::Known;
 use snapshot::Snapshots;
 
@@ -103,14 +104,10 @@ pub struct Session {
     /// Where the scenario is one.
     rehearsal: Option<Rehearsal>,
     narrator: Narrator,
-    /// What the person did, looks too.
-    deeds: Vec<Deed>,
+    /// Holds the command log, also in a run that is no rehearsal.
     attempt: Attempt,
-    /// Every action that was typed.
-    typed: Vec<TypedAction>,
-    /// The released view of `typed`.
-    journal: Vec<JournalEntry>,
-    /// Entries of `typed` that the engine has.
+    views: Views,
+    /// How many of the log's scheduled operations the engine has.
     given: usize,
     /// The moment of the next sample.
     next_sample: SimTime,
@@ -143,8 +140,8 @@ impl Session {
         let mut insight = Insight::from_specs(&config, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         let plan = scenario.plan.as_ref();
-        let extensions = (&scenario.predicates, &scenario.playbook);
-        let rehearsal = plan.map(|plan| Rehearsal::open(plan, extensions, &mut insight, &config));
+        let rehearsal =
+            plan.map(|it| Rehearsal::open(&scenario.playbook, it, &mut insight, &config));
         let mut session = Self {
             names: Names::of(&config),
             names_version: 0,
@@ -155,10 +152,8 @@ impl Session {
             logs: Logs::default(),
             shell: crate::shell::State::new(&scenario.shell, scenario.home()),
             rehearsal,
-            deeds: Vec::new(),
             attempt: Attempt::default(),
-            typed: Vec::new(),
-            journal: Vec::new(),
+            views: Views::default(),
             given: 0,
             next_sample: SimTime::ZERO,
             snapshots: Snapshots::new(memory),
@@ -235,13 +230,8 @@ impl Session {
     pub fn next_at(&self) -> SimTime {
         let end = self.end();
         let event = self.simulation.next_at().unwrap_or(end);
-        let command = self.typed.get(self.given).map_or(end, |entry| entry.at);
+        let command = self.pending().map_or(end, |entry| entry.at);
         event.min(command).min(end).max(self.now())
-    }
-
-    /// The commands given so far; after going back, also those still to come again.
-    pub fn journal(&self) -> &[JournalEntry] {
-        &self.journal
     }
 
     /// The names that commands can use.
@@ -321,7 +311,7 @@ impl Session {
             self.insight.finish(&self.simulation);
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
-                rehearsal.finish(&self.deeds, self.simulation.now());
+                rehearsal.conclude(self.attempt.log.entries(), self.simulation.now());
             }
         }
     }
@@ -333,7 +323,7 @@ impl Session {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
         if let Some(output) = self.query(line) {
-            return output.inspect(|_| self.perform_read(line, "query"));
+            return output.inspect(|_| self.record_read(line, Meaning::read(Verb::Query)));
         }
         if let Some(output) = self
             .logs_command(line)
@@ -341,63 +331,66 @@ impl Session {
         {
             return output;
         }
-        let action = match command::parse_line(line, &self.names)? {
-            command::Parsed::Action(action) => action,
+        let operation = match command::parse_line(line, &self.names)? {
+            command::Parsed::Operation(operation) => operation,
             command::Parsed::Query(query) => {
-                self.perform_read(line, &query.line(&self.names));
+                self.record_read(line, query.meaning(self.simulation.config()));
                 return output::run(&*query, line, &self.simulation);
             }
         };
-        // The parsed action has no secrets, so its rendering is safe to store.
+        // The operation has no secrets, so its rendering is safe to store.
         let line = if secrets::spans(line).is_empty() {
             line.to_owned()
         } else {
-            command::render_action(&action, &self.names)
+            command::render_action(&operation, &self.names)
         };
-        self.check_real(&action, &line)?;
-        self.run_action(action, &line)
+        self.check_real(&operation, &line)?;
+        self.run_operation(operation, &line)
     }
 
-    fn run_action(&mut self, action: Action, line: &str) -> Result<String, CommandProblem> {
-        let reply = match action.command() {
+    fn run_operation(
+        &mut self,
+        operation: Operation,
+        line: &str,
+    ) -> Result<String, CommandProblem> {
+        let reply = match operation.command() {
             Some(command) => self.reply(command, line),
-            None => command::tools::action_output(&action, line, &self.simulation)
+            None => command::tools::action_output(&operation, line, &self.simulation)
                 .unwrap_or_else(|| Ok(line.to_owned())),
         };
-        let read = action
-            .command()
-            .filter(|it| matches!(it, Command::Inquire(_) | Command::Follow { .. }));
-        if let Some(command) = read {
-            // An error is a finding too.
-            let meaning = Meaning::read(&command::render(command, &self.names));
-            self.note_read(line.trim().to_owned(), meaning);
-        }
         interrupt::check().map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
-        let reply = reply.inspect_err(|problem| {
-            self.remember(line, DeedKind::Refused(problem.message.clone()));
-        })?;
-        if let Some(command) = read {
-            self.remember(line, DeedKind::Looked(command.clone()));
-            return Ok(reply);
+        let meanings = operation.meanings(self.simulation.config());
+        let is_read = !meanings.iter().any(Meaning::is_change);
+        let kind = match &reply {
+            Ok(_) if is_read => Kind::Read,
+            Ok(_) => Kind::Change,
+            Err(problem) => Kind::Refused(problem.message.clone()),
+        };
+        let operation = Arc::new(operation);
+        let entry = Entry {
+            operation: reply.is_ok().then(|| Arc::clone(&operation)),
+            // The error of a read is a finding too.
+            meanings: if reply.is_ok() || is_read {
+                meanings
+            } else {
+                Vec::new()
+            },
+            ..Entry::new(self.now(), line, kind)
+        };
+        if entry.kind != Kind::Change {
+            self.record(entry);
+            return reply;
         }
-        let parts = action.released_parts();
-        let tool = action.tool_producer().map(|it| it.index);
-        let delayed = self.act(action, line)?;
-        if parts.is_empty() {
-            self.remember(line, DeedKind::Viewed);
+        let delayed = self.act(entry, &operation)?;
+        if let Some(tool) = operation.tool_producer().filter(|_| delayed.is_none()) {
+            self.await_tool(tool.index);
         }
-        for command in parts {
-            self.remember(line, DeedKind::Acted(command));
-        }
-        if let Some(producer) = tool.filter(|_| delayed.is_none()) {
-            self.await_tool(producer);
-        }
-        Ok(delayed.unwrap_or(reply))
+        delayed.map_or(reply, Ok)
     }
 
-    /// Whether the operator typed a command at this time.
+    /// Whether a typed command takes effect at this time.
     pub(crate) fn has_typed_at(&self, at: SimTime) -> bool {
-        self.typed.iter().any(|typed| typed.at == at)
+        self.command_log().schedule().iter().any(|it| it.at == at)
     }
 
     /// Samples `metric` from now on, if it is not yet. The run does not notice.
@@ -420,9 +413,9 @@ impl Session {
     fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
-            let earlier = self.typed[..self.given]
+            let earlier = self.command_log().schedule()[..self.given]
                 .iter()
-                .filter_map(|it| it.action.command());
+                .filter_map(|it| it.operation.command());
             simulation
                 .config()
                 .check_buffer_limit(earlier.chain([command]))
@@ -480,10 +473,7 @@ impl Session {
 
     /// Where the engine must stop next: a sample, a command, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
-        let command = self
-            .typed
-            .get(self.given)
-            .map_or(SimTime::NEVER, |entry| entry.at);
+        let command = self.pending().map_or(SimTime::NEVER, |entry| entry.at);
         // A fleet's output of a whole sample interval would not stay in the cache.
         let is_fleet = self.simulation.config().producers.len() >= FLEET_PRODUCERS_MIN;
         let drain = if is_fleet {
@@ -527,8 +517,7 @@ impl Session {
         if self.next_sample <= self.now() {
             self.insight.sample(&self.simulation);
             if let Some(rehearsal) = &mut self.rehearsal {
-                let typed = (&self.deeds[..], &self.attempt);
-                rehearsal.sample_attempt(&self.insight, typed, &self.simulation);
+                rehearsal.evaluate(&self.insight, &self.attempt, &self.simulation);
             }
             self.narrator.sample(
                 &self.insight,

@@ -31,7 +31,9 @@ use crate::compact::SortedMap;
 use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
 use crate::sim::Simulation;
+use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
+use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use machine::Machine;
 
@@ -46,7 +48,7 @@ pub(crate) trait Backend {
     /// Runs one line of the command grammar.
     fn execute(&mut self, line: &str) -> Result<String, CommandProblem>;
     /// Reports a read that has no grammar line, such as `df 2`.
-    fn inspected(&mut self, canonical: &str);
+    fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>);
     /// Applies the commands that were given at this moment.
     fn settle(&mut self);
     /// The number of commands that have changed the run.
@@ -55,7 +57,7 @@ pub(crate) trait Backend {
     /// Whether actions have the delays of operator mode.
     fn is_operator(&self) -> bool;
     /// Whether a delayed action on this broker or client has yet to finish.
-    fn is_changing(&self, name: &str) -> bool;
+    fn is_changing(&self, host: Peer) -> bool;
     fn simulation(&self) -> &Simulation;
     fn names(&self) -> &Names;
     fn processes(&self) -> &Processes;

@@ -11,8 +11,8 @@ use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
 use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::{self, ScriptLine};
-use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Overrides, Scenario, Source, open};
 use crate::session::{Memory, Session};
@@ -129,11 +129,11 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
         return Ok(exit);
     }
     let published = if mode.is_some() {
-        for deed in session.deeds() {
-            if let DeedKind::Refused(why) = &deed.kind {
+        for entry in session.command_log().entries() {
+            if let Kind::Refused(why) = &entry.kind {
                 print_error(&escaped(&format!(
                     "warning: `{}` was refused: {why}",
-                    deed.line
+                    entry.line
                 )));
             }
         }
@@ -155,7 +155,11 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
 /// Without a `mode`, a scenario that operator mode cannot play is practised, with a note.
 pub fn begin(scenario: &Loaded, mode: Option<Mode>) -> Result<Session, String> {
     let open = || Session::open(scenario.clone(), Memory::Snapshots);
-    let obstacle = match (mode, &scenario.playbook.simulator_only) {
+    let mut solution = scenario.playbook.solution.operations.iter();
+    let obstacle = match (
+        mode,
+        solution.find(|it| it.delay(&scenario.config).is_none()),
+    ) {
         (Some(Mode::Practice), _) => return Ok(open()),
         (None, Some(_)) => "its solution uses a command that no operator has",
         _ => {

@@ -3,8 +3,8 @@
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
+use crate::sim::config::Peer;
 use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
-use crate::sim::extension::Action;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::operation::{Operation, Step};
 use crate::sim::time::SimSpan;
@@ -100,11 +100,11 @@ impl Resolver<'_> {
             settings: settings.into_iter().collect(),
             application,
         };
-        Ok(Parsed::Action(Action::Operation(Operation {
+        Ok(Parsed::Operation(Operation {
             line: words.join(" "),
             steps: vec![Step::Deploy(deploy)],
             duration: None,
-        })))
+        }))
     }
 }
 
@@ -145,6 +145,12 @@ fn change_application(
         }
     }
     Ok(())
+}
+
+/// The hosts that a name stands for: one, or all instances of a producer with a `count`.
+pub(crate) fn hosts(name: &str, names: &Names) -> Option<Vec<Peer>> {
+    let one = names.peer(name).map(|it| vec![it]);
+    one.or_else(|| Some(target(name, names)?.hosts()))
 }
 
 fn target(name: &str, names: &Names) -> Option<Target> {

@@ -3,7 +3,6 @@
 use crate::kafka::acl;
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{DURATION_MAX, Peer};
-use crate::sim::extension::Action;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{
     Address, AddressFault, Credential, Operation, RequestDelay, Step, Validity,
@@ -56,11 +55,11 @@ impl Resolver<'_> {
             }
         }
         let line = kept.join(" ");
-        Ok(Parsed::Action(Action::Operation(Operation {
+        Ok(Parsed::Operation(Operation {
             line,
             steps,
             duration,
-        })))
+        }))
     }
 
     pub(super) fn lasting(&self, command: Command, lasting: Lasting) -> Resolved {

@@ -6,10 +6,10 @@ use crate::kafka::transport;
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config, PARTITIONS_MAX, Peer};
 use crate::sim::deploy::Target;
-use crate::sim::extension::Action;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
+use crate::sim::operation::Operation;
 
 use super::setting::ClientVersion;
 
@@ -341,7 +341,7 @@ impl Names {
     }
 
     /// Takes the properties and transactional ids that an action gives to producers.
-    pub(crate) fn follow_action(&mut self, action: &Action) {
+    pub(crate) fn follow_action(&mut self, action: &Operation) {
         for deploy in action.client_changes() {
             let Target::Producers(producers) = &deploy.target else {
                 continue;

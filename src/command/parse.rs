@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::sim::extension::Action;
+use crate::sim::operation::Operation;
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{Command, ConsumerFault, CoordinatorKill, ProducerFault};
@@ -41,13 +41,13 @@ thread_local! {
 
 /// A valid command line.
 pub(crate) enum Parsed {
-    Action(Action),
+    Operation(Operation),
     Query(Box<dyn Query>),
 }
 
 impl From<Command> for Parsed {
     fn from(command: Command) -> Self {
-        Self::Action(command.into())
+        Self::Operation(command.into())
     }
 }
 
@@ -59,9 +59,9 @@ pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
 }
 
 /// Parses one line of a timeline.
-pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Action, CommandProblem> {
+pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
     match parse_line(line, names)? {
-        Parsed::Action(action) => Ok(action),
+        Parsed::Operation(action) => Ok(action),
         Parsed::Query(query) => {
             let message = format!("`{}` is only available at the prompt", query.line(names));
             Err(CommandProblem::new(message, 0..line.len()))

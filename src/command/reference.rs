@@ -4,11 +4,57 @@ use clap::{Arg, CommandFactory};
 
 use super::grammar::Line;
 
+/// How the commands begin that no operator has, for lines that are not complete enough to parse.
+/// A test compares this with the delays of their operations.
+const SIMULATOR_ONLY: [(&str, &[&str]); 15] = [
+    ("address", &[]),
+    ("broker", &["fence", "pause", "resume", "slow"]),
+    ("certificate", &["expire"]),
+    ("consumer", &["pause", "rate", "resume"]),
+    ("coordinator", &[]),
+    ("credentials", &["expire"]),
+    ("disk", &["full", "heal", "slow"]),
+    ("dns", &[]),
+    ("follow", &[]),
+    ("inject", &[]),
+    ("link", &[]),
+    ("producer", &["pause", "resume"]),
+    ("rate", &[]),
+    ("request", &[]),
+    ("responses", &[]),
+];
+
+/// Whether these first words of a line can only become a command that no operator has.
+pub(crate) fn is_simulator_only(words: &[&str]) -> bool {
+    let Some((_, verbs)) = SIMULATOR_ONLY
+        .iter()
+        .find(|it| words.first() == Some(&it.0))
+    else {
+        return false;
+    };
+    let is_fault = |word: &&str| word.starts_with("--for") || word.starts_with("--lose-tail");
+    verbs.is_empty()
+        || words.get(1).is_some_and(|it| verbs.contains(it))
+        || words.iter().any(is_fault)
+}
+
 /// Every command: how it is used, and what it does.
 pub fn reference() -> Vec<(String, String)> {
+    reference_of(|_| true)
+}
+
+/// The commands that an operator has.
+pub(crate) fn operator_reference() -> Vec<(String, String)> {
+    reference_of(|path| !is_simulator_only(path))
+}
+
+fn reference_of(is_wanted: fn(&[&str]) -> bool) -> Vec<(String, String)> {
     let mut lines = Vec::new();
     let mut open = vec![(Vec::new(), Line::command())];
     while let Some((path, definition)) = open.pop() {
+        if !is_wanted(&path.iter().map(String::as_str).collect::<Vec<_>>()) {
+            continue;
+        }
         if !definition.has_subcommands() {
             let help = definition
                 .get_about()

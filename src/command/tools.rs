@@ -1,7 +1,7 @@
 //! Kafka's command-line tools. Each module has one tool's flags, parser, rendering and output.
 //!
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
-//! [`query::Query`]. A tool that changes state resolves to a new variant of [`Action`].
+//! [`query::Query`]. A tool that changes state resolves to an [`Operation`].
 
 mod acls;
 mod api_versions;
@@ -31,7 +31,7 @@ pub(super) mod topics;
 pub(super) mod transactions;
 
 use crate::sim::Simulation;
-use crate::sim::extension::Action;
+use crate::sim::operation::Operation;
 
 use super::names::Names;
 use super::parse::{Parsed, Resolver};
@@ -134,21 +134,19 @@ impl Tool {
 }
 
 /// The line that parses to this action.
-pub(crate) fn render_action(action: &Action, names: &Names) -> String {
-    match action {
-        Action::Command(command) => render(command, names),
-        Action::Operation(operation) => operation.line.clone(),
-    }
+pub(crate) fn render_action(action: &Operation, names: &Names) -> String {
+    let line = || action.line.clone();
+    action.command().map_or_else(line, |it| render(it, names))
 }
 
 /// What a tool prints for an action that is about to be applied, or why it rejects the action.
 pub(crate) fn action_output(
-    action: &Action,
+    action: &Operation,
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<String, CommandProblem>> {
-    match action {
-        Action::Command(command) => output::outcome(command, line, simulation),
-        Action::Operation(operation) => output::operation_outcome(operation, line, simulation),
+    match action.command() {
+        Some(command) => output::outcome(command, line, simulation),
+        None => output::operation_outcome(action, line, simulation),
     }
 }

@@ -11,10 +11,11 @@ use crate::insight::why::Chain;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 
-use super::plan::Requirement;
-use super::score::{self, Budget, Costs, Item};
-use super::typed::{Deed, DeedKind};
-use super::{Loss, Rehearsal, Verdict};
+use super::attempt::Attempt;
+use super::log::{Entry, Kind};
+use super::playbook::Task;
+use super::score::{Budget, Item};
+use super::{Loss, Rehearsal, Verdict, grade, steps};
 
 /// What a rehearsal came to. Times are simulated seconds since the start of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -161,25 +162,27 @@ pub struct Moment {
 }
 
 impl Debrief {
-    /// What `rehearsal` came to so far. `name` and `title` are the scenario's.
-    pub fn of(
-        (name, title): (&str, &str),
-        (rehearsal, deeds): (&Rehearsal, &[Deed]),
+    /// The debrief of an attempt so far. `name` and `title` are the scenario's.
+    pub(crate) fn new(
+        name: &str,
+        title: &str,
+        rehearsal: &Rehearsal,
+        attempt: &Attempt,
         insight: &Insight,
         simulation: &Simulation,
     ) -> Self {
         let now = simulation.now();
-        let deeds: Vec<&Deed> = deeds.iter().filter(|deed| deed.at <= now).collect();
-        let verdict = rehearsal.verdict_of(deeds.iter().copied());
+        let entries = attempt.log.until(now);
+        let verdict = rehearsal.verdict_after(entries);
         let account = insight.account(simulation);
-        let plan = rehearsal.plan();
+        let plan = &rehearsal.playbook;
         let late = rehearsal.late();
         let budget = plan.objective.map(|objective| {
             let overdue = simulation.records_waiting_over(objective.within);
             Budget::of(objective, &account, late + overdue)
         });
-        let times = times(rehearsal, &deeds, verdict);
-        let (score, costs) = score(rehearsal, &deeds, verdict, budget);
+        let times = times(rehearsal, entries, verdict);
+        let (score, costs) = grade::score(rehearsal, attempt, budget, now);
         let config = simulation.config();
         Self {
             format: 1,
@@ -196,8 +199,8 @@ impl Debrief {
             costs,
             times,
             pages: pages(rehearsal),
-            deeds: deeds.iter().map(|deed| line_of(deed)).collect(),
-            requirements: requirements(rehearsal),
+            deeds: entries.iter().map(line_of).collect(),
+            requirements: requirements(rehearsal, entries),
             goals: goals(rehearsal),
             records: records(&account, late),
             budget,
@@ -221,8 +224,13 @@ impl Debrief {
                 .collect(),
             chains: rehearsal.chains().iter().map(told).collect(),
             cause: plan.cause.trim().to_owned(),
-            solution: plan.solution.iter().map(ToString::to_string).collect(),
-            trap: plan.trap.iter().map(ToString::to_string).collect(),
+            solution: plan
+                .solution
+                .lines
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+            trap: plan.trap.lines.iter().map(ToString::to_string).collect(),
         }
     }
 
@@ -269,17 +277,17 @@ fn verdict_text(verdict: Verdict) -> String {
     }
 }
 
-fn times(rehearsal: &Rehearsal, deeds: &[&Deed], verdict: Verdict) -> Times {
+fn times(rehearsal: &Rehearsal, entries: &[Entry], verdict: Verdict) -> Times {
     let page = rehearsal.pages().first().map(|page| page.fired);
     let detect = page.and_then(|page| {
-        let mut after = deeds.iter().filter(|deed| page <= deed.at);
-        after.find(|deed| deed.kind.is_detection())
+        let mut after = entries.iter().filter(|it| page <= it.at);
+        after.find(|it| it.kind != Kind::GaveUp)
     });
     let seconds = |time: SimTime| time.as_seconds();
     Times {
-        begins: seconds(rehearsal.plan().begins),
+        begins: seconds(rehearsal.playbook.begins),
         page: page.map(seconds),
-        detect: detect.map(|deed| seconds(deed.at)),
+        detect: detect.map(|it| seconds(it.at)),
         mitigate: match verdict {
             Verdict::Won { since, .. } => Some(seconds(since)),
             _ => None,
@@ -292,51 +300,35 @@ fn times(rehearsal: &Rehearsal, deeds: &[&Deed], verdict: Verdict) -> Times {
     }
 }
 
-fn score(
-    rehearsal: &Rehearsal,
-    deeds: &[&Deed],
-    verdict: Verdict,
-    budget: Option<Budget>,
-) -> (u32, Vec<Item>) {
-    let Verdict::Won { since, .. } = verdict else {
-        return (0, Vec::new());
-    };
-    let is_hint = |deed: &&&Deed| matches!(deed.kind, DeedKind::Hint(_));
-    let steps = 0..rehearsal.plan().steps.len();
-    let missed = steps.filter(|place| rehearsal.step(*place).missed.is_some());
-    let page = rehearsal.pages().first().map(|page| page.fired);
-    score::of_win(&Costs {
-        hints: deeds.iter().filter(is_hint).count() as u32,
-        missed: missed.count() as u32,
-        budget,
-        times: page.map(|page| (page, since, rehearsal.deadline())),
-    })
-}
-
-fn line_of(deed: &Deed) -> DeedLine {
+fn line_of(entry: &Entry) -> DeedLine {
     DeedLine {
-        at: deed.at.as_seconds(),
-        kind: deed.kind.word(),
-        line: deed.line.clone(),
+        at: entry.at.as_seconds(),
+        kind: entry.kind.name(),
+        line: entry.line.clone(),
     }
 }
 
 fn pages(rehearsal: &Rehearsal) -> Vec<PageLine> {
     let lines = rehearsal.pages().iter().map(|page| PageLine {
-        alert: rehearsal.plan().alerts[page.alert].name.clone(),
+        alert: rehearsal.playbook.alerts[page.alert].name.clone(),
         fired: page.fired.as_seconds(),
         resolved: page.resolved.map(SimTime::as_seconds),
     });
     lines.collect()
 }
 
-fn requirements(rehearsal: &Rehearsal) -> Vec<RequirementLine> {
-    let steps = rehearsal.plan().steps.iter().enumerate();
-    let asked = steps.filter_map(|(place, rule)| {
-        let state = rehearsal.step(place);
-        let requirement: &Requirement = rule.require.as_ref()?;
+fn requirements(rehearsal: &Rehearsal, entries: &[Entry]) -> Vec<RequirementLine> {
+    let asked = rehearsal.step_states().filter_map(|(step, state)| {
+        let mut then = entries.iter().filter(|it| Some(it.at) == state.done);
+        let taken = then.find_map(|it| Some((it, steps::meets(it, step.required())?)));
+        // A step with alternatives is listed by the one that was taken.
+        let what = match (step.require.as_ref()?, taken) {
+            (_, Some((entry, 1..))) => &entry.line,
+            (Task::Commands { text, .. }, _) => text,
+            (Task::State(check), _) => &check.text,
+        };
         Some(RequirementLine {
-            what: requirement.words().to_owned(),
+            what: what.clone(),
             opened: state.opened.map(SimTime::as_seconds),
             done: state.done.map(SimTime::as_seconds),
             is_missed: state.missed.is_some(),
@@ -346,7 +338,7 @@ fn requirements(rehearsal: &Rehearsal) -> Vec<RequirementLine> {
 }
 
 fn goals(rehearsal: &Rehearsal) -> Vec<GoalLine> {
-    let goals = rehearsal.plan().victory.iter().enumerate();
+    let goals = rehearsal.playbook.victory.iter().enumerate();
     let lines = goals.filter_map(|(place, goal)| {
         let state = rehearsal.goal(place)?;
         Some(GoalLine {

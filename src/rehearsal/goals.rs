@@ -3,7 +3,6 @@
 //! A goal that limits lag sees at least the records that the group has really not consumed. A goal
 //! that limits the latency of producers has no value while all of them have exited.
 
-use crate::command::{self, Names};
 use crate::compact::SortedMap;
 use crate::insight::Insight;
 use crate::insight::expect::expectation::Bound;
@@ -12,13 +11,13 @@ use crate::insight::metrics::subject::Subject;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ProducerFault, ResetTo};
 use crate::sim::config::Config;
-use crate::sim::extension::Action;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::operation::Step;
 use crate::sim::simulation::backlog::Backlog;
+use crate::sim::tool::ResetTarget;
 use crate::sim::view::ProcessState;
 
-use super::plan::{Plan, Predicate};
+use super::playbook::{Playbook, Predicate};
 use super::watch::Watch;
 
 /// The metrics of consumer lag that are sums over partitions, and those that are maxima.
@@ -39,19 +38,14 @@ pub(super) struct Referee {
 }
 
 impl Referee {
-    pub(super) fn new(plan: &Plan, config: &Config) -> Self {
-        let names = Names::planned(config);
-        let lines = plan.solution.iter();
-        let solution: Vec<_> = lines
-            .filter_map(|it| command::parse_action(&it.command, &names).ok())
-            .collect();
-        let commands = solution.iter().flat_map(Action::released_parts);
-        let stopped = commands.filter_map(|it| match it {
-            Command::Producer(producer, ProducerFault::Crash) => Some(producer),
+    pub(super) fn new(playbook: &Playbook) -> Self {
+        let steps = || playbook.solution.operations.iter().flat_map(|it| &it.steps);
+        let stopped = steps().filter_map(|it| match *it {
+            Step::Command(Command::Producer(producer, ProducerFault::Crash)) => Some(producer),
             _ => None,
         });
         Self {
-            allows_skipping: solution.iter().any(skips_records),
+            allows_skipping: steps().any(skips_records),
             expendable: stopped.collect(),
             at_call: None,
         }
@@ -177,24 +171,18 @@ fn unconsumed(metric: MetricId, backlogs: &Backlogs, config: &Config) -> u64 {
     }
 }
 
-/// Whether an action can make a group pass over records.
-fn skips_records(action: &Action) -> bool {
-    let commands = action.released_parts();
-    // A reset to a time or from a file has no released form.
-    let is_reset = |it: &Step| matches!(it, Step::ResetGroups(_));
-    let is_other_reset = commands.is_empty()
-        && matches!(action, Action::Operation(it) if it.steps.iter().any(is_reset));
-    is_other_reset
-        || commands.iter().any(|command| match command {
-            Command::ResetOffsets(reset) => {
-                !matches!(reset.to, ResetTo::Earliest | ResetTo::Current)
-            }
-            Command::DeleteOffsets { .. } | Command::DeleteGroup(_) | Command::DeleteTopic(..) => {
-                true
-            }
-            Command::SetTopic { changes, .. } => {
-                changes.iter().any(|it| it.0.starts_with("retention."))
-            }
-            _ => false,
-        })
+/// Whether a step can make a group pass over records.
+fn skips_records(step: &Step) -> bool {
+    let skips = |to| !matches!(to, ResetTo::Earliest | ResetTo::Current);
+    match step {
+        Step::ResetGroups(reset) => !matches!(reset.to, ResetTarget::Position(to) if !skips(to)),
+        Step::Command(Command::ResetOffsets(reset)) => skips(reset.to),
+        Step::Command(
+            Command::DeleteOffsets { .. } | Command::DeleteGroup(_) | Command::DeleteTopic(..),
+        ) => true,
+        Step::Command(Command::SetTopic { changes, .. }) => {
+            changes.iter().any(|it| it.0.starts_with("retention."))
+        }
+        _ => false,
+    }
 }

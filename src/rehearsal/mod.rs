@@ -1,20 +1,20 @@
 //! Rehearsals: alerts that page, the playbook, what has to be reached, score and debrief.
 //!
 //! [`Rehearsal`] is a fold over facts, samples and what the person typed. The session hands it
-//! what the engine said ([`Rehearsal::observe`]) and lets it look at every sample
-//! ([`Rehearsal::sample`]).
+//! what the engine said and lets it evaluate every sample.
 //!
 //! Invariants:
 //! - The engine does not notice: nothing here enters the digest of a run.
-//! - Everything is decided at samples, and a deed counts at the first sample *after* its moment,
+//! - Everything is decided at samples, and a command counts at the first sample *after* its time,
 //!   so neither slicing nor a replay from a snapshot changes what is decided.
 //! - A verdict never changes once it is spoken.
 
 pub(crate) mod attempt;
+mod compat;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;
-pub(crate) mod meaning;
+pub(crate) mod log;
 pub mod narration;
 pub(crate) mod operator;
 pub mod plan;
@@ -28,6 +28,7 @@ mod watch;
 
 use std::sync::Arc;
 
+use crate::compact::Sort;
 use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::why::{Chain, Question, why};
@@ -38,10 +39,11 @@ use crate::sim::{Output, Simulation};
 
 use attempt::Attempt;
 use goals::Referee;
-use plan::{Plan, Predicates, Requirement, Sustained, Trigger};
-use playbook::{Playbook, StepTerms};
+use log::{Entry, Kind};
+use plan::Plan;
+use playbook::{Check, Opening, Playbook, PlaybookStep, Task};
 use steps::{Progress, Sample};
-use typed::{Deed, DeedKind, HintId};
+use typed::HintId;
 use watch::Watch;
 
 pub use operator::Mode;
@@ -152,17 +154,17 @@ pub struct GoalState {
 /// A rehearsal while time passes.
 #[derive(Clone, Debug)]
 pub struct Rehearsal {
-    plan: Arc<Plan>,
     playbook: Arc<Playbook>,
+    /// Only for programs that ask for it.
+    summary: Arc<Plan>,
     config: Arc<Config>,
     alerts: Vec<(Watch, AlertState)>,
     pages: Vec<Page>,
     steps: Vec<Progress>,
     goals: Vec<Watch>,
     referee: Referee,
-    /// Deeds that were looked at.
-    deeds_taken: usize,
-    actions_taken: usize,
+    /// Entries of the command log that have been evaluated.
+    taken: usize,
     /// Records that were acknowledged later than the objective allows.
     late: u64,
     /// Where it came from, as it stood when an alert fired last: it is told in the debrief.
@@ -173,57 +175,40 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
-    /// Nothing happened yet. Asks for the figures that its conditions look at.
-    pub fn new(plan: &Arc<Plan>, insight: &mut Insight, config: &Arc<Config>) -> Self {
-        Self::open(
-            plan,
-            (&Predicates::default(), &Arc::default()),
-            insight,
-            config,
-        )
-    }
-
+    /// A rehearsal at time zero. Starts sampling the metrics that its conditions need.
     pub(crate) fn open(
-        plan: &Arc<Plan>,
-        (predicates, playbook): (&Predicates, &Arc<Playbook>),
+        playbook: &Arc<Playbook>,
+        summary: &Arc<Plan>,
         insight: &mut Insight,
         config: &Arc<Config>,
     ) -> Self {
-        let mut watch = |it: &Sustained| Watch::new(predicates.get(&it.condition), insight, config);
-        let alerts = plan.alerts.iter();
-        let alerts = alerts.map(|rule| (watch(&rule.sustained), AlertState::Inactive));
+        let mut watch = |it: &Check| Watch::new(it.predicate.clone(), insight, config);
+        let alerts = playbook.alerts.iter();
+        let alerts = alerts.map(|it| (watch(&it.check), AlertState::Inactive));
         let alerts = alerts.collect();
-        let steps = plan.steps.iter();
-        let steps = steps.map(|step| {
-            let trigger = match &step.when {
-                Trigger::When(sustained) => Some(watch(sustained)),
-                Trigger::At(_) => None,
-            };
-            let requirement = match &step.require {
-                Some(Requirement::State(sustained)) => Some(watch(sustained)),
+        let steps = playbook.steps.iter().map(|step| Progress {
+            trigger: match &step.opens {
+                Opening::When(check) => Some(watch(check)),
+                Opening::AtPage | Opening::At(_) => None,
+            },
+            requirement: match &step.require {
+                Some(Task::State(check)) => Some(watch(check)),
                 _ => None,
-            };
-            Progress {
-                trigger,
-                requirement,
-                state: StepState::default(),
-            }
+            },
+            state: StepState::default(),
         });
         let steps = steps.collect();
-        let goals = plan.victory.iter();
-        let goals = goals.map(|goal| watch(&goal.sustained));
-        let goals = goals.collect();
+        let goals = playbook.victory.iter().map(|it| watch(&it.check)).collect();
         Self {
-            plan: Arc::clone(plan),
             playbook: Arc::clone(playbook),
+            summary: Arc::clone(summary),
             config: Arc::clone(config),
             alerts,
             pages: Vec::new(),
             steps,
             goals,
-            referee: Referee::new(plan, config),
-            deeds_taken: 0,
-            actions_taken: 0,
+            referee: Referee::new(playbook),
+            taken: 0,
             late: 0,
             chains: Vec::new(),
             verdict: Verdict::UnderWay,
@@ -240,7 +225,7 @@ impl Rehearsal {
 
     /// Takes what the engine said since the last time.
     pub fn observe(&mut self, output: &Output) {
-        if let Some(objective) = self.plan.objective {
+        if let Some(objective) = self.playbook.objective {
             let late = output.flows.iter().filter_map(|flow| match flow {
                 Flow::Acknowledged(batch) if objective.within < batch.at.since(batch.created) => {
                     Some(u64::from(batch.records))
@@ -265,66 +250,53 @@ impl Rehearsal {
         }
     }
 
-    /// Looks at the samples of `now`, and at what was typed before it.
-    pub fn sample(&mut self, insight: &Insight, deeds: &[Deed], simulation: &Simulation) {
-        self.sample_attempt(insight, (deeds, &Attempt::default()), simulation);
-    }
-
-    /// [`Rehearsal::sample`], with commands matched by meaning.
-    pub(crate) fn sample_attempt(
+    /// Evaluates the present sample, and what was typed before it.
+    pub(crate) fn evaluate(
         &mut self,
         insight: &Insight,
-        (deeds, attempt): (&[Deed], &Attempt),
+        attempt: &Attempt,
         simulation: &Simulation,
     ) {
         let now = simulation.now();
         self.now = now;
-        let plan = Arc::clone(&self.plan);
         let pages = self.pages.len();
-        self.sample_alerts(&plan, insight, now);
+        self.sample_alerts(insight, now);
         if pages < self.pages.len() && self.verdict == Verdict::UnderWay {
             self.ask_why(insight, simulation);
         }
         let firing = self.firing();
-        let new = take_new(deeds, &mut self.deeds_taken, |deed| deed.at < now);
+        let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
+        let entries = &entries[..entries.partition_point(|it| it.at < now)];
+        self.taken += entries.len();
         let sample = Sample {
             now,
             insight,
             firing: &firing,
-            deeds: new,
-            actions: take_new(&attempt.actions, &mut self.actions_taken, |it| it.at < now),
+            entries,
             has_begun: self.called_at().is_some(),
             counts_early: attempt.mode == Mode::Operator,
         };
-        let plain = StepTerms::default();
-        for (index, rule) in plan.steps.iter().enumerate() {
-            let terms = self.playbook.steps.get(index).unwrap_or(&plain);
-            let is_unblocked = terms.after.is_none_or(|earlier| {
+        for (index, step) in self.playbook.steps.iter().enumerate() {
+            let is_unblocked = step.after.is_none_or(|earlier| {
                 let state = self.steps[earlier].state;
                 let is_optional = self.playbook.steps[earlier].is_optional;
                 state.done.or(state.missed).is_some() || is_optional && state.opened.is_some()
             });
-            self.steps[index].sample((rule, terms), is_unblocked, &sample);
+            self.steps[index].sample(step, is_unblocked, &sample);
         }
         let moment = (sample.has_begun, firing.as_slice());
         self.referee
             .sample(&mut self.goals, (insight, simulation), moment);
+        self.verdict = self.verdict_after(entries);
         if self.verdict == Verdict::UnderWay {
-            let gave_up = new.iter().find(|deed| deed.kind == DeedKind::GaveUp);
-            self.verdict = match gave_up {
-                Some(deed) => Verdict::Lost {
-                    at: deed.at,
-                    how: Loss::GaveUp,
-                },
-                None => self.judged(&plan, now),
-            };
+            self.verdict = self.judged(now);
         }
     }
 
-    /// The run goes no further: what is undecided is decided by how it stands.
-    pub fn finish(&mut self, deeds: &[Deed], now: SimTime) {
-        self.verdict = self.verdict(deeds);
-        if self.verdict != Verdict::UnderWay || self.plan.victory.is_empty() {
+    /// The run goes no further: decides what is still open.
+    pub(crate) fn conclude(&mut self, entries: &[Entry], now: SimTime) {
+        self.verdict = self.verdict_after(entries);
+        if self.verdict != Verdict::UnderWay || self.playbook.victory.is_empty() {
             return;
         }
         let late = Verdict::Lost {
@@ -340,29 +312,23 @@ impl Rehearsal {
 
     // === What can be read ===
 
-    /// What is rehearsed.
-    pub fn plan(&self) -> &Plan {
-        &self.plan
+    pub(crate) fn playbook(&self) -> &Playbook {
+        &self.playbook
     }
 
     /// When the operator was called: at the first page, or when an incident without alerts begins.
     pub(crate) fn called_at(&self) -> Option<SimTime> {
-        let has_begun = self.plan.alerts.is_empty() && self.plan.begins <= self.now;
+        let has_begun = self.playbook.alerts.is_empty() && self.playbook.begins <= self.now;
         let page = self.pages.first().map(|page| page.fired);
-        page.or(has_begun.then_some(self.plan.begins))
+        page.or(has_begun.then_some(self.playbook.begins))
     }
 
-    /// How it stands. Who gave up has lost, though the next sample is still to come.
-    pub fn verdict(&self, deeds: &[Deed]) -> Verdict {
-        self.verdict_of(deeds.iter())
-    }
-
-    fn verdict_of<'a>(&self, deeds: impl Iterator<Item = &'a Deed>) -> Verdict {
-        let mut deeds = deeds;
-        let gave_up = deeds.find(|deed| deed.kind == DeedKind::GaveUp);
+    /// The verdict so far. Giving up loses at once, before the next sample.
+    pub(crate) fn verdict_after(&self, entries: &[Entry]) -> Verdict {
+        let gave_up = entries.iter().find(|it| it.kind == Kind::GaveUp);
         match (self.verdict, gave_up) {
-            (Verdict::UnderWay, Some(deed)) => Verdict::Lost {
-                at: deed.at,
+            (Verdict::UnderWay, Some(entry)) => Verdict::Lost {
+                at: entry.at,
                 how: Loss::GaveUp,
             },
             (verdict, _) => verdict,
@@ -393,12 +359,24 @@ impl Rehearsal {
             .map_or_else(StepState::default, |step| step.state)
     }
 
+    fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {
+        let states = self.steps.iter().map(|it| it.state);
+        self.playbook.steps.iter().zip(states)
+    }
+
+    /// The names of the goals that have not held for long enough.
+    pub(crate) fn unmet_goals(&self) -> impl Iterator<Item = &str> {
+        let goals = self.playbook.victory.iter().zip(&self.goals);
+        let unmet = goals.filter(|(goal, watch)| !watch.holds(goal.check.hold, self.now));
+        unmet.map(|(goal, _)| goal.name.as_str())
+    }
+
     /// How a goal stands, by its place in the plan.
     pub fn goal(&self, place: usize) -> Option<GoalState> {
-        let (watch, goal) = (self.goals.get(place)?, self.plan.victory.get(place)?);
+        let (watch, goal) = (self.goals.get(place)?, self.playbook.victory.get(place)?);
         Some(GoalState {
             since: watch.since(),
-            is_reached: watch.holds(goal.sustained.hold, self.now),
+            is_reached: watch.holds(goal.check.hold, self.now),
             seen: watch.seen(),
         })
     }
@@ -411,52 +389,30 @@ impl Rehearsal {
     /// When the rehearsal is lost, at the latest.
     pub fn deadline(&self) -> SimTime {
         let end = SimTime::ZERO + self.config.duration;
-        self.plan.deadline.unwrap_or(end).min(end)
+        self.playbook.deadline.unwrap_or(end).min(end)
     }
 
     /// How long a step's requirement may still take.
     pub fn time_left(&self, place: usize) -> Option<SimSpan> {
         let state = self.step(place);
-        let (opened, before) = (state.opened?, self.plan.steps.get(place)?.before?);
+        let (opened, before) = (state.opened?, self.playbook.steps.get(place)?.before?);
         let is_open = state.done.is_none() && state.missed.is_none();
         is_open.then(|| (opened + before).since(self.now))
     }
 
-    /// The next hint: of the first step that is not done, or else of any step.
-    pub fn next_hint(&self, deeds: &[Deed]) -> Option<(HintId, &str)> {
-        let hints = || self.untaken_hints(deeds);
-        let pending = hints().find(|(id, _)| self.step(id.step).done.is_none());
-        pending.or_else(|| hints().next())
-    }
-
-    /// How many hints are still to be had now.
-    pub fn hints_left(&self, deeds: &[Deed]) -> usize {
-        self.untaken_hints(deeds).count()
-    }
-
-    /// Hints of the steps that are open, or that only wait for an earlier step.
-    fn untaken_hints(&self, deeds: &[Deed]) -> std::vec::IntoIter<(HintId, &str)> {
-        let is_available = |index: usize| {
-            let waits = self
-                .playbook
-                .steps
-                .get(index)
-                .is_some_and(|it| it.opens_at_page);
-            self.step(index).opened.is_some() || waits && self.called_at().is_some()
-        };
+    /// The untaken hints of the steps that are open, or that only wait for an earlier step. Those
+    /// of steps that are not done come first.
+    pub(crate) fn available_hints(&self, entries: &[Entry]) -> Vec<(HintId, &str)> {
         let mut hints = Vec::new();
-        for (step, rule) in self
-            .plan
-            .steps
-            .iter()
-            .enumerate()
-            .filter(|it| is_available(it.0))
-        {
-            let texts = rule.hints.iter().enumerate();
-            hints.extend(texts.map(|(hint, text)| (HintId { step, hint }, text.as_str())));
+        for (index, (step, state)) in self.step_states().enumerate() {
+            if state.opened.is_some() || step.opens_at_page() && self.called_at().is_some() {
+                let texts = step.hints.iter().enumerate();
+                hints.extend(texts.map(|(hint, text)| (HintId { step: index, hint }, &**text)));
+            }
         }
-        hints.retain(|(id, _)| deeds.iter().all(|deed| deed.kind != DeedKind::Hint(*id)));
-        hints.into_iter()
+        hints.retain(|(id, _)| entries.iter().all(|it| it.kind != Kind::Hint(*id)));
+        hints.stable_sort_by_key(|(id, _)| self.step(id.step).done.is_some());
+        hints
     }
 
     /// From what was seen when an alert fired last to where it came from.
@@ -488,12 +444,13 @@ impl Rehearsal {
             .collect()
     }
 
-    fn sample_alerts(&mut self, plan: &Plan, insight: &Insight, now: SimTime) {
+    fn sample_alerts(&mut self, insight: &Insight, now: SimTime) {
+        let plan = &self.playbook;
         for (place, ((watch, state), rule)) in self.alerts.iter_mut().zip(&plan.alerts).enumerate()
         {
             // An alert looks at figures and events, not at other alerts.
             watch.sample(insight, (now, &[]));
-            let fires = watch.holds(rule.sustained.hold, now);
+            let fires = watch.holds(rule.check.hold, now);
             *state = match (*state, watch.since()) {
                 (AlertState::Firing { since }, _) if fires => AlertState::Firing { since },
                 (AlertState::Firing { .. }, _) => {
@@ -530,12 +487,12 @@ impl Rehearsal {
     /// first page says nothing, so the time that something has to hold begins there.
     fn all_reached(&self, now: SimTime) -> Option<SimTime> {
         let page = self.pages.first().map(|page| page.fired);
-        let from = page.unwrap_or(self.plan.begins);
-        let goals = self.goals.iter().zip(&self.plan.victory);
+        let from = page.unwrap_or(self.playbook.begins);
+        let goals = self.goals.iter().zip(&self.playbook.victory);
         let mut all_since = from;
         for (watch, goal) in goals {
             let since = watch.since()?.max(from);
-            if now.since(since) < goal.sustained.hold {
+            if now.since(since) < goal.check.hold {
                 return None;
             }
             all_since = all_since.max(since);
@@ -543,7 +500,8 @@ impl Rehearsal {
         Some(all_since)
     }
 
-    fn judged(&self, plan: &Plan, now: SimTime) -> Verdict {
+    fn judged(&self, now: SimTime) -> Verdict {
+        let plan = &self.playbook;
         if plan.victory.is_empty() || now < plan.begins {
             return Verdict::UnderWay;
         }
@@ -559,11 +517,4 @@ impl Rehearsal {
             None => Verdict::UnderWay,
         }
     }
-}
-
-/// The due items after the first `taken`, which it advances.
-fn take_new<'a, T>(items: &'a [T], taken: &mut usize, is_due: impl Fn(&T) -> bool) -> &'a [T] {
-    let from = (*taken).min(items.len());
-    *taken = from + items[from..].iter().take_while(|it| is_due(it)).count();
-    &items[from..*taken]
 }

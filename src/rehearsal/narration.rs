@@ -12,7 +12,7 @@ use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Rehearsal;
-use super::plan::Predicate;
+use super::playbook::Predicate;
 use super::watch::Watch;
 
 /// One entry of `[[narration]]`.

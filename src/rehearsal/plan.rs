@@ -1,14 +1,12 @@
-//! The specification that a scenario lowers to: alerts, steps, what has to be reached.
+//! The released summary of a rehearsal, for programs. Rehearsals run on a private playbook.
 
-use crate::compact::SortedMap;
 use crate::insight::expect::expectation::{Bound, EventCheck};
-use crate::insight::expect::spec::{Across, Options};
-use crate::insight::metrics::MetricId;
+use crate::insight::expect::spec::Options;
 use crate::insight::metrics::metric::Metric;
-use crate::insight::monitor::RuleId;
 use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
 
+use super::playbook::{Check, Opening, Playbook, PlaybookStep, Predicate, Task};
 use super::script::ScriptLine;
 
 /// Everything that makes a scenario a rehearsal.
@@ -75,79 +73,9 @@ pub enum Condition {
     Alert(usize),
 }
 
-/// The extension point for [`Condition`], which is exhaustive and never changes.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Predicate {
-    Metric {
-        metrics: Vec<MetricId>,
-        across: Across,
-        bound: Bound,
-        growth: Option<SimSpan>,
-    },
-    Event(EventCheck, Options),
-    Alert(usize),
-    /// The warning of this name is active for any subject.
-    Warning(&'static str),
-    /// This Prometheus rule has a pending or firing alert.
-    Rule(RuleId),
-}
-
-/// The conditions of a plan that [`Condition`] cannot express. In the plan, each is represented by
-/// an alert index that no alert has, so without this table it never holds.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Predicates(SortedMap<usize, Predicate>);
-
-impl Predicates {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
-    /// The condition that represents `predicate` in a plan.
-    pub(crate) fn insert(&mut self, predicate: Predicate) -> Condition {
-        let released = match predicate {
-            Predicate::Metric {
-                ref metrics,
-                bound,
-                growth,
-                ..
-            } => match metrics[..] {
-                [only] => only.released().map(|metric| Condition::Figure {
-                    metric,
-                    bound,
-                    growth,
-                }),
-                _ => None,
-            },
-            Predicate::Event(ref check, ref options) => {
-                (*options == Options::default()).then(|| Condition::Event(check.clone()))
-            }
-            Predicate::Alert(index) => Some(Condition::Alert(index)),
-            Predicate::Warning(_) | Predicate::Rule(_) => None,
-        };
-        released.unwrap_or_else(|| {
-            let key = usize::MAX - self.0.len();
-            self.0.insert(key, predicate);
-            Condition::Alert(key)
-        })
-    }
-
-    /// The inverse of [`Predicates::insert`].
-    pub(crate) fn get(&self, condition: &Condition) -> Predicate {
-        match *condition {
-            Condition::Figure {
-                metric,
-                bound,
-                growth,
-            } => Predicate::Metric {
-                metrics: vec![metric.into()],
-                across: Across::All,
-                bound,
-                growth,
-            },
-            Condition::Event(ref check) => Predicate::Event(check.clone(), Options::default()),
-            Condition::Alert(key) => self.0.get(&key).cloned().unwrap_or(Predicate::Alert(key)),
-        }
-    }
+impl Condition {
+    /// Stands for a condition that this type cannot express. No alert has this index.
+    pub(super) const NEVER: Self = Self::Alert(usize::MAX);
 }
 
 /// A condition that must hold for some time without a break.
@@ -221,5 +149,73 @@ impl Requirement {
             Self::Commands(_, text) => text,
             Self::State(sustained) => &sustained.words,
         }
+    }
+}
+
+impl Plan {
+    pub(crate) fn summarizing(playbook: &Playbook) -> Self {
+        let alerts = playbook.alerts.iter().map(|it| AlertRule {
+            name: it.name.clone(),
+            sustained: sustained(&it.check),
+            say: it.say.clone(),
+        });
+        let victory = playbook.victory.iter().map(|it| Goal {
+            name: it.name.clone(),
+            sustained: sustained(&it.check),
+        });
+        Self {
+            secrecy: playbook.secrecy,
+            briefing: playbook.briefing.clone(),
+            cause: playbook.cause.clone(),
+            solution: playbook.solution.lines.clone(),
+            trap: playbook.trap.lines.clone(),
+            begins: playbook.begins,
+            deadline: playbook.deadline,
+            objective: playbook.objective,
+            alerts: alerts.collect(),
+            steps: playbook.steps.iter().map(step_rule).collect(),
+            victory: victory.collect(),
+        }
+    }
+}
+
+fn step_rule(step: &PlaybookStep) -> StepRule {
+    StepRule {
+        when: match &step.opens {
+            Opening::AtPage => Trigger::At(SimTime::ZERO),
+            Opening::At(at) => Trigger::At(*at),
+            Opening::When(check) => Trigger::When(sustained(check)),
+        },
+        say: step.say.clone(),
+        require: step.require.as_ref().map(|it| match it {
+            Task::Commands { text, exact, .. } => {
+                Requirement::Commands(exact.clone(), text.clone())
+            }
+            Task::State(check) => Requirement::State(sustained(check)),
+        }),
+        before: step.before,
+        hints: step.hints.clone(),
+    }
+}
+
+fn sustained(check: &Check) -> Sustained {
+    let condition = match check.predicate {
+        Predicate::Metric { .. } => check.metric().and_then(|(metric, bound, growth)| {
+            metric.released().map(|metric| Condition::Figure {
+                metric,
+                bound,
+                growth,
+            })
+        }),
+        Predicate::Event(ref event, ref options) if *options == Options::default() => {
+            Some(Condition::Event(event.clone()))
+        }
+        Predicate::Alert(index) => Some(Condition::Alert(index)),
+        _ => None,
+    };
+    Sustained {
+        condition: condition.unwrap_or(Condition::NEVER),
+        hold: check.hold,
+        words: check.text.clone(),
     }
 }

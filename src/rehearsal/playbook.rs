@@ -1,35 +1,126 @@
-//! The extension point for [`Plan`](super::plan::Plan), which is exhaustive and never changes.
+//! Everything that a rehearsal specifies. [`Plan`](super::plan::Plan) is its released summary.
 
-use crate::sim::extension::Action;
-use crate::sim::time::SimSpan;
+use crate::insight::expect::expectation::{Bound, EventCheck};
+use crate::insight::expect::spec::{Across, Options};
+use crate::insight::metrics::MetricId;
+use crate::insight::monitor::RuleId;
+use crate::sim::command::Command;
+use crate::sim::operation::Operation;
+use crate::sim::operation::meaning::Meaning;
+use crate::sim::time::{SimSpan, SimTime};
 
-use super::meaning::Meaning;
+use super::plan::{Objective, Secrecy};
+use super::script::ScriptLine;
 
-/// What a rehearsal specifies beyond its plan.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Playbook {
-    /// One for each step of the plan.
-    pub(crate) steps: Vec<StepTerms>,
+    pub(crate) secrecy: Secrecy,
+    /// What the operator knows at the start.
+    pub(crate) briefing: String,
+    /// What really happened, for the debrief.
+    pub(crate) cause: String,
+    /// Nothing is decided before this time.
+    pub(crate) begins: SimTime,
+    /// `None` is the end of the run.
+    pub(crate) deadline: Option<SimTime>,
+    pub(crate) objective: Option<Objective>,
+    pub(crate) alerts: Vec<Alert>,
+    pub(crate) steps: Vec<PlaybookStep>,
+    /// All of them have to hold at once.
+    pub(crate) victory: Vec<Victory>,
     /// The causes that count as a correct diagnosis.
     pub(crate) diagnoses: Vec<String>,
     pub(crate) escalations: Vec<Escalation>,
-    /// The meanings of the reference solution.
-    pub(crate) solution: Vec<Meaning>,
-    /// The first line of the solution that no operator could type.
-    pub(crate) simulator_only: Option<String>,
+    pub(crate) solution: Script,
+    /// What is usually tried, and does not help.
+    pub(crate) trap: Script,
 }
 
-/// How a step is ordered and graded.
+/// Timed commands, with what they were parsed to.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StepTerms {
-    /// It has no `when`, and opens at the first page.
-    pub(crate) opens_at_page: bool,
+pub(crate) struct Script {
+    pub(crate) lines: Vec<ScriptLine>,
+    pub(crate) meanings: Vec<Meaning>,
+    pub(crate) operations: Vec<Operation>,
+}
+
+/// What holds or not at each sample.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Predicate {
+    Metric {
+        metrics: Vec<MetricId>,
+        across: Across,
+        bound: Bound,
+        growth: Option<SimSpan>,
+    },
+    Event(EventCheck, Options),
+    /// The alert with this index fires.
+    Alert(usize),
+    /// The warning of this name is active for any subject.
+    Warning(&'static str),
+    /// This Prometheus rule has a pending or firing alert.
+    Rule(RuleId),
+}
+
+/// A predicate that must hold for some time without a break.
+#[derive(Clone, Debug)]
+pub(crate) struct Check {
+    pub(crate) predicate: Predicate,
+    pub(crate) hold: SimSpan,
+    pub(crate) text: String,
+}
+
+/// `[[alert]]`, or an alerting rule of a rule file.
+#[derive(Clone, Debug)]
+pub(crate) struct Alert {
+    pub(crate) name: String,
+    pub(crate) check: Check,
+    pub(crate) say: String,
+}
+
+/// `[[victory]]`
+#[derive(Clone, Debug)]
+pub(crate) struct Victory {
+    pub(crate) name: String,
+    pub(crate) check: Check,
+}
+
+/// `[[step]]`
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PlaybookStep {
+    pub(crate) opens: Opening,
     /// The index of the step that must be done first.
     pub(crate) after: Option<usize>,
-    /// Any of these completes it.
-    pub(crate) required: Vec<Meaning>,
-    pub(crate) forbidden: Vec<Meaning>,
+    pub(crate) say: String,
+    pub(crate) require: Option<Task>,
+    /// The time limit, from its opening.
+    pub(crate) before: Option<SimSpan>,
     pub(crate) is_optional: bool,
+    pub(crate) forbidden: Vec<Meaning>,
+    /// The vaguest first.
+    pub(crate) hints: Vec<String>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Opening {
+    #[default]
+    AtPage,
+    At(SimTime),
+    When(Check),
+}
+
+/// What completes a step.
+#[derive(Clone, Debug)]
+pub(crate) enum Task {
+    Commands {
+        /// The first alternative, as written.
+        text: String,
+        /// Any command that meets one of these.
+        meanings: Vec<Meaning>,
+        /// Or exactly one of these, even if it finds nothing to do.
+        exact: Vec<Command>,
+    },
+    State(Check),
 }
 
 /// What another team does when it is asked.
@@ -37,6 +128,39 @@ pub(crate) struct StepTerms {
 pub(crate) struct Escalation {
     pub(crate) team: &'static str,
     pub(crate) delay: SimSpan,
-    pub(crate) actions: Vec<Action>,
+    pub(crate) operations: Vec<Operation>,
     pub(crate) reply: String,
+}
+
+impl Check {
+    /// The metric, its bound and `increase-over`, if it is about exactly one metric.
+    pub(crate) fn metric(&self) -> Option<(MetricId, Bound, Option<SimSpan>)> {
+        match self.predicate {
+            Predicate::Metric {
+                ref metrics,
+                bound,
+                growth,
+                ..
+            } if metrics.len() == 1 => Some((metrics[0], bound, growth)),
+            _ => None,
+        }
+    }
+}
+
+impl PlaybookStep {
+    pub(crate) const fn opens_at_page(&self) -> bool {
+        matches!(self.opens, Opening::AtPage)
+    }
+
+    /// The commands that complete it.
+    pub(super) fn required(&self) -> &[Meaning] {
+        match &self.require {
+            Some(Task::Commands { meanings, .. }) => meanings,
+            _ => &[],
+        }
+    }
+
+    pub(super) fn requires_change(&self) -> bool {
+        self.required().iter().any(Meaning::is_change)
+    }
 }

@@ -1,13 +1,14 @@
 //! Opens, completes and times out the steps of a playbook.
 
 use crate::insight::Insight;
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::operation::Step;
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::StepState;
-use super::attempt::Performed;
-use super::plan::{Requirement, StepRule, Trigger};
-use super::playbook::StepTerms;
-use super::typed::Deed;
+use super::log::Entry;
+use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
 
 /// One step while time passes.
@@ -25,8 +26,7 @@ pub(super) struct Sample<'a> {
     /// The state of each alert.
     pub(super) firing: &'a [bool],
     /// What was typed since the last sample.
-    pub(super) deeds: &'a [Deed],
-    pub(super) actions: &'a [Performed],
+    pub(super) entries: &'a [Entry],
     pub(super) has_begun: bool,
     /// Whether a command also counts before its step's `when`.
     pub(super) counts_early: bool,
@@ -34,51 +34,57 @@ pub(super) struct Sample<'a> {
 
 impl Progress {
     /// `is_unblocked`: the step that this one comes after is done.
-    pub(super) fn sample(
-        &mut self,
-        (rule, terms): (&StepRule, &StepTerms),
-        is_unblocked: bool,
-        sample: &Sample<'_>,
-    ) {
+    pub(super) fn sample(&mut self, step: &PlaybookStep, is_unblocked: bool, sample: &Sample<'_>) {
         let (now, state) = (sample.now, &mut self.state);
         for watch in self.trigger.iter_mut().chain(&mut self.requirement) {
             watch.sample(sample.insight, (now, sample.firing));
         }
         let was_open = state.opened.is_some();
-        let is_due = match (&rule.when, &self.trigger) {
-            _ if terms.opens_at_page => sample.has_begun,
-            (Trigger::At(at), _) => *at <= now,
-            (Trigger::When(sustained), watch) => {
-                (watch.as_ref()).is_some_and(|it| it.holds(sustained.hold, now))
-            }
+        let holds = |watch: &Option<Watch>, hold| watch.iter().any(|it| it.holds(hold, now));
+        let is_due = match &step.opens {
+            Opening::AtPage => sample.has_begun,
+            Opening::At(at) => *at <= now,
+            Opening::When(check) => holds(&self.trigger, check.hold),
         };
         if !was_open && is_due && is_unblocked {
             state.opened = Some(now);
         }
-        let counts = state.opened.is_some() || terms.opens_at_page || sample.counts_early;
+        let counts = state.opened.is_some() || step.opens_at_page() || sample.counts_early;
         if state.done.is_some() || !counts {
             return;
         }
-        state.done = match (&rule.require, &self.requirement) {
-            (None, _) => state.opened,
-            (Some(Requirement::Commands(commands, _)), _) => {
-                let meets = |it: &&Performed| {
-                    (terms.required.iter()).any(|wanted| wanted.is_met_by(&it.meaning))
-                };
-                let equals = |it: &&Deed| it.kind.command().is_some_and(|it| commands.contains(it));
-                let met = sample.actions.iter().find(meets).map(|it| it.at);
-                met.or_else(|| sample.deeds.iter().find(equals).map(|it| it.at))
+        state.done = match &step.require {
+            None => state.opened,
+            Some(Task::Commands {
+                meanings, exact, ..
+            }) => {
+                let completes = |it: &&Entry| meets(it, meanings).is_some() || has_any(it, exact);
+                sample.entries.iter().find(completes).map(|it| it.at)
             }
             // A condition has to hold after the step has opened.
-            (Some(Requirement::State(sustained)), watch) => {
-                let holds = (watch.as_ref()).is_some_and(|it| it.holds(sustained.hold, now));
-                (was_open && holds).then_some(now)
+            Some(Task::State(check)) => {
+                (was_open && holds(&self.requirement, check.hold)).then_some(now)
             }
         };
-        let limit = state.opened.zip(rule.before);
+        let limit = state.opened.zip(step.before);
         let is_late = limit.is_some_and(|(opened, before)| before < now.since(opened));
         if state.missed.is_none() && is_late && state.done.is_none() {
             state.missed = Some(now);
         }
     }
+}
+
+/// The index of the first alternative that an entry meets.
+pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
+    let is_met = |wanted: &Meaning| entry.meanings.iter().any(|it| wanted.is_met_by(it));
+    alternatives.iter().position(is_met)
+}
+
+fn has_any(entry: &Entry, commands: &[Command]) -> bool {
+    let mut steps = entry.operation.iter().flat_map(|it| &it.steps);
+    steps.any(|step| match *step {
+        Step::Command(ref command) => commands.contains(command),
+        Step::Restart(broker) => commands.contains(&Command::Broker(broker, BrokerFault::Stop)),
+        _ => false,
+    })
 }

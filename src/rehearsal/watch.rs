@@ -14,7 +14,7 @@ use crate::insight::metrics::sampler::Watched;
 use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 
-use super::plan::Predicate;
+use super::playbook::Predicate;
 
 /// The most samples that `increase-over` covers: ten minutes at the default interval.
 const LOOKBACK_SAMPLES_MAX: u64 = 6_000;

@@ -13,8 +13,9 @@ use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::compact::Sort;
+use crate::rehearsal::log::Scheduled;
 use crate::sim::command::Command;
-use crate::sim::extension::{Action, Setup};
+use crate::sim::extension::{Operation, Setup};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
 
@@ -26,25 +27,13 @@ pub use crate::os::output::folder_of;
 /// A command that was typed: when, what, and its meaning.
 pub type Typed<'a> = (SimTime, &'a str, &'a Command);
 
-/// An action that was typed at the prompt.
-#[derive(Clone, Debug)]
-pub(crate) struct TypedAction {
-    /// When it takes effect.
-    pub(crate) at: SimTime,
-    /// When it was typed: earlier than `at` for an operator's action that takes time.
-    pub(crate) issued: SimTime,
-    pub(crate) line: String,
-    pub(crate) action: Action,
-}
-
-fn as_actions(typed: &[Typed<'_>]) -> Vec<TypedAction> {
+fn as_actions(typed: &[Typed<'_>]) -> Vec<Scheduled> {
     typed
         .iter()
-        .map(|&(at, line, command)| TypedAction {
+        .map(|&(at, line, command)| Scheduled {
             at,
-            issued: at,
             line: line.to_owned(),
-            action: command.clone().into(),
+            operation: Arc::new(command.clone().into()),
         })
         .collect()
 }
@@ -55,7 +44,7 @@ pub fn texts(scenario: &Scenario, typed: &[Typed<'_>], path: &Path) -> Vec<Strin
 }
 
 /// [`texts`] for any scenario and actions.
-pub(crate) fn candidates(scenario: &Loaded, typed: &[TypedAction], path: &Path) -> Vec<String> {
+pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) -> Vec<String> {
     let folder = folder_of(path);
     // In its folder a name means the file of that name, and nothing extends itself.
     let is_itself = |parent: &String| {
@@ -95,7 +84,7 @@ pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> boo
 }
 
 /// [`is_same`] for any setup and actions.
-pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[TypedAction]) -> bool {
+pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> bool {
     // Members that the timeline adds must keep their indexes.
     if !read
         .config
@@ -105,9 +94,11 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[TypedAction]) -
         return false;
     }
     let mut wanted = essence(original);
-    wanted
-        .timeline
-        .extend(typed.iter().map(|it| (it.at, it.action.clone())));
+    wanted.timeline.extend(
+        typed
+            .iter()
+            .map(|it| (it.at, Operation::clone(&it.operation))),
+    );
     wanted.timeline.stable_sort_by_key(|(at, _)| *at);
     // What comes after the end never happens.
     let end = SimTime::ZERO + wanted.config.duration;
@@ -147,15 +138,15 @@ struct Timeline {
 }
 
 impl Timeline {
-    fn of(scenario: &Loaded, typed: &[TypedAction]) -> Self {
+    fn of(scenario: &Loaded, typed: &[Scheduled]) -> Self {
         // What was added to topics may be spoken of.
         let mut names = scenario.names();
         let end = SimTime::ZERO + scenario.config.duration;
         let timeline = scenario.setup.timeline.iter();
         let commands = timeline.clone().map(|(_, command)| command);
         for command in commands
-            .chain(typed.iter().map(|it| &it.action))
-            .filter_map(Action::command)
+            .chain(typed.iter().map(|it| &*it.operation))
+            .filter_map(Operation::command)
         {
             if let Command::AddPartitions { topic, partitions } = command
                 && names.partitions_of(*topic) < *partitions

@@ -8,7 +8,6 @@ use crate::insight::expect::spec::Spec;
 use crate::insight::exposition::Naming;
 use crate::insight::monitor;
 use crate::rehearsal::narration::Caption;
-use crate::rehearsal::plan::Predicates;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::extension::Setup;
 
@@ -28,8 +27,7 @@ pub struct Loaded {
     pub(crate) setup: Setup,
     /// All expectations. `scenario` has only those that `Expectation` can express.
     pub(crate) specs: Arc<[Spec]>,
-    /// Completes `scenario.plan`.
-    pub(crate) predicates: Predicates,
+    /// What `scenario.plan` summarizes; empty without one.
     pub(crate) playbook: Arc<Playbook>,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
@@ -72,7 +70,7 @@ impl Loaded {
         let mut scenario = Arc::unwrap_or_clone(self.scenario);
         if self.setup != Setup::from(Arc::clone(&scenario.config))
             || self.specs.len() != scenario.expectations.len()
-            || !self.predicates.is_empty()
+            || scenario.plan.as_ref().is_some_and(|it| it.is_incomplete())
         {
             scenario.notes.push(Note {
                 text: INCOMPLETE.to_owned(),
@@ -107,6 +105,7 @@ impl Loaded {
         };
         (conditions(&whole) == conditions(scenario)).then(|| Self {
             scenario: Arc::clone(scenario),
+            playbook: adapted(&whole.playbook, scenario),
             ..whole
         })
     }
@@ -120,7 +119,7 @@ impl Loaded {
             Some(Ok(loaded)) if scenario.notes.iter().any(|note| note.text == INCOMPLETE) => loaded,
             // The callback may have changed the scenario after loading it.
             Some(Ok(loaded)) if loaded.config == scenario.config => Self {
-                playbook: loaded.playbook,
+                playbook: adapted(&loaded.playbook, &scenario),
                 view: loaded.view,
                 shell: loaded.shell,
                 narration: loaded.narration,
@@ -133,6 +132,13 @@ impl Loaded {
     }
 }
 
+/// The playbook with the plan of a scenario that a program may have changed.
+fn adapted(playbook: &Playbook, scenario: &Scenario) -> Arc<Playbook> {
+    let plan = scenario.plan.as_ref();
+    let playbook = plan.map(|it| playbook.clone().with_plan(it, &scenario.config));
+    Arc::new(playbook.unwrap_or_default())
+}
+
 impl From<Arc<Scenario>> for Loaded {
     fn from(scenario: Arc<Scenario>) -> Self {
         if let Some(whole) = Self::of_library(&scenario) {
@@ -141,8 +147,7 @@ impl From<Arc<Scenario>> for Loaded {
         Self {
             setup: Arc::clone(&scenario.config).into(),
             specs: Spec::all(&scenario.expectations),
-            predicates: Predicates::default(),
-            playbook: Arc::default(),
+            playbook: adapted(&Playbook::default(), &scenario),
             view: View::default(),
             shell: crate::shell::Profile::default(),
             narration: Arc::default(),

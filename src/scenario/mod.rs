@@ -204,7 +204,6 @@ fn open_with(
         scenario: Arc::new(scenario),
         setup: lowered.setup,
         specs: lowered.expectations.into(),
-        predicates: lowered.predicates,
         playbook: Arc::new(lowered.playbook),
         view: lowered.view,
         shell: lowered.shell,

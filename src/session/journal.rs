@@ -1,93 +1,93 @@
-//! The journal: the actions that were typed, in the order in which they take effect.
+//! Records commands in the log, and gives the engine what they schedule.
+
+use std::sync::{Arc, OnceLock};
 
 use crate::command::{CommandProblem, render_action};
-use crate::scenario::continued::TypedAction;
-use crate::sim::extension::Action;
+use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
+use crate::rehearsal::typed::Deed;
+use crate::sim::operation::Operation;
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimSpan;
 
 use super::{JournalEntry, Session};
 
+/// The released forms of the log, each built when a program asks for it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Views {
+    pub(super) journal: OnceLock<Vec<JournalEntry>>,
+    pub(super) deeds: OnceLock<Vec<Deed>>,
+}
+
 impl Session {
-    /// Journals an action and gives it to the engine. Whatever was typed later is discarded.
-    pub(super) fn submit(&mut self, action: Action, line: &str) -> Result<(), CommandProblem> {
-        self.branch_off(line)?;
-        self.enter(SimSpan::ZERO, line.to_owned(), action);
-        let _given = self.give_due();
-        Ok(())
+    /// What the operator did; after a rewind, also what lies ahead.
+    pub(crate) const fn command_log(&self) -> &CommandLog {
+        &self.attempt.log
     }
 
-    /// [`Session::submit`] for the actions that `line` leads to, each after its delay.
-    pub(super) fn submit_all(
-        &mut self,
-        actions: Vec<(SimSpan, Action)>,
-        line: &str,
-    ) -> Result<(), CommandProblem> {
-        self.branch_off(line)?;
-        for (delay, action) in actions {
-            self.enter(delay, render_action(&action, &self.names), action);
+    pub(super) fn log_mut(&mut self) -> &mut CommandLog {
+        self.views = Views::default();
+        &mut self.attempt.log
+    }
+
+    /// Logs something that does not change the run. Only a rehearsal needs that.
+    pub(super) fn record(&mut self, entry: Entry) {
+        if self.rehearsal.is_some() {
+            self.log_mut().record(entry);
         }
-        let _given = self.give_due();
-        Ok(())
     }
 
-    /// Forgets what was typed after now, and everything known about the future.
-    fn branch_off(&mut self, line: &str) -> Result<(), CommandProblem> {
-        let at = self.now();
+    pub(super) fn remember(&mut self, line: &str, kind: Kind) {
+        self.record(Entry::new(self.now(), line, kind));
+    }
+
+    pub(super) fn record_read(&mut self, line: &str, meaning: Meaning) {
+        self.record(Entry {
+            meanings: vec![meaning],
+            ..Entry::new(self.now(), &crate::secrets::masked(line), Kind::Read)
+        });
+    }
+
+    /// Logs a change and gives the engine what is due. Whatever was typed later is discarded.
+    pub(super) fn submit(&mut self, entry: Entry) -> Result<(), CommandProblem> {
         if self.is_over() {
-            let problem = CommandProblem::new("the run is over", 0..line.trim_end().len());
+            let problem = CommandProblem::new("the run is over", 0..entry.line.len());
             return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
         }
-        if self.typed[self.given..].iter().any(|it| at < it.issued) {
-            self.typed.retain(|it| it.issued <= at);
-            self.journal = self.typed.iter().filter_map(released).collect();
-        }
-        self.snapshots.forget_after(at);
-        self.deeds.retain(|deed| deed.at <= at);
-        self.attempt.actions.retain(|it| it.at <= at);
-        self.known.forget_after(at);
+        self.snapshots.forget_after(entry.at);
+        self.known.forget_after(entry.at);
+        self.log_mut().truncate(entry.at);
+        self.log_mut().record(entry);
+        let _given = self.give_due();
         Ok(())
     }
 
-    fn enter(&mut self, delay: SimSpan, line: String, action: Action) {
-        let (issued, at) = (self.now(), self.now() + delay);
-        let typed = TypedAction {
-            at,
-            issued,
-            line,
-            action,
-        };
-        if let Some(entry) = released(&typed) {
-            self.journal
-                .insert(self.journal.partition_point(|it| it.at <= at), entry);
+    /// An operation after a delay, with its canonical line.
+    pub(super) fn after(&self, delay: SimSpan, operation: Operation) -> Scheduled {
+        Scheduled {
+            at: self.now() + delay,
+            line: render_action(&operation, &self.names),
+            operation: Arc::new(operation),
         }
-        self.typed
-            .insert(self.typed.partition_point(|it| it.at <= at), typed);
     }
 
-    /// Hands the engine the next command of the journal, if its moment has come; whether it did.
-    /// One at a time: each comes after everything else of its moment.
+    /// The next operation for the engine.
+    pub(super) fn pending(&self) -> Option<&Scheduled> {
+        self.attempt.log.schedule().get(self.given)
+    }
+
+    /// Gives the engine the next operation if it is due, and says whether it did. One at a time:
+    /// each comes after everything else of its instant.
     pub(super) fn give_due(&mut self) -> bool {
-        let Some(entry) = self
-            .typed
-            .get(self.given)
-            .filter(|entry| entry.at <= self.now())
-        else {
+        let Some(next) = self.pending().filter(|it| it.at <= self.now()) else {
             return false;
         };
-        let brings_more = self.simulation.config().lacks_slot_for(&entry.action);
-        self.simulation.schedule(entry.at, entry.action.clone());
+        let (at, operation) = (next.at, Operation::clone(&next.operation));
+        let brings_more = self.simulation.config().lacks_slot_for(&operation);
+        self.simulation.submit(at, operation);
         self.given += 1;
         if brings_more {
             self.follow_config();
         }
         true
     }
-}
-
-fn released(typed: &TypedAction) -> Option<JournalEntry> {
-    Some(JournalEntry {
-        at: typed.at,
-        line: typed.line.clone(),
-        command: typed.action.command()?.clone(),
-    })
 }

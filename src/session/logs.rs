@@ -6,6 +6,8 @@ use crate::command::logs::{LogsCommand, parse};
 use crate::logs::{self, Line, Logs};
 use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::append;
 
 /// The command prints at most this many lines, the newest.
@@ -29,7 +31,7 @@ impl Session {
                 .fold(self.log_sources(), |text, it| it.filter(&text));
         };
         let line = format!("logs {}", self.names.peer_name(source));
-        self.perform_read(&line, &line);
+        self.record_read(&line, Meaning::read(Verb::Logs).on([source]));
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
         let mut lines: Vec<String> = entries
             .flat_map(|lines| lines.into_iter().rev())

@@ -1,16 +1,20 @@
 //! Operator mode in a session: real actions and their delays, `wait`, `escalate` and `diagnose`.
 
+use std::sync::Arc;
+
 use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
-use crate::rehearsal::attempt::{Attempt, Performed};
-use crate::rehearsal::meaning::{Effect, Meaning, is_part};
-use crate::rehearsal::operator::{self, BROKER_START, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
-use crate::rehearsal::typed::{DEEDS_MAX, DeedKind};
+use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::log::{Entry, Kind, Scheduled};
+use crate::rehearsal::operator::{self, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
 use crate::rehearsal::{Loss, Mode, Verdict};
-use crate::sim::extension::Action;
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
+use crate::sim::operation::meaning::{Meaning, Target};
+use crate::sim::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::text::strings::{append, escaped, listed, nearest};
@@ -20,9 +24,6 @@ use super::until::Stride;
 
 /// How often a tool in the foreground is checked.
 const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
-
-/// Actions with their delays.
-type Schedule = Vec<(SimSpan, Action)>;
 
 impl Session {
     /// Chooses the mode of a rehearsal, before any command is given.
@@ -112,7 +113,8 @@ impl Session {
     /// Lets time pass, at most until the rehearsal is decided.
     fn wait(&mut self, span: SimSpan) -> String {
         let (from, verdict) = (self.now(), self.verdict());
-        self.perform_read(&format!("wait {}", show_duration(span)), "wait");
+        let line = format!("wait {}", show_duration(span));
+        self.record_read(&line, Meaning::read(Verb::Wait));
         let target = (from + span.min(self.end().since(from))).min(self.end());
         let is_decided = |it: &Self| it.verdict() != verdict;
         // The shell reports an interruption.
@@ -127,8 +129,8 @@ impl Session {
     /// What the operator has been told about delayed actions so far, with the times.
     pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, &str)> {
         let all = self
-            .attempt
-            .actions
+            .command_log()
+            .entries()
             .iter()
             .filter_map(|it| it.completion.as_ref());
         let mut due: Vec<_> = all.filter(|it| it.0 <= self.now()).collect();
@@ -137,12 +139,9 @@ impl Session {
     }
 
     /// The lines whose effect is still to come.
-    pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Performed> {
-        let now = self.now();
-        let is_pending = move |it: &&Performed| {
-            it.at <= now && it.completion.as_ref().is_some_and(|(at, _)| now < *at)
-        };
-        self.attempt.actions.iter().filter(is_pending)
+    pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Entry> {
+        let entries = self.command_log().entries().iter();
+        entries.filter(|it| it.is_in_progress(self.now()))
     }
 
     fn escalations(&self) -> String {
@@ -163,9 +162,9 @@ impl Session {
         text
     }
 
-    fn escalation_to(&self, team: &str) -> Option<&Performed> {
-        let mut past = self.attempt.actions.iter().filter(|it| it.at <= self.now());
-        past.find(|it| it.meaning.verb() == "escalate" && it.meaning.target() == Some(team))
+    fn escalation_to(&self, team: &str) -> Option<&Entry> {
+        let mut past = self.command_log().until(self.now()).iter();
+        past.find(|it| it.team() == Some(team))
     }
 
     fn escalate(&mut self, team: &str, line: &str) -> Result<String, CommandProblem> {
@@ -176,21 +175,18 @@ impl Session {
             return Ok(format!("the {team} team has already been asked"));
         }
         let mut escalations = self.scenario.playbook.escalations.iter();
-        let found = escalations.find(|it| it.team == team).cloned();
-        let delay = found.as_ref().map_or(ESCALATION, |it| it.delay);
-        let actions = found.iter().flat_map(|it| &it.actions);
-        self.submit_all(actions.map(|it| (delay, it.clone())).collect(), &line)?;
-        let reply = found
-            .as_ref()
-            .map_or("We found nothing wrong on our side.", |it| &it.reply);
-        self.remember(&line, DeedKind::Viewed);
-        self.perform(Performed {
-            at: self.now(),
-            meaning: Meaning::of(&line, Effect::Change),
-            is_disruptive: found.is_none(),
+        let found = escalations.find(|it| it.team == team);
+        let delay = found.map_or(ESCALATION, |it| it.delay);
+        let reply = found.map_or("We found nothing wrong on our side.", |it| &it.reply);
+        let operations = found.iter().flat_map(|it| &it.operations);
+        let mut meaning = Meaning::change(Verb::Escalate).target(Target::Team(team));
+        meaning.is_disruptive = found.is_none();
+        self.submit(Entry {
+            meanings: vec![meaning],
+            scheduled: operations.map(|it| self.after(delay, it.clone())).collect(),
             completion: Some((self.now() + delay, format!("{team} team: {reply}"))),
-            line,
-        });
+            ..Entry::new(self.now(), &line, Kind::Change)
+        })?;
         Ok(format!("the {team} team is investigating and will reply"))
     }
 
@@ -239,7 +235,7 @@ impl Session {
                 return Err(unknown.maybe(nearest(&typed, names), list));
             }
         };
-        self.perform_read(&format!("diagnose {cause}"), "diagnose");
+        self.record_read(&format!("diagnose {cause}"), Meaning::read(Verb::Diagnose));
         let reply = format!("diagnosis recorded: {}", escaped(&cause));
         self.attempt.diagnosis = Some(cause);
         Ok(reply)
@@ -262,14 +258,18 @@ impl Session {
     }
 
     /// Refuses what an operator cannot do, and records the refusal.
-    pub(super) fn check_real(&mut self, action: &Action, line: &str) -> Result<(), CommandProblem> {
+    pub(super) fn check_real(
+        &mut self,
+        operation: &Operation,
+        line: &str,
+    ) -> Result<(), CommandProblem> {
         if !self.is_on_call() {
             return Ok(());
         }
-        if operator::delay(&command::render_action(action, &self.names)).is_none() {
+        if operation.delay(self.simulation.config()).is_none() {
             const MESSAGE: &str = "no operator has this command: it is only available in practice \
                                    mode";
-            self.remember(line, DeedKind::Refused(MESSAGE.to_owned()));
+            self.remember(line, Kind::Refused(MESSAGE.to_owned()));
             let hint = format!(
                 "other teams can be asked: escalate {}",
                 listed(&TEAMS, "or")
@@ -282,144 +282,123 @@ impl Session {
     fn check_called(&mut self, line: &str) -> Result<(), CommandProblem> {
         const MESSAGE: &str = "in operator mode, nothing can be done before the first page";
         if self.mode() == Mode::Operator && self.rehearsal.is_some() && self.called_at().is_none() {
-            self.remember(line, DeedKind::Refused(MESSAGE.to_owned()));
+            self.remember(line, Kind::Refused(MESSAGE.to_owned()));
             return Err(problem(MESSAGE, line));
         }
         Ok(())
     }
 
-    /// Gives an accepted action to the engine: at once, or with an operator's delays. Returns what
-    /// to tell the operator instead of the action's own reply.
+    /// Logs an accepted change and gives it to the engine: at once, or with an operator's delays.
+    /// Returns what to tell the operator instead of the operation's own reply.
     pub(super) fn act(
         &mut self,
-        action: Action,
-        line: &str,
+        mut entry: Entry,
+        operation: &Arc<Operation>,
     ) -> Result<Option<String>, CommandProblem> {
-        let meanings = Meaning::of_action(&action, &self.names);
-        let canonical = command::render_action(&action, &self.names);
-        let delay = operator::delay(&canonical).filter(|_| self.mode() == Mode::Operator);
-        let is_control = |it: &Meaning| matches!(it.verb(), "broker start" | "broker stop");
+        let canonical = command::render_action(operation, &self.names);
+        let delay = operation.delay(self.simulation.config());
+        let delay = delay.filter(|_| self.mode() == Mode::Operator);
         // What the operator may expect; a broker that hangs takes longer.
         let expected = delay.unwrap_or_default();
-        let disruptive: Vec<bool> = meanings
-            .iter()
-            .map(|it| self.disrupts(it, &canonical))
-            .collect();
-        if self.in_progress().any(|it| it.line == line.trim()) {
-            return Ok(Some(format!("already in progress: {canonical}")));
+        let at_once = || Scheduled {
+            at: entry.at,
+            line: entry.line.clone(),
+            operation: Arc::clone(operation),
+        };
+        entry.scheduled = match delay.and_then(|_| self.broker_control(operation)) {
+            Some(scheduled) => scheduled,
+            None if expected == SimSpan::ZERO => vec![at_once()],
+            None => vec![self.after(expected, Operation::clone(operation))],
+        };
+        let is_repeated = self.in_progress().any(|it| it.line == entry.line);
+        let Some(done) = (entry.scheduled.iter().map(|it| it.at).max()).filter(|_| !is_repeated)
+        else {
+            (entry.meanings, entry.scheduled) = (Vec::new(), Vec::new());
+            self.record(entry);
+            let why = if is_repeated {
+                "already in progress"
+            } else {
+                "nothing to do"
+            };
+            return Ok(Some(format!("{why}: {canonical}")));
+        };
+        for meaning in &mut entry.meanings {
+            meaning.is_disruptive |= self.interrupts(meaning);
         }
-        let mut took = expected;
-        if delay.is_some() && meanings.iter().all(is_control) && !canonical.contains(" kill ") {
-            let schedule = self.broker_control(&meanings, &canonical)?;
-            if schedule.is_empty() {
-                return Ok(Some(format!("nothing to do: {canonical}")));
-            }
-            took = schedule.iter().map(|it| it.0).max().unwrap_or_default();
-            self.submit_all(schedule, line)?;
-        } else if expected > SimSpan::ZERO {
-            self.submit_all(vec![(expected, action)], line)?;
+        let is_delayed = entry.at < done;
+        entry.completion = (is_delayed && self.rehearsal.is_some())
+            .then(|| (done, format!("finished: {canonical}")));
+        self.submit(entry)?;
+        Ok(if expected > SimSpan::ZERO {
+            Some(format!(
+                "{canonical}: takes about {}",
+                show_duration(expected)
+            ))
         } else {
-            self.submit(action, line)?;
-        }
-        let done = (self.now() + took, format!("finished: {canonical}"));
-        let mut completion = (took > SimSpan::ZERO).then_some(done);
-        for (meaning, is_disruptive) in meanings.into_iter().zip(disruptive) {
-            self.perform(Performed {
-                at: self.now(),
-                line: line.trim().to_owned(),
-                meaning,
-                is_disruptive,
-                completion: completion.take(),
-            });
-        }
-        let reply = || format!("{canonical}: takes about {}", show_duration(expected));
-        Ok(match (expected > SimSpan::ZERO, took > SimSpan::ZERO) {
-            (true, _) => Some(reply()),
-            (false, true) => Some(format!("{canonical}: waiting for the process to exit")),
-            (false, false) => None,
+            is_delayed.then(|| format!("{canonical}: waiting for the process to exit"))
         })
     }
 
-    /// What a service manager does for `broker stop`, `start` and `restart`.
-    fn broker_control(&self, meanings: &[Meaning], line: &str) -> Result<Schedule, CommandProblem> {
-        let mut schedule = Vec::new();
-        for id in meanings.iter().filter_map(Meaning::target) {
-            let Some(broker) = self.names.broker(id) else {
-                continue;
+    /// What a service manager does for `broker stop`, `start` and `restart`; `None` for any other
+    /// operation.
+    fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
+        let mut scheduled = Vec::new();
+        for step in &operation.steps {
+            let (broker, stops, starts) = match *step {
+                Step::Command(Command::Broker(it, BrokerFault::Stop)) => (it, true, false),
+                Step::Command(Command::Broker(it, BrokerFault::Start)) => (it, false, true),
+                Step::Restart(it) => (it, true, true),
+                _ => return None,
             };
-            let mut plan = |delay, verb: &str| {
-                let action = command::parse_action(&format!("broker {verb} {id}"), &self.names);
-                action.map(|it| schedule.push((delay, it)))
-            };
-            let is_down = self.simulation.is_stopping_or_down(broker);
             let mut stopped = SimSpan::ZERO;
-            if line.starts_with("broker start") && !is_down {
-                continue;
+            if !self.simulation.is_stopping_or_down(broker) {
+                if !stops {
+                    continue;
+                }
+                let mut fault = BrokerFault::Stop;
+                if !self.simulation.is_serving(broker) {
+                    let lose_tail_records = 0;
+                    (stopped, fault) = (STOP_TIMEOUT, BrokerFault::Kill { lose_tail_records });
+                }
+                scheduled.push(self.after(stopped, Command::Broker(broker, fault).into()));
             }
-            if !is_down && self.simulation.is_serving(broker) {
-                plan(stopped, "stop")?;
-            } else if !is_down {
-                stopped = STOP_TIMEOUT;
-                plan(stopped, "kill")?;
-            }
-            if !line.starts_with("broker stop") {
-                // `restart` also waits for a shutdown that is still in progress.
-                plan(stopped + BROKER_START, "restart")?;
+            if starts {
+                // A restart also waits for a shutdown that is still in progress.
+                let restart = Operation {
+                    line: format!("broker restart {}", self.names.broker_name(broker)),
+                    steps: vec![Step::Restart(broker)],
+                    duration: None,
+                };
+                scheduled.push(self.after(stopped + BROKER_START, restart));
             }
         }
-        Ok(schedule)
+        Some(scheduled)
     }
 
-    fn disrupts(&self, meaning: &Meaning, line: &str) -> bool {
-        let target = meaning.target().unwrap_or_default();
-        let (names, simulation) = (&self.names, &self.simulation);
+    /// Whether a command stops a process that is running now.
+    fn interrupts(&self, meaning: &Meaning) -> bool {
+        let simulation = &self.simulation;
         let runs = |state| !matches!(state, ProcessState::Exited | ProcessState::NotStarted);
-        match meaning.verb() {
-            "broker start" | "broker stop" => {
-                let is_up = |it| !simulation.is_stopping_or_down(it);
-                !line.starts_with("broker start") && names.broker(target).is_some_and(is_up)
-            }
-            "restart" | "stop" | "deploy" => {
-                let group = names.group(target).into_iter();
-                let members = group.flat_map(|it| simulation.members_of(it));
-                let members = members.skip(meaning.scales_to().unwrap_or(0));
-                let mut members = members.chain(names.member(target).map(|it| it.consumer));
-                let named = names
-                    .producers()
-                    .filter(|it| *it == target || is_part(it, target));
-                let mut producers = named.filter_map(|it| names.producer(it));
-                producers.any(|it| runs(simulation.producer(it).state))
-                    || members.any(|it| runs(simulation.consumer(it).state))
-            }
-            _ => meaning.is_risky_tool(),
-        }
-    }
-
-    /// Records a read that has no released command, by the line as typed and its canonical form.
-    pub(super) fn perform_read(&mut self, line: &str, canonical: &str) {
-        let line = crate::secrets::masked(line.trim());
-        self.remember(&line, DeedKind::Viewed);
-        self.note_read(line, Meaning::read(canonical));
-    }
-
-    pub(super) fn note_read(&mut self, line: String, meaning: Meaning) {
-        self.perform(Performed {
-            at: self.now(),
-            line,
-            meaning,
-            is_disruptive: false,
-            completion: None,
-        });
-    }
-
-    fn perform(&mut self, performed: Performed) {
-        let actions = &mut self.attempt.actions;
-        // Reads cannot crowd out the changes, which are graded.
-        let is_read = performed.meaning.effect == Effect::Read;
-        if self.rehearsal.is_some() && !(is_read && actions.len() >= DEEDS_MAX) {
-            let index = actions.partition_point(|it| it.at <= performed.at);
-            actions.insert(index, performed);
-        }
+        let member_runs = |it| runs(simulation.consumer(it).state);
+        let is_running = |host| match host {
+            Peer::Broker(it) => !simulation.is_stopping_or_down(it),
+            Peer::Producer(it) => runs(simulation.producer(it).state),
+            Peer::Group(it) => (simulation.members_of(it))
+                .skip(meaning.scales_to.unwrap_or(0).into())
+                .any(member_runs),
+            Peer::Member(group, number) => (simulation.members_of(group)).any(|it| {
+                simulation.config().consumers[it.index()].number == number && member_runs(it)
+            }),
+            Peer::Controller | Peer::Any => false,
+        };
+        matches!(
+            meaning.verb,
+            Verb::StopBroker
+                | Verb::RestartBroker
+                | Verb::StopClient
+                | Verb::RestartClient
+                | Verb::Deploy
+        ) && meaning.hosts().any(is_running)
     }
 }
 
@@ -436,3 +415,6 @@ pub(crate) fn wait_time(line: &str) -> Option<Result<SimSpan, CommandProblem>> {
 fn problem(message: &str, line: &str) -> CommandProblem {
     CommandProblem::new(message, 0..line.trim_end().len())
 }
+
+#[cfg(test)]
+mod tests;

@@ -111,7 +111,7 @@ impl Session {
             let mut replay = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
             let wanted = self.insight.monitor().wanted().chain(names);
             replay.insight.monitor_mut().want(wanted.cloned());
-            replay.typed = self.typed[..self.given].to_vec();
+            replay.log_mut().clone_from(self.command_log());
             replay.run_to(REPLAYING, self.now())?;
             std::mem::swap(self.insight.monitor_mut(), replay.insight.monitor_mut());
         }

@@ -1,15 +1,10 @@
 //! The rehearsal's side of a session: what was typed, hints, pages, the debrief.
-//!
-//! Deeds are remembered beside the journal: going back in time keeps them, as it keeps the
-//! journal, until another command is given.
 
 use crate::insight::monitor::and_more;
 use crate::rehearsal::debrief::{Debrief, Moment};
-use crate::rehearsal::meaning::Effect;
-use crate::rehearsal::plan::{AlertRule, Predicate};
-use crate::rehearsal::typed::{DEEDS_MAX, Deed, DeedKind};
-use crate::rehearsal::{AlertState, Rehearsal, Verdict, grade};
-use crate::sim::extension::Action;
+use crate::rehearsal::log::Kind;
+use crate::rehearsal::playbook::{Playbook, Predicate};
+use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::sim::time::SimTime;
 
 use super::Session;
@@ -20,9 +15,17 @@ impl Session {
         self.rehearsal.as_ref()
     }
 
+    /// What the rehearsal specifies; empty in any other run.
+    pub(crate) fn playbook(&self) -> &Playbook {
+        &self.scenario.playbook
+    }
+
     /// What the page of an alert says at a time. A Prometheus rule has its expanded annotation.
-    pub(crate) fn page_text(&self, rule: &AlertRule, at: SimTime) -> String {
-        let Predicate::Rule(id) = self.scenario.predicates.get(&rule.sustained.condition) else {
+    pub(crate) fn page_text(&self, alert: usize, at: SimTime) -> String {
+        let Some(rule) = self.playbook().alerts.get(alert) else {
+            return String::new();
+        };
+        let Predicate::Rule(id) = rule.check.predicate else {
             return rule.say.clone();
         };
         let mut firings = self.insight.monitor().firings().rev();
@@ -38,20 +41,15 @@ impl Session {
 
     /// When commands changed the run. On call, what another team did is not among them.
     pub(crate) fn change_times(&self) -> Vec<SimTime> {
+        let log = self.command_log();
         if !self.is_on_call() {
-            return self.journal.iter().map(|it| it.at).collect();
+            return log.schedule().iter().map(|it| it.at).collect();
         }
-        let changes = self
-            .attempt
-            .actions
+        let changes = log
+            .entries()
             .iter()
-            .filter(|it| it.meaning.effect == Effect::Change);
+            .filter(|it| it.kind == Kind::Change && !it.meanings.is_empty());
         changes.map(|it| it.at).collect()
-    }
-
-    /// What the person did, in order; after going back, also what lies ahead.
-    pub fn deeds(&self) -> &[Deed] {
-        &self.deeds
     }
 
     /// How the rehearsal stands.
@@ -59,30 +57,30 @@ impl Session {
         self.rehearsal
             .as_ref()
             .map_or(Verdict::UnderWay, |rehearsal| {
-                rehearsal.verdict(&self.deeds)
+                rehearsal.verdict_after(self.command_log().entries())
             })
     }
 
     /// What the rehearsal came to so far.
     pub fn debrief(&self) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let names = (self.scenario.name.as_str(), self.scenario.title.as_str());
-        let mut debrief = Debrief::of(
-            names,
-            (rehearsal, &self.deeds),
+        let mut debrief = Debrief::new(
+            &self.scenario.name,
+            &self.scenario.title,
+            rehearsal,
+            &self.attempt,
             &self.insight,
             &self.simulation,
         );
-        grade::apply(&mut debrief, rehearsal, &self.attempt);
         // `Config::timeline` has only the released commands.
-        for (at, action) in self
+        for (at, operation) in self
             .scenario
             .setup
             .timeline
             .iter()
             .filter(|it| it.0 <= self.now())
         {
-            if let Action::Operation(operation) = action {
+            if operation.command().is_none() {
                 let (at, text) = (at.as_seconds(), operation.line.clone());
                 let index = debrief.faults.partition_point(|it| it.at <= at);
                 debrief.faults.insert(index, Moment { at, text });
@@ -106,9 +104,11 @@ impl Session {
     /// The next hint, which costs score.
     pub fn take_hint(&mut self) -> Option<String> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let (id, text) = rehearsal.next_hint(&self.deeds)?;
+        let (id, text) = *rehearsal
+            .available_hints(self.command_log().entries())
+            .first()?;
         let text = text.to_owned();
-        self.remember(&text, DeedKind::Hint(id));
+        self.remember(&text, Kind::Hint(id));
         Some(text)
     }
 
@@ -117,13 +117,13 @@ impl Session {
         let Some(rehearsal) = &self.rehearsal else {
             return Vec::new();
         };
-        let alerts = rehearsal.plan().alerts.iter().enumerate();
+        let alerts = rehearsal.playbook().alerts.iter().enumerate();
         let firing: Vec<String> = alerts
             .filter(|(place, _)| matches!(rehearsal.alert(*place), AlertState::Firing { .. }))
             .map(|(_, rule)| rule.name.clone())
             .collect();
         for name in &firing {
-            self.remember(name, DeedKind::Acknowledged);
+            self.remember(name, Kind::Acknowledged);
         }
         firing
     }
@@ -134,29 +134,16 @@ impl Session {
         let Some(page) = self.rehearsal.as_ref().and_then(|all| all.pages().last()) else {
             return;
         };
-        let (fired, now) = (page.fired, self.now());
-        let mut since = self.deeds.iter().filter(|deed| fired <= deed.at);
-        if !since.any(|deed| deed.at <= now && deed.kind.is_detection()) {
-            self.remember(what, DeedKind::Viewed);
+        let mut past = self.command_log().until(self.now()).iter();
+        if !past.any(|it| page.fired <= it.at && it.kind != Kind::GaveUp) {
+            self.remember(what, Kind::Viewed);
         }
     }
 
     /// The rehearsal is lost, and its cause may be told.
     pub fn give_up(&mut self) {
         if self.verdict() == Verdict::UnderWay {
-            self.remember("give-up", DeedKind::GaveUp);
+            self.remember("give-up", Kind::GaveUp);
         }
-    }
-
-    /// Remembers what somebody did, where it is a rehearsal.
-    pub(super) fn remember(&mut self, line: &str, kind: DeedKind) {
-        if self.rehearsal.is_none() || DEEDS_MAX <= self.deeds.len() {
-            return;
-        }
-        let at = self.now();
-        // What was done after going back comes before what lies ahead.
-        let place = self.deeds.partition_point(|deed| deed.at <= at);
-        let line = line.trim().to_owned();
-        self.deeds.insert(place, Deed { at, line, kind });
     }
 }

@@ -72,13 +72,17 @@ impl Session {
 
     /// A file that gives the same run once it is `path`: it was read back from beside it.
     fn proven(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
-        for text in continued::candidates(&self.scenario, &self.typed, path) {
+        for text in continued::candidates(&self.scenario, self.command_log().schedule(), path) {
             let written = written(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
             let read = open(source, &Overrides::default());
             if read.is_ok_and(|read| {
-                continued::continues(&read.setup, &self.scenario.setup, &self.typed)
+                continued::continues(
+                    &read.setup,
+                    &self.scenario.setup,
+                    self.command_log().schedule(),
+                )
             }) {
                 return Ok(file);
             }

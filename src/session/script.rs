@@ -58,9 +58,9 @@ impl Session {
             "ack" => drop(self.acknowledge_all()),
             "give-up" => self.give_up(),
             command => {
-                let before = self.deeds.len();
+                let before = self.command_log().entries().len();
                 if let Err(problem) = self.command(command)
-                    && self.deeds.len() == before
+                    && self.command_log().entries().len() == before
                 {
                     let (line, text) = (line.number, problem.to_string());
                     return Err(ScriptProblem { line, text });
@@ -74,7 +74,7 @@ impl Session {
     /// reference solution. That takes two more runs.
     pub fn review(&self) -> Option<Review> {
         let mut review = self.quick_review()?;
-        let solution = &self.rehearsal.as_ref()?.plan().solution;
+        let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
         let reference = (!solution.is_empty()).then_some(("reference solution", &solution[..]));
         for (name, lines) in [("doing nothing", &[][..])].into_iter().chain(reference) {
             let mut other = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);

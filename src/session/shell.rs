@@ -9,6 +9,9 @@ use crate::logs::processes::Processes;
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
 use crate::sim::Simulation;
+use crate::sim::config::Peer;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 
 impl Session {
     /// Runs a command now, and returns its output or what it does in a sentence.
@@ -44,17 +47,12 @@ impl Session {
         let now = self.now();
         self.shell.watch.take_if(|it| now < it.renewed);
         self.watch().filter(|it| it.renewed + it.every <= now)?;
-        let (mut shell, deeds, changes) = (
-            mem::take(&mut self.shell),
-            self.deeds.clone(),
-            self.typed.len(),
-        );
-        let actions = self.attempt.actions.clone();
+        let (mut shell, log) = (mem::take(&mut self.shell), self.command_log().clone());
         let output = shell.renew(self);
         self.shell = shell;
         // The operator typed it only once.
-        if self.typed.len() == changes {
-            (self.deeds, self.attempt.actions) = (deeds, actions);
+        if self.changes() == log.schedule().len() {
+            *self.log_mut() = log;
         }
         output
     }
@@ -79,12 +77,6 @@ impl Session {
         self.shell.secrets.set_public(self.names.all());
         &mut self.shell.secrets
     }
-
-    /// The operator has read something that has no line in the grammar: `df 2`, `iostat 2`,
-    /// `status NAME`, or `status` for all processes.
-    fn inspected(&mut self, canonical: &str) {
-        self.perform_read(canonical, canonical);
-    }
 }
 
 impl Backend for Session {
@@ -92,8 +84,10 @@ impl Backend for Session {
         Self::execute(self, line)
     }
 
-    fn inspected(&mut self, canonical: &str) {
-        Self::inspected(self, canonical);
+    fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>) {
+        let name = host.map(|it| shell_words::quote(&self.names.peer_name(it)).into_owned());
+        let line = format!("{tool} {}", name.unwrap_or_default());
+        self.record_read(&line, Meaning::read(verb).on(host));
     }
 
     fn settle(&mut self) {
@@ -101,7 +95,7 @@ impl Backend for Session {
     }
 
     fn changes(&self) -> usize {
-        self.typed.len()
+        self.command_log().schedule().len()
     }
 
     fn is_rehearsal(&self) -> bool {
@@ -112,9 +106,9 @@ impl Backend for Session {
         self.mode() == crate::rehearsal::Mode::Operator
     }
 
-    fn is_changing(&self, name: &str) -> bool {
-        self.in_progress()
-            .any(|it| it.meaning.target() == Some(name))
+    fn is_changing(&self, host: Peer) -> bool {
+        let mut meanings = self.in_progress().flat_map(|it| &it.meanings);
+        meanings.any(|it| it.hosts().any(|other| other == host))
     }
 
     fn simulation(&self) -> &Simulation {

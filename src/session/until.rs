@@ -97,7 +97,7 @@ mod tests {
             );
             // The first checkpoint comes after one stride, which is at most one sample.
             assert!(session.now() <= SimTime::ZERO + session.scenario.config.sample);
-            assert!(session.typed.is_empty(), "{command}");
+            assert!(session.command_log().schedule().is_empty(), "{command}");
         }
     }
 }

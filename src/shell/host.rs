@@ -17,6 +17,7 @@ use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::Process;
+use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 
@@ -360,37 +361,44 @@ impl Machine<'_> {
     /// Reports a look at the state of these processes, or of all.
     fn inspected_status(&mut self, processes: Option<&[Process]>) {
         let Some(processes) = processes else {
-            return self.backend.inspected("status");
+            return self.backend.inspected("status", Verb::Status, None);
         };
-        for name in self.grammar_names(processes) {
-            self.backend
-                .inspected(&format!("status {}", tool::join(&[name.1])));
+        for (_, host) in self.hosts_of(processes) {
+            self.backend.inspected("status", Verb::Status, Some(host));
         }
     }
 
     /// The names of processes in the grammar. A whole group has one name.
-    fn grammar_names(&self, processes: &[Process]) -> Vec<(Process, String)> {
+    fn hosts_of(&self, processes: &[Process]) -> Vec<(Process, Peer)> {
         let config = self.backend.simulation().config();
-        let mut names: Vec<(Process, String)> = Vec::new();
-        let mut whole = None;
+        let mut hosts: Vec<(Process, Peer)> = Vec::new();
         for &process in processes {
-            let Process::Consumer(consumer) = process else {
-                names.push((process, self.grammar_name(process)));
-                continue;
-            };
-            let group = config.consumers[consumer.index()].group;
-            if whole == Some(group) {
-                continue;
+            let mut host = crate::logs::peer(config, process);
+            if let Peer::Member(group, _) = host {
+                if hosts.last().is_some_and(|it| it.1 == Peer::Group(group)) {
+                    continue;
+                }
+                let members = self.deployed(&self.of_peer(Peer::Group(group)));
+                if members.iter().all(|it| processes.contains(it)) {
+                    host = Peer::Group(group);
+                }
             }
-            let members = self.deployed(&self.of_peer(Peer::Group(group)));
-            if members.iter().all(|it| processes.contains(it)) {
-                whole = Some(group);
-                names.push((process, self.service_name(process)));
-            } else {
-                names.push((process, self.grammar_name(process)));
-            }
+            hosts.push((process, host));
         }
-        names
+        hosts
+    }
+
+    /// [`Machine::hosts_of`], by their names in the grammar.
+    fn grammar_names(&self, processes: &[Process]) -> Vec<(Process, String)> {
+        let named = |(process, host)| (process, self.backend.names().peer_name(host));
+        self.hosts_of(processes).into_iter().map(named).collect()
+    }
+
+    /// Whether a delayed command on a process, or on its whole group, has yet to finish.
+    fn is_changing(&self, process: Process) -> bool {
+        let host = crate::logs::peer(self.backend.simulation().config(), process);
+        self.backend.is_changing(host)
+            || matches!(host, Peer::Member(it, _) if self.backend.is_changing(Peer::Group(it)))
     }
 
     fn ignores_sigterm(&self, process: Process) -> bool {

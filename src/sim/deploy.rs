@@ -3,7 +3,7 @@
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigProblem, consumer, java, rdkafka};
 use crate::kafka::transport::{self, ClientTransport};
-use crate::sim::config::{ClientConfig, Config, Rate, RateStep};
+use crate::sim::config::{ClientConfig, Config, Peer, Rate, RateStep};
 use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -26,6 +26,15 @@ pub(crate) enum Target {
     /// One producer, or all instances of a `count`.
     Producers(Vec<ProducerIndex>),
     Group(GroupIndex),
+}
+
+impl Target {
+    pub(crate) fn hosts(&self) -> Vec<Peer> {
+        match self {
+            Self::Producers(all) => all.iter().copied().map(Peer::Producer).collect(),
+            Self::Group(group) => vec![Peer::Group(*group)],
+        }
+    }
 }
 
 /// What the application does differently. `None` keeps the current behavior.

@@ -1,32 +1,31 @@
-//! Extension points for [`Config`], [`Command`] and [`Fact`](super::fact::Fact).
+//! Extension points for [`Config`], [`Command`](super::command::Command) and
+//! [`Fact`](super::fact::Fact).
 //!
 //! Those types are exhaustive and released, so they never gain a field or variant. New engine
-//! inputs go into [`Setup`], new commands into [`Action`] and new events into [`Occurrence`].
+//! inputs go into [`Setup`], new commands into [`Operation`] and new events into [`Occurrence`].
 
+mod compat;
 pub(crate) mod groups;
 
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
-use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Config;
-use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::environment::Environment;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, TopicIndex};
-use crate::sim::operation::Step;
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
 use crate::sim::time::SimTime;
-use crate::sim::tool::ToolProducer;
 
 pub use crate::sim::operation::Operation;
 pub use crate::sim::symptom::Symptom;
+pub use compat::Action;
 
 /// Everything that a simulation is built from.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Setup {
     pub(crate) config: Arc<Config>,
-    /// The full timeline, in time order. `Config::timeline` lists only its [`Command`]s.
-    pub(crate) timeline: Vec<(SimTime, Action)>,
+    /// The full timeline, in time order. `Config::timeline` lists only its commands.
+    pub(crate) timeline: Vec<(SimTime, Operation)>,
     /// Each partition's leader at time zero, for topics that override the preferred leaders.
     pub(crate) initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     pub(crate) environment: Environment,
@@ -44,104 +43,6 @@ impl From<Arc<Config>> for Setup {
             config,
         }
     }
-}
-
-/// What the timeline, the prompt and the journal give to the engine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Action {
-    /// One of the released commands.
-    Command(Command),
-    /// Any other command.
-    Operation(Operation),
-}
-
-impl From<Command> for Action {
-    fn from(command: Command) -> Self {
-        Self::Command(command)
-    }
-}
-
-impl Action {
-    /// The released commands that it applies at once.
-    pub(crate) fn released_parts(&self) -> Vec<Command> {
-        let part = |step: &Step| match *step {
-            Step::Command(ref command) => vec![command.clone()],
-            Step::ResetGroups(ref reset) => {
-                let groups = reset.groups.iter();
-                groups.filter_map(|&it| reset.command(it)).collect()
-            }
-            Step::Restart(broker) => vec![Command::Broker(broker, BrokerFault::Stop)],
-            _ => Vec::new(),
-        };
-        match self {
-            Self::Command(command) => vec![command.clone()],
-            Self::Operation(operation) => operation.steps.iter().flat_map(part).collect(),
-        }
-    }
-
-    /// The producer that it starts, if it is a tool that produces.
-    pub(crate) fn tool_producer(&self) -> Option<&ToolProducer> {
-        let Self::Operation(operation) = self else {
-            return None;
-        };
-        match operation.steps.first()? {
-            Step::Produce(tool) => Some(tool),
-            _ => None,
-        }
-    }
-
-    /// The group that it scales, and the number of members that it asks for.
-    pub(crate) fn member_count(&self) -> Option<(GroupIndex, u16)> {
-        let Self::Operation(operation) = self else {
-            return None;
-        };
-        match operation.steps.first()? {
-            Step::Deploy(Deploy {
-                target: Target::Group(group),
-                application,
-                ..
-            }) => Some((*group, application.members?)),
-            _ => None,
-        }
-    }
-
-    /// Its deploys, or its `set producer` in the form of one.
-    pub(crate) fn client_changes(&self) -> Vec<Deploy> {
-        let deploy = |step: &Step| match step {
-            Step::Deploy(deploy) => Some(deploy.clone()),
-            _ => None,
-        };
-        match self {
-            Self::Command(Command::SetClient {
-                producer,
-                key,
-                value,
-            }) => vec![Deploy {
-                target: Target::Producers(vec![*producer]),
-                settings: vec![(key.clone(), Some(value.clone()))],
-                application: ApplicationChanges::default(),
-            }],
-            Self::Command(_) => Vec::new(),
-            Self::Operation(operation) => operation.steps.iter().filter_map(deploy).collect(),
-        }
-    }
-
-    /// The action as the released API shows it, if it can.
-    pub fn command(&self) -> Option<&Command> {
-        match self {
-            Self::Command(command) => Some(command),
-            Self::Operation(_) => None,
-        }
-    }
-}
-
-/// The part of a timeline that `Config::timeline` can hold.
-pub(crate) fn commands_of(timeline: &[(SimTime, Action)]) -> Vec<(SimTime, Command)> {
-    let entries = timeline.iter();
-    entries
-        .filter_map(|(at, action)| Some((*at, action.command()?.clone())))
-        .collect()
 }
 
 /// An event that `Fact` has no variant for. Occurrences do not enter the digest; their effects do.

@@ -37,7 +37,7 @@ use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::consumer::Consumer;
 use crate::sim::environment::{ClientIndex, Environment};
-use crate::sim::extension::{Action, Occurrence, Setup};
+use crate::sim::extension::{Occurrence, Operation, Setup};
 use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::operation::RequestDelay;
@@ -91,7 +91,7 @@ pub struct Simulation {
     stored_quotas: StoredQuotas,
     /// By group.
     rosters: Arc<[group_views::Roster]>,
-    pub(super) actions: Vec<Arc<Action>>,
+    pub(super) actions: Vec<Arc<Operation>>,
     /// Moments of commands still to come, earliest first: nobody runs past the next one.
     pub(super) barriers: VecDeque<SimTime>,
     pub(super) ending: Ending,
@@ -189,7 +189,7 @@ impl Simulation {
         simulation.apply_group_setup(&setup.groups);
         let config = Arc::clone(&simulation.config);
         for (at, action) in &setup.timeline {
-            simulation.schedule(*at, action.clone());
+            simulation.submit(*at, action.clone());
         }
         for place in 0..config.first_producers().len() as u16 {
             simulation.begin_replays(SimTime::ZERO, ProducerIndex(place));
@@ -239,11 +239,11 @@ impl Simulation {
     /// Lets something happen at `at`, after everything else of that moment; what is past happens
     /// now.
     pub fn enqueue(&mut self, at: SimTime, command: Command) {
-        self.schedule(at, command.into());
+        self.submit(at, command.into());
     }
 
-    /// Like [`Simulation::enqueue`], for any action.
-    pub fn schedule(&mut self, at: SimTime, action: Action) {
+    /// Like [`Simulation::enqueue`], for any operation.
+    pub(crate) fn submit(&mut self, at: SimTime, action: Operation) {
         let at = at.max(self.now);
         if let Some(command) = action.command() {
             self.admit(command);
@@ -259,7 +259,7 @@ impl Simulation {
 
     /// At equal times a revert comes before every command, so that a typed command has the same
     /// place in a saved run. Otherwise actions keep the order in which they were scheduled.
-    fn push_action(&mut self, at: SimTime, action: Action, event: fn(u32) -> Event) {
+    fn push_action(&mut self, at: SimTime, action: Operation, event: fn(u32) -> Event) {
         let number = self.actions.len() as u32;
         self.actions.push(Arc::new(action));
         let event = event(number);

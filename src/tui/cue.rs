@@ -54,7 +54,14 @@ impl Cue<'_> {
         match self.what {
             What::Fact(fact) => sentence(fact, scene.config()),
             What::Fired(rule) => {
-                let text = scene.session.page_text(rule, self.at);
+                let alerts = scene
+                    .session
+                    .scenario()
+                    .plan
+                    .iter()
+                    .flat_map(|it| &it.alerts);
+                let index = alerts.take_while(|it| !std::ptr::eq(*it, rule)).count();
+                let text = scene.session.page_text(index, self.at);
                 format!("alert {} is firing: {text}", rule.name)
             }
             What::Resolved(rule) => format!("alert {} is resolved", rule.name),
@@ -104,8 +111,9 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     for (place, mark) in scene.session.insight().log().markers().iter().enumerate() {
         add(Some(mark.at), What::Fact(&mark.fact), Id::Fact(place));
     }
-    if let Some(rehearsal) = scene.session.rehearsal() {
-        let plan = rehearsal.plan();
+    if let Some(rehearsal) = scene.session.rehearsal()
+        && let Some(plan) = &scene.session.scenario().plan
+    {
         for (place, page) in rehearsal.pages().iter().enumerate() {
             let rule = &plan.alerts[page.alert];
             add(Some(page.fired), What::Fired(rule), Id::Fired(place));

@@ -126,7 +126,7 @@ impl Teller<'_> {
             .rehearsal()
             .filter(|_| self.run.model.rehearsing == Rehearsing::Briefing)
         {
-            for line in rehearsal.plan().briefing.lines() {
+            for line in rehearsal.playbook().briefing.lines() {
                 writeln!(self.out, "{}", text::visible(line))?;
             }
             writeln!(self.out, "Time limit: {}.", rehearsal.deadline())?;

@@ -19,7 +19,6 @@ use crate::command::screen::{self, Branch, ScreenCommand};
 use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
 use crate::os::progress::{ProgressLine, supervise};
-use crate::rehearsal::operator::is_simulator_only;
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets::{Secrets, Syntax};
@@ -505,7 +504,8 @@ fn complete(session: &Session, line: &str) -> Completion {
     let start = offers.first().map(|offer| offer.replace.start);
     let is_real = |offer: &command::Completion| {
         let line = format!("{}{}", &line[..offer.replace.start], offer.text);
-        !session.is_on_call() || !is_simulator_only(&line)
+        !session.is_on_call()
+            || !command::is_simulator_only(&line.split_whitespace().collect::<Vec<_>>())
     };
     let words = offers.into_iter().filter(is_real).map(|offer| offer.text);
     Completion {

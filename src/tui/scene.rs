@@ -12,7 +12,7 @@ use crate::insight::metrics::metric::{Metric, PartitionFigure, TopicFigure};
 use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
-use crate::rehearsal::plan::Condition;
+use crate::rehearsal::Rehearsal;
 use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
@@ -199,7 +199,7 @@ impl<'a> Scene<'a> {
 
     /// Lines that a playbook may come to need, about; 0 where there is none.
     fn playbook_lines(&self) -> usize {
-        let plan = self.session.scenario().plan.as_ref();
+        let plan = self.session.rehearsal().map(Rehearsal::playbook);
         plan.map_or(0, |plan| {
             2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
         })
@@ -326,8 +326,8 @@ impl<'a> Scene<'a> {
                 _ if self.model.is_on_call() => true,
                 Fact::LinkChanged { .. } => true,
                 Fact::CommandApplied(command) | Fact::CommandRefused { command, .. } => {
-                    let mut journal = self.session.journal().iter();
-                    !journal.any(|typed| typed.at == at && typed.command == **command)
+                    let mut typed = self.session.command_log().schedule().iter();
+                    !typed.any(|it| it.at == at && it.operation.command() == Some(command))
                 }
                 _ => false,
             }
@@ -360,18 +360,9 @@ impl<'a> Scene<'a> {
 
     /// The values of a figure at which an alert fires.
     pub fn thresholds(&self, of: Metric) -> Vec<f64> {
-        let alerts = self
-            .session
-            .scenario()
-            .plan
-            .iter()
-            .flat_map(|plan| &plan.alerts);
-        let limits = alerts.flat_map(|rule| match rule.sustained.condition {
-            Condition::Figure {
-                metric,
-                bound,
-                growth: None,
-            } if metric == of => match bound {
+        let alerts = self.session.playbook().alerts.iter();
+        let limits = alerts.flat_map(|alert| match alert.check.metric() {
+            Some((metric, bound, None)) if metric == of.into() => match bound {
                 Bound::Below(limit) | Bound::Above(limit) | Bound::Equals(limit) => vec![limit],
                 Bound::Between(low, high) => vec![low, high],
             },

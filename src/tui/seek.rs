@@ -61,7 +61,7 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
         .filter(|mark| severity(&mark.fact) == Severity::Error && !session.is_on_call());
     add(MarkKind::Harm, &mut harms.map(|mark| mark.at));
     if let Some(rehearsal) = session.rehearsal() {
-        let steps = (0..rehearsal.plan().steps.len()).filter(|it| session.shows_step(*it));
+        let steps = (0..rehearsal.playbook().steps.len()).filter(|it| session.shows_step(*it));
         add(
             MarkKind::Step,
             &mut steps.filter_map(|place| rehearsal.step(place).opened),

@@ -9,8 +9,9 @@ use clap::Args;
 
 use crate::insight::metrics::path::resolve;
 use crate::os::progress::supervise;
+use crate::rehearsal::Rehearsal;
+use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::ScriptLine;
-use crate::rehearsal::typed::DeedKind;
 use crate::rehearsal::{Mode, Verdict};
 use crate::scenario::transplant::{Host, Incident, PartitionLoad, Victims, changes_host};
 use crate::scenario::{Loaded, Overrides, Source, select};
@@ -193,13 +194,17 @@ impl Trial<'_> {
         let solution = solution.ok_or("it has no `solution` to show that it can be won there")?;
         let mut solved = played(loaded.clone(), &solution, Mode::Operator)?;
         // Such as `link heal`, in an incident that was written for practice mode.
-        if (solved.deeds().iter()).any(|it| matches!(it.kind, DeedKind::Refused(_))) {
+        if (solved.command_log().entries().iter()).any(|it| matches!(it.kind, Kind::Refused(_))) {
             solved = played(loaded, &solution, Mode::Practice)?;
         }
         if is_won(&solved) {
             return Ok(source);
         }
-        let unmet = unmet_goals(&solved);
+        let unmet = solved
+            .rehearsal()
+            .into_iter()
+            .flat_map(Rehearsal::unmet_goals);
+        let unmet: Vec<_> = unmet.map(|it| format!("\"{}\"", escaped(it))).collect();
         let unmet: Vec<_> = unmet.iter().map(String::as_str).collect();
         let unmet = listed(&unmet, "and");
         Err(format!(
@@ -216,7 +221,7 @@ impl Trial<'_> {
 /// A run in which nobody responds must page and lose.
 fn check_idle(idle: &Session) -> Result<(), String> {
     let rehearsal = idle.rehearsal().ok_or("it is not a rehearsal")?;
-    let plan = rehearsal.plan();
+    let plan = rehearsal.playbook();
     match (rehearsal.pages().first(), is_won(idle)) {
         (None, _) if !plan.alerts.is_empty() => Err("its fault fires no alert there".to_owned()),
         (Some(page), true) if page.fired < plan.begins => {
@@ -237,15 +242,4 @@ fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session,
 
 fn is_won(session: &Session) -> bool {
     matches!(session.verdict(), Verdict::Won { .. })
-}
-
-fn unmet_goals(session: &Session) -> Vec<String> {
-    let Some(rehearsal) = session.rehearsal() else {
-        return Vec::new();
-    };
-    let goals = rehearsal.plan().victory.iter().enumerate();
-    let unmet = goals.filter(|(index, _)| !rehearsal.goal(*index).is_some_and(|it| it.is_reached));
-    unmet
-        .map(|(_, it)| format!("\"{}\"", escaped(&it.name)))
-        .collect()
 }

@@ -65,7 +65,7 @@ pub(super) struct Played {
     pub(super) message: Option<String>,
     pub(super) output: String,
     pub(super) is_needless_disruption: bool,
-    /// Its indices among the actions of the attempt.
+    /// Its indices in the command log.
     #[serde(skip)]
     actions: Range<usize>,
 }
@@ -173,21 +173,12 @@ pub(super) fn play(
 fn page(session: &Session) -> Option<String> {
     let rehearsal = session.rehearsal()?;
     let first = rehearsal.pages().first()?;
-    Some(rehearsal.plan().alerts[first.alert].name.clone())
-}
-
-fn unmet_goals(session: &Session) -> Vec<String> {
-    let Some(rehearsal) = session.rehearsal() else {
-        return Vec::new();
-    };
-    let goals = rehearsal.plan().victory.iter().enumerate();
-    let unmet = goals.filter(|(index, _)| !rehearsal.goal(*index).is_some_and(|it| it.is_reached));
-    unmet.map(|(_, goal)| goal.name.clone()).collect()
+    Some(rehearsal.playbook().alerts[first.alert].name.clone())
 }
 
 impl Player {
     fn is_judged(&self) -> bool {
-        (self.session.rehearsal()).is_some_and(|it| !it.plan().victory.is_empty())
+        (self.session.rehearsal()).is_some_and(|it| !it.playbook().victory.is_empty())
     }
 
     fn wait(&mut self, span: SimSpan) -> Result<(), Interrupted> {
@@ -241,7 +232,7 @@ impl Player {
 
     fn play_one(&mut self, input: &str, line: &mut Played) {
         line.at_seconds = Some(self.session.now().as_seconds());
-        let before = self.session.attempt().actions.len();
+        let before = self.session.command_log().entries().len();
         (line.status, line.message) = match self.session.command(input) {
             Ok(output) => {
                 line.output = shortened(output);
@@ -255,7 +246,7 @@ impl Player {
                 explained(&problem)
             }
         };
-        line.actions = before..self.session.attempt().actions.len();
+        line.actions = before..self.session.command_log().entries().len();
     }
 
     /// Waits for the verdict. Commands after a victory must leave its goals met.
@@ -263,7 +254,8 @@ impl Player {
         if matches!(self.session.verdict(), Verdict::Won { .. }) {
             self.wait(SETTLING)?;
             self.wait_for(self.session.now() + RECOVERY, |it| {
-                unmet_goals(it).is_empty()
+                it.rehearsal()
+                    .is_some_and(|it| it.unmet_goals().next().is_none())
             })?;
         }
         self.wait_for(SimTime::NEVER, |it| it.verdict() != Verdict::UnderWay)?;
@@ -272,7 +264,11 @@ impl Player {
         let deadline = session
             .rehearsal()
             .map_or(session.end(), Rehearsal::deadline);
-        let unmet_goals = unmet_goals(session);
+        let unmet = session
+            .rehearsal()
+            .into_iter()
+            .flat_map(Rehearsal::unmet_goals);
+        let unmet_goals: Vec<_> = unmet.map(str::to_owned).collect();
         let (since, text) = match session.verdict() {
             Verdict::Won { since, .. } if unmet_goals.is_empty() => (
                 Some(since),

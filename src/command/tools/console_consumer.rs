@@ -9,6 +9,9 @@ use crate::command::problem::CommandProblem;
 use crate::compact::SortedMap;
 use crate::kafka::settings::TimestampType;
 use crate::sim::Simulation;
+use crate::sim::config::Config;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::{Meaning, Subject};
 use crate::sim::simulation::reading::Visibility;
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped, listed};
@@ -200,6 +203,14 @@ impl Resolver<'_> {
 }
 
 impl Query for Consume {
+    fn meaning(&self, config: &Config) -> Meaning {
+        let partition = self.request.partition.map(Subject::Partition);
+        let topics = Meaning::read(Verb::ConsoleConsume)
+            .topic_named(&self.selection.1)
+            .topics(&self.request.topics, config);
+        partition.into_iter().fold(topics, Meaning::with)
+    }
+
     fn line(&self, _names: &Names) -> String {
         let (request, mut line) = (&self.request, "kafka-console-consumer.sh".to_owned());
         let mut flag = |name: &str, value: Option<String>| {

@@ -1,19 +1,29 @@
 //! Read-only tool invocations. They never reach the engine or the journal.
 
+use std::any::TypeId;
+
 use crate::command::names::Names;
 use crate::command::parse::Parsed;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry, Inspection};
+use crate::sim::config::Config;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 
 use super::{dump_log, features, metadata_quorum};
 
 /// A read-only invocation of a tool, with its arguments resolved.
-pub(crate) trait Query {
+pub(crate) trait Query: 'static {
     /// The canonical command line.
     fn line(&self, names: &Names) -> String;
 
     /// The tool's output, or its error message.
     fn output(&self, simulation: &Simulation) -> Result<String, String>;
+
+    /// What a playbook matches. By default, any invocation meets a step that requires this query.
+    fn meaning(&self, _config: &Config) -> Meaning {
+        Meaning::read(Verb::Tool(TypeId::of::<Self>()))
+    }
 
     /// Whether it fails with the admin client's timeout when no broker responds.
     fn is_admin_request(&self) -> bool {
@@ -26,7 +36,7 @@ pub(crate) trait Query {
     }
 }
 
-impl<Q: Query + 'static> From<Q> for Parsed {
+impl<Q: Query> From<Q> for Parsed {
     fn from(query: Q) -> Self {
         match query.inspection() {
             Some(inspection) => Command::Inquire(Inquiry::Inspect(inspection)).into(),

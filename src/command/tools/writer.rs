@@ -20,7 +20,6 @@ use crate::os::interrupt::{self, Status};
 use crate::sim::config::{
     Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
 };
-use crate::sim::extension::Action;
 use crate::sim::fact::{Acknowledged, ErrorClass, Exception, Fact, Flow};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::operation::{Operation, Step};
@@ -189,7 +188,7 @@ impl Trial {
     ) -> Result<Self, String> {
         let (mut ahead, mut output) = (simulation.clone(), Output::default());
         let started = ahead.now();
-        ahead.schedule(started, Action::Operation(operation.clone()));
+        ahead.submit(started, operation.clone());
         ahead.config().check_buffer_limit([])?;
         let mut trial = Self {
             name: ahead.config().producers[tool.index.index()].name.clone(),

@@ -19,7 +19,11 @@ pub(in crate::rehearsal) fn markdown(debrief: &Debrief, review: Option<&Review>)
     );
     let score = match review {
         Some(review) if !review.is_scored => "Unscored practice: the run was rewound".to_owned(),
-        _ => format!("Score: {} of {}", debrief.score, super::score::FULL),
+        _ => format!(
+            "Score: {} of {}",
+            debrief.score,
+            crate::rehearsal::score::FULL
+        ),
     };
     let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
     let seed = debrief.seed;

@@ -38,15 +38,16 @@ use crate::insight::exposition::Naming;
 use crate::insight::monitor;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
-use crate::rehearsal::plan::{Plan, Predicates};
+use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
 };
 use crate::sim::environment::Environment;
+use crate::sim::extension::Setup;
 use crate::sim::extension::groups::GroupSetup;
-use crate::sim::extension::{Setup, commands_of};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::operation::commands_of;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Overrides;
@@ -69,7 +70,6 @@ pub(crate) struct Lowered {
     pub(crate) setup: Setup,
     pub(crate) expectations: Vec<Spec>,
     pub(crate) plan: Option<Arc<Plan>>,
-    pub(crate) predicates: Predicates,
     pub(crate) playbook: Playbook,
     pub(crate) view: View,
     pub(crate) shell: crate::shell::Profile,
@@ -106,8 +106,6 @@ struct World<'w> {
     /// Payload samples that were read: loads share them.
     samples: Vec<values::ReadSample>,
     keys: keys::shared::SharedKeys,
-    predicates: Predicates,
-    playbook: Playbook,
     monitor: Arc<monitor::Setup>,
 }
 
@@ -167,8 +165,9 @@ pub(crate) fn lower(
     let mut translated = None;
     let (root, naming) = prometheus::lower(&mut world, root, &mut translated, sample);
     let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
-    let plan = rehearsal::plan(&mut world, root, &config, first);
-    let (view, narration) = narration::lower(&mut world, root, overrides, &config, plan.as_ref());
+    let playbook = rehearsal::playbook(&mut world, root, &config, first);
+    let (view, narration) =
+        narration::lower(&mut world, root, overrides, &config, playbook.as_ref());
     Some(Lowered {
         shell: shell::lower(&mut world, root, &config),
         setup: Setup {
@@ -179,9 +178,8 @@ pub(crate) fn lower(
             groups: world.group_setup,
         },
         expectations,
-        plan: plan.map(Arc::new),
-        predicates: world.predicates,
-        playbook: world.playbook,
+        plan: playbook.as_ref().map(Plan::summarizing).map(Arc::new),
+        playbook: playbook.unwrap_or_default(),
         view,
         narration,
         monitor: world.monitor,
@@ -226,8 +224,6 @@ impl<'w> World<'w> {
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),
             keys: SortedMap::new(),
-            predicates: Predicates::default(),
-            playbook: Playbook::default(),
             monitor: Arc::default(),
         }
     }

@@ -5,7 +5,7 @@
 
 use crate::insight::metrics::pattern;
 use crate::rehearsal::narration::{Caption, Trigger};
-use crate::rehearsal::plan::Plan;
+use crate::rehearsal::playbook::Playbook;
 use crate::scenario::Overrides;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -25,7 +25,7 @@ pub(super) fn lower(
     root: Fields<'_>,
     overrides: &Overrides,
     config: &Config,
-    plan: Option<&Plan>,
+    plan: Option<&Playbook>,
 ) -> (View, Vec<Caption>) {
     let filter = Filter {
         is_overridden: !overrides.set.is_empty() || overrides.vary.is_some(),

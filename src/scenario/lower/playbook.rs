@@ -1,20 +1,18 @@
 //! The playbook of a rehearsal: steps, escalations, the solution and the trap.
 
-use crate::command::{self, CommandProblem, Names};
-use crate::rehearsal::meaning::Meaning;
+use crate::command::{self, CommandProblem, Names, Parsed};
 use crate::rehearsal::operator;
-use crate::rehearsal::plan::{Requirement, StepRule, Trigger};
-use crate::rehearsal::playbook::{Escalation, StepTerms};
-use crate::rehearsal::script::{self, ScriptLine};
+use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
+use crate::rehearsal::script;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
 use crate::sim::config::Config;
-use crate::sim::extension::Action;
-use crate::sim::time::SimTime;
+use crate::sim::operation::meaning::{Meaning, Target};
+use crate::sim::operation::{Operation, Verb};
 use crate::text::strings::nearest;
 
-use super::rehearsal::sustained;
+use super::rehearsal::check;
 use super::timeline::pointed_at;
 use super::{World, environment};
 
@@ -24,9 +22,9 @@ pub(super) fn script(
     table: &Fields<'_>,
     key: &str,
     config: &Config,
-) -> Vec<ScriptLine> {
+) -> Script {
     let names = Names::planned(config);
-    let mut lines = Vec::new();
+    let mut script = Script::default();
     for (number, node) in (1..).zip(table.items(key)) {
         let Some(line) = node.as_text() else {
             continue;
@@ -38,69 +36,102 @@ pub(super) fn script(
                 continue;
             }
         };
-        let meanings = reported(world, node, &line.command, |it| Meaning::parse(it, &names));
+        reported(world, node, &line.command, |it| {
+            parse_into(&mut script, it, &names, config)
+        });
         line.command = crate::secrets::masked(&line.command);
-        if key == "solution" {
-            let playbook = &mut world.playbook;
-            playbook.solution.extend(meanings.into_iter().flatten());
-            if playbook.simulator_only.is_none() && operator::is_simulator_only(&line.command) {
-                playbook.simulator_only = Some(line.command.clone());
-            }
-        }
-        lines.push(line);
+        script.lines.push(line);
     }
-    lines
+    script
+}
+
+/// Adds the meanings of a command, and its operation if it has one.
+fn parse_into(
+    script: &mut Script,
+    line: &str,
+    names: &Names,
+    config: &Config,
+) -> Result<(), CommandProblem> {
+    let words: Vec<&str> = line.split_whitespace().collect();
+    let on_host = |verb| match words[1..].last().filter(|it| !it.starts_with('-')) {
+        None => Meaning::read(verb),
+        Some(name) => match command::hosts(name, names) {
+            Some(hosts) => Meaning::read(verb).on(hosts),
+            None => Meaning::read(verb).target(Target::Name((*name).to_owned())),
+        },
+    };
+    let meaning = match words.first().copied().unwrap_or_default() {
+        "df" | "du" => on_host(Verb::DiskUsage),
+        "iostat" => on_host(Verb::DiskLoad),
+        "status" => on_host(Verb::Status),
+        "query" => Meaning::read(Verb::Query),
+        "wait" => Meaning::read(Verb::Wait),
+        "diagnose" => Meaning::read(Verb::Diagnose),
+        "escalate" => {
+            let team = operator::team(words.get(1).unwrap_or(&""), line)?;
+            Meaning::change(Verb::Escalate).target(Target::Team(team))
+        }
+        _ => match command::logs::parse(line, names) {
+            Some(logs) => Meaning::read(Verb::Logs).on(logs?.source),
+            None => match command::parse_line(line, names)? {
+                Parsed::Query(query) => query.meaning(config),
+                Parsed::Operation(operation) => {
+                    script.meanings.extend(operation.meanings(config));
+                    script.operations.push(operation);
+                    return Ok(());
+                }
+            },
+        },
+    };
+    script.meanings.push(meaning);
+    Ok(())
 }
 
 pub(super) fn steps(
     world: &mut World<'_>,
     root: Fields<'_>,
     context: (&Config, &[&str]),
-) -> Vec<StepRule> {
+) -> Vec<PlaybookStep> {
     let names = Names::planned(context.0);
-    let (mut rules, mut step_names) = (Vec::new(), Vec::new());
+    let (mut steps, mut step_names) = (Vec::new(), Vec::new());
     for fields in root.tables("step") {
-        let when = match fields.table("when") {
-            Some(table) => sustained(world, &table, context).map(Trigger::When),
-            None if fields.has("when") => world.moment(&fields, "when").map(Trigger::At),
-            None => Some(Trigger::At(SimTime::ZERO)),
+        let opens = match fields.table("when") {
+            Some(table) => check(world, &table, context).map(Opening::When),
+            None if fields.has("when") => world.moment(&fields, "when").map(Opening::At),
+            None => Some(Opening::AtPage),
         };
-        let mut terms = StepTerms {
-            opens_at_page: !fields.has("when"),
-            after: after(world, &fields, &step_names),
-            required: Vec::new(),
-            forbidden: meanings(world, list(&fields, "forbid"), &names),
-            is_optional: fields.flag("optional"),
-        };
+        let after = after(world, &fields, &step_names);
+        let forbidden = commands(world, list(&fields, "forbid"), &names, context.0).meanings;
         let require = if let Some(table) = fields.table("require") {
-            sustained(world, &table, context).map(Requirement::State)
+            check(world, &table, context).map(Task::State)
         } else {
             let nodes = list(&fields, "require");
-            terms.required = meanings(world, nodes, &names);
-            let lines = || nodes.iter().filter_map(Node::as_text);
-            let commands = lines().filter_map(|it| command::parse(it, &names).ok());
-            let words = lines().next().map(crate::secrets::masked);
-            words.map(|words| Requirement::Commands(commands.collect(), words))
+            let parsed = commands(world, nodes, &names, context.0);
+            let exact = parsed.operations.iter().filter_map(Operation::command);
+            (nodes.iter().find_map(Node::as_text)).map(|line| Task::Commands {
+                text: crate::secrets::masked(line),
+                meanings: parsed.meanings,
+                exact: exact.cloned().collect(),
+            })
         };
         check_step(world, &fields, &step_names);
-        let Some(when) = when else {
+        let Some(opens) = opens else {
             continue;
         };
         step_names.push(fields.text("name"));
-        world.playbook.steps.push(terms);
-        rules.push(StepRule {
-            when,
+        let hints = fields.texts("hints").into_iter();
+        steps.push(PlaybookStep {
+            opens,
+            after,
             say: fields.text("say").unwrap_or_default().trim().to_owned(),
             require,
             before: fields.duration("before"),
-            hints: fields
-                .texts("hints")
-                .into_iter()
-                .map(str::to_owned)
-                .collect(),
+            is_optional: fields.flag("optional"),
+            forbidden,
+            hints: hints.map(str::to_owned).collect(),
         });
     }
-    rules
+    steps
 }
 
 fn check_step(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) {
@@ -130,8 +161,13 @@ fn after(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) -
     index
 }
 
-pub(super) fn escalations(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
+pub(super) fn escalations(
+    world: &mut World<'_>,
+    root: Fields<'_>,
+    config: &Config,
+) -> Vec<Escalation> {
     let names = Names::planned(config);
+    let mut escalations: Vec<Escalation> = Vec::new();
     for fields in root.tables("escalation") {
         let Some((node, name)) = fields.node("team").zip(fields.text("team")) else {
             continue;
@@ -139,42 +175,43 @@ pub(super) fn escalations(world: &mut World<'_>, root: Fields<'_>, config: &Conf
         let Some(team) = reported(world, node, name, |it| operator::team(it, it)) else {
             continue;
         };
-        if world.playbook.escalations.iter().any(|it| it.team == team) {
+        if escalations.iter().any(|it| it.team == team) {
             let problem = Problem::new(format!("duplicate escalation to `{team}`"));
             world.problem(problem.at(node.place, "already defined"));
         }
         let nodes = list(&fields, "do").iter();
-        let actions = nodes.filter_map(|node| team_action(world, node, (config, &names)));
-        let escalation = Escalation {
+        let operations = nodes.filter_map(|node| team_operation(world, node, config, &names));
+        escalations.push(Escalation {
             team,
-            actions: actions.collect(),
+            operations: operations.collect(),
             delay: fields.duration("delay").unwrap_or(operator::ESCALATION),
             reply: fields.text("reply").unwrap_or_default().trim().to_owned(),
-        };
-        world.playbook.escalations.push(escalation);
+        });
     }
+    escalations
 }
 
-fn team_action(
+fn team_operation(
     world: &mut World<'_>,
     node: &Node,
-    (config, names): (&Config, &Names),
-) -> Option<Action> {
-    let action = reported(world, node, node.as_text()?, |it| {
+    config: &Config,
+    names: &Names,
+) -> Option<Operation> {
+    let operation = reported(world, node, node.as_text()?, |it| {
         command::parse_action(it, names)
     })?;
-    let checked = match &action {
-        Action::Command(command) if config.lacks_place_for(command) => {
+    let checked = match operation.command() {
+        Some(command) if config.lacks_place_for(command) => {
             Err("a team cannot clone a producer or create a topic".into())
         }
-        Action::Command(_) => Ok(()),
-        Action::Operation(operation) => (operation.steps.iter())
+        Some(_) => Ok(()),
+        None => (operation.steps.iter())
             .try_for_each(|step| environment::check_step(world, config, step)),
     };
     if let Err(why) = checked {
         world.problem(Problem::new(why).at(node.place, ""));
     }
-    Some(action)
+    Some(operation)
 }
 
 /// The value of a key that takes one item or a list.
@@ -189,9 +226,15 @@ pub(super) fn list<'a>(fields: &Fields<'a>, key: &str) -> &'a [Node] {
     }
 }
 
-fn meanings(world: &mut World<'_>, nodes: &[Node], names: &Names) -> Vec<Meaning> {
-    let of = |node: &Node| reported(world, node, node.as_text()?, |it| Meaning::parse(it, names));
-    nodes.iter().filter_map(of).flatten().collect()
+/// The commands of `require` or `forbid`, which have no times.
+fn commands(world: &mut World<'_>, nodes: &[Node], names: &Names, config: &Config) -> Script {
+    let mut parsed = Script::default();
+    for (node, line) in nodes.iter().filter_map(|it| Some((it, it.as_text()?))) {
+        reported(world, node, line, |it| {
+            parse_into(&mut parsed, it, names, config)
+        });
+    }
+    parsed
 }
 
 /// Parses `line`, which `node` holds, and reports a problem at its place in the file.

@@ -3,7 +3,8 @@
 use crate::command::units::show_duration;
 use crate::insight::expect::spec::{Across, Options};
 use crate::insight::warning::warning_names;
-use crate::rehearsal::plan::{AlertRule, Goal, Objective, Plan, Predicate, Secrecy, Sustained};
+use crate::rehearsal::plan::{Objective, Secrecy};
+use crate::rehearsal::playbook::{Alert, Check, Playbook, Predicate, Victory};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
@@ -36,23 +37,23 @@ const BESIDE: [&str; 3] = ["name", "say", "for"];
 
 /// What makes the scenario a rehearsal; nothing where no table says so. `first` is the time of
 /// the first timeline entry.
-pub(super) fn plan(
+pub(super) fn playbook(
     world: &mut World<'_>,
     root: Fields<'_>,
     config: &Config,
     first: SimTime,
-) -> Option<Plan> {
+) -> Option<Playbook> {
     let names = ["rehearsal", "alert", "step", "victory"];
     if !names.iter().any(|name| root.has(name)) && world.monitor.alerts().next().is_none() {
         return None;
     }
     let alerts = alerts(world, root, config);
     let alert_names: Vec<&str> = alerts.iter().map(|alert| alert.name.as_str()).collect();
-    let mut plan = Plan {
+    let mut plan = Playbook {
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
         begins: first,
-        ..Plan::default()
+        ..Playbook::default()
     };
     if root
         .table("scenario")
@@ -61,14 +62,14 @@ pub(super) fn plan(
         plan.secrecy = Secrecy::Blind;
     }
     plan.alerts = alerts;
-    playbook::escalations(world, root, config);
+    plan.escalations = playbook::escalations(world, root, config);
     if let Some(table) = root.table("rehearsal") {
         rehearsal(world, &table, config, &mut plan);
     }
     Some(plan)
 }
 
-fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &mut Plan) {
+fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &mut Playbook) {
     let text = |name| table.text(name).unwrap_or_default().trim().to_owned();
     plan.briefing = text("briefing");
     plan.cause = text("cause");
@@ -87,11 +88,11 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
     let diagnoses = playbook::list(table, "diagnosis")
         .iter()
         .filter_map(Node::as_text);
-    world.playbook.diagnoses = diagnoses.map(str::to_owned).collect();
+    plan.diagnoses = diagnoses.map(str::to_owned).collect();
 }
 
-fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<AlertRule> {
-    let mut list: Vec<AlertRule> = Vec::new();
+fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert> {
+    let mut list: Vec<Alert> = Vec::new();
     for fields in root.tables("alert") {
         let Some(name) = fields.text("name") else {
             continue;
@@ -100,21 +101,21 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
             let problem = Problem::new(format!("duplicate alert `{name}`"));
             world.problem(problem.at(fields.place_of("name"), "already defined"));
         }
-        if let Some(sustained) = sustained(world, &fields, (config, &[])) {
-            list.push(AlertRule {
+        if let Some(check) = check(world, &fields, (config, &[])) {
+            list.push(Alert {
                 name: name.to_owned(),
-                sustained,
+                check,
                 say: fields.text("say").unwrap_or_default().trim().to_owned(),
             });
         }
     }
     for (id, rule) in prometheus::alerts_of_files(&world.monitor) {
-        list.push(AlertRule {
+        list.push(Alert {
             name: rule.name.clone(),
-            sustained: Sustained {
-                condition: world.predicates.insert(Predicate::Rule(id)),
+            check: Check {
+                predicate: Predicate::Rule(id),
                 hold: SimSpan::from_millis(rule.for_ms as u64),
-                words: rule.expr.split_whitespace().collect::<Vec<_>>().join(" "),
+                text: rule.expr.split_whitespace().collect::<Vec<_>>().join(" "),
             },
             say: String::new(),
         });
@@ -122,32 +123,32 @@ fn alerts(world: &mut World<'_>, root: Fields<'_>, config: &Config) -> Vec<Alert
     list
 }
 
-fn victory(world: &mut World<'_>, root: Fields<'_>, context: (&Config, &[&str])) -> Vec<Goal> {
+fn victory(world: &mut World<'_>, root: Fields<'_>, context: (&Config, &[&str])) -> Vec<Victory> {
     let mut list = Vec::new();
     for fields in root.tables("victory") {
-        if let Some(sustained) = sustained(world, &fields, context) {
-            let name = fields.text("name").unwrap_or(&sustained.words).to_owned();
-            list.push(Goal { name, sustained });
+        if let Some(check) = check(world, &fields, context) {
+            let name = fields.text("name").unwrap_or(&check.text).to_owned();
+            list.push(Victory { name, check });
         }
     }
     list
 }
 
 /// The condition that a table holds, and for how long it must hold.
-pub(super) fn sustained(
+pub(super) fn check(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     context: (&Config, &[&str]),
-) -> Option<Sustained> {
+) -> Option<Check> {
     let (predicate, mut words) = predicate(world, fields, context)?;
     let hold = fields.duration("for").unwrap_or_default();
     if hold.as_nanos() > 0 {
         append(&mut words, format_args!(" for {}", show_duration(hold)));
     }
-    Some(Sustained {
-        condition: world.predicates.insert(predicate),
+    Some(Check {
+        predicate,
         hold,
-        words,
+        text: words,
     })
 }
 

@@ -8,8 +8,8 @@ use crate::scenario::sources::Sources;
 use crate::scenario::tree::Place;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
-use crate::sim::extension::Action;
 use crate::sim::ids::TopicIndex;
+use crate::sim::operation::Operation;
 use crate::sim::time::SimTime;
 
 use super::{World, environment};
@@ -19,7 +19,7 @@ pub(super) fn timeline(
     world: &mut World<'_>,
     root: Fields<'_>,
     config: &mut Config,
-) -> Vec<(SimTime, Action)> {
+) -> Vec<(SimTime, Operation)> {
     let newcomers = admit(root, config);
     let clones = config.producers.iter().skip(world.producers.len());
     world.producers.extend(clones.map(|it| it.name.clone()));
@@ -50,33 +50,11 @@ pub(super) fn timeline(
             changed.follow_action(action);
             changes.push((at, action.clone(), fields.place_of("do")));
         }
-        match action {
-            Ok(Action::Command(command)) if config.lacks_place_for(&command) => {
-                let problem =
-                    Problem::new("cannot clone a producer that a later timeline entry creates");
-                world.problem(problem.at(fields.place_of("do"), "move this entry after that one"));
-            }
-            // What this tool shows becomes an event.
-            Ok(command @ Action::Command(Command::Inquire(Inquiry::Transactions(_)))) => {
-                timeline.extend(at.map(|at| (at, command)));
-            }
-            Ok(Action::Command(Command::Inquire(_) | Command::Follow { .. })) => {
-                let problem = Problem::new("this read-only command cannot be used in the timeline");
-                let problem = problem.at(fields.place_of("do"), "");
-                world.problem(problem.hint("type it at the prompt"));
-            }
-            Ok(Action::Operation(operation)) => {
-                let mut steps = operation.steps.iter();
-                match steps.try_for_each(|step| environment::check_step(world, config, step)) {
-                    Ok(()) => timeline.extend(at.map(|at| (at, Action::Operation(operation)))),
-                    Err(why) => world.problem(Problem::new(why).at(fields.place_of("do"), "")),
-                }
-            }
-            Ok(command) => timeline.extend(at.map(|at| (at, command))),
-            Err(problem) => {
-                let problem = pointed_at(&problem, line, fields.place_of("do"), world.sources);
-                world.problem(problem);
-            }
+        let place = fields.place_of("do");
+        match action.map(|it| (check(world, config, &it, place), it)) {
+            Ok((Ok(()), operation)) => timeline.extend(at.map(|at| (at, operation))),
+            Ok((Err(problem), _)) => world.problem(problem),
+            Err(problem) => world.problem(pointed_at(&problem, line, place, world.sources)),
         }
     }
     check_deploys(world, config, changes);
@@ -84,14 +62,39 @@ pub(super) fn timeline(
     timeline
 }
 
+/// Whether the timeline can hold this operation.
+fn check(
+    world: &mut World<'_>,
+    config: &Config,
+    operation: &Operation,
+    place: Place,
+) -> Result<(), Problem> {
+    match operation.command() {
+        Some(command) if config.lacks_place_for(command) => {
+            let title = "cannot clone a producer that a later timeline entry creates";
+            Err(Problem::new(title).at(place, "move this entry after that one"))
+        }
+        // What this tool shows becomes an event.
+        Some(Command::Inquire(Inquiry::Transactions(_))) => Ok(()),
+        Some(Command::Inquire(_) | Command::Follow { .. }) => {
+            let problem = Problem::new("this read-only command cannot be used in the timeline");
+            Err(problem.at(place, "").hint("type it at the prompt"))
+        }
+        Some(_) => Ok(()),
+        None => (operation.steps.iter())
+            .try_for_each(|step| environment::check_step(world, config, step))
+            .map_err(|why| Problem::new(why).at(place, "")),
+    }
+}
+
 /// Validates each deploy against the settings that its clients have by then.
 fn check_deploys(
     world: &mut World<'_>,
     config: &Config,
-    mut actions: Vec<(SimTime, Action, Place)>,
+    mut actions: Vec<(SimTime, Operation, Place)>,
 ) {
     actions.retain(|(_, action, _)| !action.client_changes().is_empty());
-    let is_deploy = |action: &Action| action.command().is_none();
+    let is_deploy = |action: &Operation| action.command().is_none();
     if !actions.iter().any(|(_, action, _)| is_deploy(action)) {
         return;
     }
@@ -111,7 +114,7 @@ fn check_deploys(
 
 /// Gives places to added clients and topics, in the order in which they are written; by line, the
 /// command that makes one.
-fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Action>> {
+fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Operation>> {
     let mut names = Names::of(config);
     let of_line = |fields: &Fields<'_>| {
         let action = command::parse_action(fields.text("do")?, &names).ok()?;
@@ -129,7 +132,7 @@ fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Action>> {
 }
 
 /// The names with the topics that the timeline makes, or that brokers may make by themselves.
-fn made(config: &Config, newcomers: &[Option<Action>]) -> Names {
+fn made(config: &Config, newcomers: &[Option<Operation>]) -> Names {
     let mut names = Names::of(config);
     let brokers = &config.brokers[0].settings;
     let all = (0..config.topics.len() as u16).map(|place| (TopicIndex(place), None));

@@ -7,7 +7,9 @@ use crate::shell::expand;
 use crate::shell::files::base_name;
 use crate::shell::machine::{Machine, Status};
 use crate::shell::options::Options;
+use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::operation::Verb;
 use crate::text::strings::append;
 
 const DEVICE: &str = "sdb";
@@ -42,20 +44,22 @@ impl Machine<'_> {
     fn inspect_disk(
         &mut self,
         tool: &str,
+        verb: Verb,
         path: Option<&String>,
     ) -> Result<(BrokerIndex, String), String> {
         let id = path.and_then(|it| it.strip_prefix(LOG_DIR)?.split('/').next());
         let named = id.and_then(|it| self.backend.names().broker(it));
         let broker = named.map_or_else(|| self.current_broker(), Ok)?;
         let id = broker_id(self.backend, broker);
-        self.backend.inspected(&format!("{tool} {id}"));
+        self.backend
+            .inspected(tool, verb, Some(Peer::Broker(broker)));
         Ok((broker, format!("{LOG_DIR}{id}")))
     }
 
     pub(super) fn df(&mut self, words: &[String]) -> Status {
         let options = Options::parse(words, "h,human-readable k m H,si P,portability T l x=")?;
         let path = options.operands.first().filter(|it| !expand::is_unset(it));
-        let (broker, directory) = self.inspect_disk("df", path)?;
+        let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
         let simulation = self.backend.simulation();
         let stored = simulation.disk_used(broker);
         let total = simulation.disk_size(broker);
@@ -111,7 +115,7 @@ impl Machine<'_> {
         if options.operands.len() > 1 || path.is_some_and(|it| it.starts_with("/var/log")) {
             return Err("du: only one path, in the broker's data directory, is simulated".into());
         }
-        let (broker, directory) = self.inspect_disk("df", path)?;
+        let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
         let path = path.map_or(directory, |it| expand::shown(it.trim_end_matches('/')));
         let simulation = self.backend.simulation();
         let replicas = simulation.replica_sizes(broker);
@@ -155,7 +159,7 @@ impl Machine<'_> {
 
     pub(super) fn iostat(&mut self, words: &[String]) -> Status {
         let options = Options::parse(words, "x z d k m t y h N")?;
-        let (broker, _) = self.inspect_disk("iostat", None)?;
+        let (broker, _) = self.inspect_disk("iostat", Verb::DiskLoad, None)?;
         let simulation = self.backend.simulation();
         let limit = simulation
             .disk_rate(broker)

@@ -305,9 +305,7 @@ impl Machine<'_> {
         let runs = seen.phase == Phase::Running
             && !is_fenced
             && asked.is_none_or(|it| *it <= seen.life.started);
-        (runs || self.created(process).is_none())
-            && !self.backend.is_changing(&self.grammar_name(process))
-            && !self.backend.is_changing(&self.service_name(process))
+        (runs || self.created(process).is_none()) && !self.is_changing(process)
     }
 
     /// Brokers restart one at a time, the last one first, so simulated time passes.

@@ -3,6 +3,7 @@
 use super::Control;
 use crate::shell::machine::{Machine, Stop};
 use crate::shell::tool;
+use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
 use crate::sim::time::SimTime;
 
@@ -54,12 +55,13 @@ impl Machine<'_> {
     /// Scales the workload that consists of `pods`.
     pub(super) fn scale_workload(&mut self, pods: &[Process], replicas: usize) -> Result<(), Stop> {
         self.check_replicas(pods, replicas)?;
-        let Some(&first @ Process::Consumer(_)) = pods.first() else {
+        let Some(&first @ Process::Consumer(member)) = pods.first() else {
             self.control(&pods[replicas..], Control::Stop)?;
             return self.control(&pods[..replicas], Control::Start).map(drop);
         };
         let (name, deployed) = (self.service_name(first), self.deployed(pods));
-        if deployed.len() == replicas && !self.backend.is_changing(&name) {
+        let group = self.backend.simulation().config().consumers[member.index()].group;
+        if deployed.len() == replicas && !self.backend.is_changing(Peer::Group(group)) {
             return self.control(&deployed, Control::Start).map(drop);
         }
         self.ask(&tool::join(&[

@@ -6,8 +6,8 @@
 
 use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
-use crate::sim::extension::Action;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
+use crate::sim::operation::Operation;
 use crate::sim::time::SimTime;
 use crate::sim::tool::ToolProducer;
 
@@ -75,7 +75,7 @@ impl Config {
     }
 
     /// [`Config::lacks_place_for`] for any action.
-    pub(crate) fn lacks_slot_for(&self, action: &Action) -> bool {
+    pub(crate) fn lacks_slot_for(&self, action: &Operation) -> bool {
         let tool = action.tool_producer();
         tool.is_some_and(|it| it.index.index() == self.producers.len())
             || action.command().is_some_and(|it| self.lacks_place_for(it))
@@ -84,7 +84,7 @@ impl Config {
     }
 
     /// [`Config::admit`] for any action.
-    pub(crate) fn admit_action(&mut self, action: &Action) {
+    pub(crate) fn admit_action(&mut self, action: &Operation) {
         if let Some(command) = action.command() {
             self.admit(command);
         } else if let Some(tool) = action.tool_producer() {

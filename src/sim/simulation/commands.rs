@@ -2,7 +2,7 @@
 
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
-use crate::sim::extension::{Action, Occurrence};
+use crate::sim::extension::{Occurrence, Operation};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex};
 use crate::sim::runtime::context::Context;
@@ -17,10 +17,7 @@ impl Simulation {
     #[cold]
     pub(super) fn run_action(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
-        match Action::clone(&self.actions[number as usize]) {
-            Action::Command(command) => drop(self.apply_command(at, command)),
-            Action::Operation(operation) => self.apply_operation(at, operation),
-        }
+        self.apply_operation(at, Operation::clone(&self.actions[number as usize]));
     }
 
     /// Returns the command as it was applied, unless it was refused.

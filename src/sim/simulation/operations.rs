@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::kafka::acl::Authorizer;
 use crate::sim::command::{BrokerFault, Command};
-use crate::sim::extension::{Action, Occurrence};
+use crate::sim::extension::Occurrence;
 use crate::sim::operation::{Operation, Step};
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::LinkChange;
@@ -57,15 +57,13 @@ impl Simulation {
                 steps: reverse,
                 duration: None,
             };
-            self.push_action(at + duration, Action::Operation(reverse), Event::Revert);
+            self.push_action(at + duration, reverse, Event::Revert);
         }
     }
 
     pub(super) fn revert(&mut self, at: SimTime, number: u32) {
         self.barriers.pop_front();
-        let Action::Operation(operation) = Action::clone(&self.actions[number as usize]) else {
-            return;
-        };
+        let operation = Operation::clone(&self.actions[number as usize]);
         for step in &operation.steps {
             // It fails only if another command has already ended the fault.
             let _ended = self.apply_step(at, step);

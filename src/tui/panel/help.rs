@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 use ratatui::text::{Line, Span};
 
 use crate::command::{self, screen};
-use crate::rehearsal::operator::is_simulator_only;
 use crate::tui::keymap::{Context, KEYMAP};
 use crate::tui::model::Model;
 use crate::tui::rehearsing;
@@ -19,6 +18,7 @@ type Entry = (String, String);
 
 /// Walking the grammar takes too long for every frame.
 static COMMANDS: LazyLock<Vec<Entry>> = LazyLock::new(command::reference);
+static ON_CALL: LazyLock<Vec<Entry>> = LazyLock::new(command::operator_reference);
 
 /// The entries that have what is looked for, under their headings.
 pub fn lines(model: &Model, width: u16) -> Vec<Line<'static>> {
@@ -64,8 +64,12 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
             .map(|&(what, help)| (what.to_owned(), help.to_owned()))
             .collect()
     };
-    let is_real = |(usage, _): &&Entry| !model.is_on_call() || !is_simulator_only(usage);
-    let commands = COMMANDS.iter().filter(is_real);
+    let commands = if model.is_on_call() {
+        &ON_CALL
+    } else {
+        &COMMANDS
+    }
+    .iter();
     let glyphs = model.theme.glyphs;
     let marks = [
         (glyphs.fault, "fault or other command"),

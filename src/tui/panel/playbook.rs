@@ -6,7 +6,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
-use crate::rehearsal::typed::DeedKind;
+use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::text::number;
 use crate::tui::listing::Listing;
@@ -46,7 +46,7 @@ impl Playbook {
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
             alerts(scene, rehearsal, area.width, &mut lines);
-            if !rehearsal.plan().victory.is_empty() {
+            if !rehearsal.playbook().victory.is_empty() {
                 goals(scene, rehearsal, area.width, &mut lines);
                 value = standing(scene, rehearsal);
             }
@@ -67,7 +67,9 @@ fn standing(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
         Verdict::Lost { .. } => Line::from(Span::styled("lost", styles.tone.bad)),
         Verdict::UnderWay => {
             let left = rehearsal.deadline().since(scene.now()).as_seconds();
-            let hints = rehearsal.hints_left(scene.session.deeds());
+            let hints = rehearsal
+                .available_hints(scene.session.command_log().entries())
+                .len();
             let mut spans = vec![Span::styled(format!("{left:.0} s left"), styles.text.dim)];
             if hints > 0 {
                 spans.push(Span::styled(format!(", {hints} hints"), styles.text.dim));
@@ -110,19 +112,13 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         );
     }
     let now = scene.now();
-    for action in scene
-        .session
-        .attempt()
-        .actions
-        .iter()
-        .filter(|it| it.at <= now)
-    {
+    for action in scene.session.command_log().until(now) {
         let (mark, words) = match &action.completion {
             Some((at, _)) if now < *at => (
                 (glyphs.pending, styles.tone.warn),
                 format!("in progress: {}", action.line),
             ),
-            Some((_, reply)) if action.meaning.verb() == "escalate" => {
+            Some((_, reply)) if action.team().is_some() => {
                 ((glyphs.dot, styles.text.accent), reply.clone())
             }
             _ => continue,
@@ -134,11 +130,11 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
 /// What was told and asked for, the latest first; what is done is one dim line.
 fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
-    for (place, rule) in rehearsal.plan().steps.iter().enumerate().rev() {
+    for (place, rule) in rehearsal.playbook().steps.iter().enumerate().rev() {
         let state = rehearsal.step(place);
-        let hints = scene.session.deeds().iter();
+        let hints = scene.session.command_log().entries().iter();
         let mut hints = hints
-            .filter(|it| matches!(it.kind, DeedKind::Hint(id) if id.step == place))
+            .filter(|it| matches!(it.kind, Kind::Hint(id) if id.step == place))
             .peekable();
         // A hint can be about a step that still waits for an earlier one.
         let opened = state.opened.or(hints.peek().map(|it| it.at));
@@ -169,7 +165,7 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
 
 fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
-    let mut rules: Vec<_> = rehearsal.plan().alerts.iter().enumerate().collect();
+    let mut rules: Vec<_> = rehearsal.playbook().alerts.iter().enumerate().collect();
     let total = rules.len();
     if total > ALERTS_LISTED_MAX || scene.model.is_on_call() {
         rules.retain(|(place, _)| rehearsal.alert(*place) != AlertState::Inactive);
@@ -205,7 +201,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
-            words = format!("{words}: {}", scene.session.page_text(rule, scene.now()));
+            words = format!("{words}: {}", scene.session.page_text(place, scene.now()));
         }
         item(mark, (&words, plain), width, lines);
     }
@@ -215,7 +211,7 @@ fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     let heading = "victory conditions (all required):";
     lines.push(Line::from(Span::styled(heading, styles.text.dim)));
-    for (place, goal) in rehearsal.plan().victory.iter().enumerate() {
+    for (place, goal) in rehearsal.playbook().victory.iter().enumerate() {
         let Some(state) = rehearsal.goal(place) else {
             continue;
         };
@@ -233,21 +229,21 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     let rehearsal = scene.session.rehearsal()?;
     let styles = scene.theme().styles;
     let is_acknowledged = |name: &str, since| {
-        let mut deeds = scene.session.deeds().iter();
-        deeds.any(|deed| {
-            deed.kind == DeedKind::Acknowledged && since <= deed.at && deed.line == name
-        })
+        let mut deeds = scene.session.command_log().entries().iter();
+        deeds.any(|deed| deed.kind == Kind::Acknowledged && since <= deed.at && deed.line == name)
     };
-    let rules = rehearsal.plan().alerts.iter().enumerate();
+    let rules = rehearsal.playbook().alerts.iter().enumerate();
     let mut firing: Vec<_> = rules
         .filter(|(index, _)| rehearsal.pages().iter().any(|page| page.alert == *index))
         .filter_map(|(place, rule)| match rehearsal.alert(place) {
-            AlertState::Firing { since } => Some((is_acknowledged(&rule.name, since), since, rule)),
+            AlertState::Firing { since } => {
+                Some((is_acknowledged(&rule.name, since), since, place, rule))
+            }
             _ => None,
         })
         .collect();
-    firing.stable_sort_by_key(|(seen, since, _)| (*seen, *since));
-    let (seen, since, rule) = firing.first()?;
+    firing.stable_sort_by_key(|(seen, since, ..)| (*seen, *since));
+    let (seen, since, alert, rule) = firing.first()?;
     let tone = if *seen {
         styles.tone.warn
     } else {
@@ -267,7 +263,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         spans.push(Span::styled(more, tone));
     }
     let since = number::moment(*since);
-    let summary = scene.session.page_text(rule, scene.now());
+    let summary = scene.session.page_text(*alert, scene.now());
     let words = format!(", since {since}: {}", text::visible(&summary));
     spans.push(Span::styled(words, styles.text.plain));
     Some(Line::from(spans))

@@ -12,7 +12,6 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
-use crate::rehearsal::plan::Condition;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
 use crate::tui::layout::below;
 use crate::tui::pane::Pane;
@@ -192,11 +191,11 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             }
         }
         (Pane::Expectations, _) => {
-            let plan = scene.session.scenario().plan.iter();
-            for rule in plan.flat_map(|plan| &plan.alerts) {
-                if let Condition::Figure { metric, .. } = rule.sustained.condition {
-                    let name = MetricId::from(metric).definition().name;
-                    add(&rule.name, name, metric);
+            for alert in &scene.session.playbook().alerts {
+                if let Some((id, ..)) = alert.check.metric()
+                    && let Some(metric) = id.released()
+                {
+                    add(&alert.name, id.definition().name, metric);
                 }
             }
         }

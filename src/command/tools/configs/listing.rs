@@ -12,9 +12,12 @@ use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{DefaultValue, topic};
-use crate::kafka::quota::QuotaName;
+use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
+use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::{append, escaped};
 
 /// The defaults of the topic keys that the simulation does not read.
@@ -130,6 +133,23 @@ impl Resolver<'_> {
 }
 
 impl Query for Listing {
+    fn meaning(&self, config: &Config) -> Meaning {
+        let all = Meaning::read(Verb::DescribeConfigs);
+        let name = |part: &Part| match part {
+            Part::Is(name) => Some(name.clone()),
+            Part::Absent | Part::Any => None,
+        };
+        match self {
+            Self::TopicKeys(topic) => all.topics(topic.as_slice(), config),
+            Self::BrokerKeys(broker) => all.on(broker.map(Peer::Broker)),
+            Self::Quotas(user, client) => all.quota(&QuotaEntity {
+                user: name(user),
+                client_id: name(client),
+            }),
+            Self::Topics | Self::Groups | Self::Nothing(_) => all,
+        }
+    }
+
     fn line(&self, names: &Names) -> String {
         super::describe_line(&match self {
             Self::Topics => " --entity-type topics".to_owned(),

@@ -13,7 +13,10 @@ use crate::command::problem::CommandProblem;
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
+use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{GroupIndex, TopicPartition};
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::simulation::tools::OffsetSource;
 use crate::sim::time::SimSpan;
 use crate::sim::tool::{GroupReset, ResetTarget};
@@ -141,6 +144,13 @@ fn group_flags(groups: &[GroupIndex], names: &Names) -> String {
 }
 
 impl Query for PlanReset {
+    fn meaning(&self, config: &Config) -> Meaning {
+        let groups = self.reset.groups.iter().copied().map(Peer::Group);
+        Meaning::read(Verb::PlanReset)
+            .on(groups)
+            .scope(&self.reset.scope, config)
+    }
+
     fn line(&self, names: &Names) -> String {
         let reset = &self.reset;
         let groups = if reset.is_all {
@@ -251,6 +261,10 @@ pub(crate) fn planned(
 pub(super) struct Describe(pub(super) Vec<GroupIndex>, pub(super) GroupDetail);
 
 impl Query for Describe {
+    fn meaning(&self, _config: &Config) -> Meaning {
+        Meaning::read(Verb::DescribeGroups).on(self.0.iter().copied().map(Peer::Group))
+    }
+
     fn line(&self, names: &Names) -> String {
         let all = line(&GroupsInquiry::Describe(None, self.1), names);
         all.replace(" --all-groups", &group_flags(&self.0, names))
@@ -266,6 +280,10 @@ impl Query for Describe {
 pub(super) struct ListStates(pub(super) String);
 
 impl Query for ListStates {
+    fn meaning(&self, _config: &Config) -> Meaning {
+        Meaning::read(Verb::ListGroups)
+    }
+
     fn line(&self, _names: &Names) -> String {
         let line = format!("kafka-consumer-groups.sh --list --state {}", self.0);
         line.trim_end().to_owned()

@@ -7,7 +7,10 @@ use crate::command::tools::query::Query;
 use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
+use crate::sim::config::Config;
 use crate::sim::ids::TopicIndex;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 
 pub(super) struct Matching {
     pub(super) pattern: String,
@@ -22,6 +25,16 @@ pub(super) enum Shown {
 }
 
 impl Query for Matching {
+    fn meaning(&self, config: &Config) -> Meaning {
+        let verb = match self.shown {
+            Shown::Names => Verb::ListTopics,
+            Shown::Partitions(_) => Verb::DescribeTopics,
+        };
+        Meaning::read(verb)
+            .topic_named(&self.pattern)
+            .topics(&self.topics, config)
+    }
+
     fn line(&self, names: &Names) -> String {
         let start = match self.shown {
             Shown::Names => super::LIST_LINE.to_owned(),

@@ -1,0 +1,134 @@
+//! The command log: everything that the operator did in a run. The engine's input, the playbook's
+//! progress and the score all follow from it.
+
+use std::sync::Arc;
+
+use crate::sim::operation::Operation;
+use crate::sim::operation::meaning::Meaning;
+use crate::sim::time::SimTime;
+
+use super::typed::{DEEDS_MAX, HintId};
+
+/// One command or key.
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    pub(crate) at: SimTime,
+    /// As typed, without secrets.
+    pub(crate) line: String,
+    pub(crate) kind: Kind,
+    /// What the line was parsed to, if it was accepted.
+    pub(crate) operation: Option<Arc<Operation>>,
+    /// What it read or changed; empty if it had no effect.
+    pub(crate) meanings: Vec<Meaning>,
+    /// What the engine gets because of it. An operator's restart is a stop and a later start.
+    pub(crate) scheduled: Vec<Scheduled>,
+    /// When it takes effect, if that is later, and what the operator is told then.
+    pub(crate) completion: Option<(SimTime, String)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Read,
+    Change,
+    /// With the reason.
+    Refused(String),
+    /// The first pane that was opened after a page.
+    Viewed,
+    /// The line is the name of the alert.
+    Acknowledged,
+    Hint(HintId),
+    GaveUp,
+}
+
+/// An operation for the engine.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Scheduled {
+    pub(crate) at: SimTime,
+    /// What a saved run stores.
+    pub(crate) line: String,
+    pub(crate) operation: Arc<Operation>,
+}
+
+impl Entry {
+    pub(crate) fn new(at: SimTime, line: &str, kind: Kind) -> Self {
+        Self {
+            at,
+            line: line.trim().to_owned(),
+            kind,
+            operation: None,
+            meanings: Vec::new(),
+            scheduled: Vec::new(),
+            completion: None,
+        }
+    }
+
+    /// Whether it has been given at `now`, and has yet to take effect.
+    pub(crate) fn is_in_progress(&self, now: SimTime) -> bool {
+        self.at <= now && self.completion.as_ref().is_some_and(|(at, _)| now < *at)
+    }
+
+    /// The team, if it is an escalation.
+    pub(crate) fn team(&self) -> Option<&'static str> {
+        self.meanings.iter().find_map(Meaning::team)
+    }
+}
+
+impl Kind {
+    /// Its name in the debrief.
+    pub(super) const fn name(&self) -> &'static str {
+        match self {
+            Self::Read => "looked",
+            Self::Change => "acted",
+            Self::Refused(_) => "refused",
+            Self::Viewed => "viewed",
+            Self::Acknowledged => "acknowledged",
+            Self::Hint(_) => "hint",
+            Self::GaveUp => "gave up",
+        }
+    }
+}
+
+/// Entries in time order. After a rewind, those that lie ahead stay until the next change.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandLog {
+    entries: Vec<Entry>,
+    /// An index of what the entries have scheduled, in the order in which it takes effect.
+    schedule: Vec<Scheduled>,
+}
+
+impl CommandLog {
+    pub(crate) fn entries(&self) -> &[Entry] {
+        &self.entries
+    }
+
+    /// The entries up to and including this time.
+    pub(crate) fn until(&self, time: SimTime) -> &[Entry] {
+        &self.entries[..self.entries.partition_point(|it| it.at <= time)]
+    }
+
+    pub(crate) fn schedule(&self) -> &[Scheduled] {
+        &self.schedule
+    }
+
+    /// Adds an entry after all others of its time. A full log takes only changes.
+    pub(crate) fn record(&mut self, entry: Entry) {
+        if entry.kind != Kind::Change && self.entries.len() >= DEEDS_MAX {
+            return;
+        }
+        for scheduled in &entry.scheduled {
+            let index = self.schedule.partition_point(|it| it.at <= scheduled.at);
+            self.schedule.insert(index, scheduled.clone());
+        }
+        self.entries.insert(self.until(entry.at).len(), entry);
+    }
+
+    /// Drops the entries after this time, with what they have scheduled.
+    pub(crate) fn truncate(&mut self, time: SimTime) {
+        if self.until(time).len() < self.entries.len() {
+            let entries = std::mem::take(self).entries.into_iter();
+            for entry in entries.filter(|it| it.at <= time) {
+                self.record(entry);
+            }
+        }
+    }
+}

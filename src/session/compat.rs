@@ -1,0 +1,61 @@
+//! Released methods of [`Session`] that the product does not use.
+
+use crate::rehearsal::log::{Entry, Kind, Scheduled};
+use crate::rehearsal::typed::{Deed, DeedKind};
+use crate::sim::command::{BrokerFault, Command};
+use crate::sim::operation::Step;
+
+use super::{JournalEntry, Session};
+
+impl Session {
+    /// The commands given so far; after going back, also those still to come again.
+    pub fn journal(&self) -> &[JournalEntry] {
+        let entry = |it: &Scheduled| {
+            Some(JournalEntry {
+                at: it.at,
+                line: it.line.clone(),
+                command: it.operation.command()?.clone(),
+            })
+        };
+        let schedule = self.command_log().schedule().iter();
+        (self.views.journal).get_or_init(|| schedule.filter_map(entry).collect())
+    }
+
+    /// What the operator did in a rehearsal, in order; after going back, also what lies ahead.
+    pub fn deeds(&self) -> &[Deed] {
+        let entries = self.command_log().entries().iter();
+        let entries = entries.filter(|_| self.rehearsal.is_some());
+        (self.views.deeds).get_or_init(|| entries.flat_map(deeds).collect())
+    }
+}
+
+/// One for each [`Command`] of an entry. A command that has none appears as `Viewed`.
+fn deeds(entry: &Entry) -> impl Iterator<Item = Deed> {
+    let steps = entry.operation.iter().flat_map(|it| &it.steps);
+    let commands = steps.flat_map(|step| match *step {
+        Step::Command(ref command) => vec![command.clone()],
+        Step::Restart(broker) => vec![Command::Broker(broker, BrokerFault::Stop)],
+        Step::ResetGroups(ref reset) => {
+            let groups = reset.groups.iter();
+            groups.filter_map(|&it| reset.command(it)).collect()
+        }
+        _ => Vec::new(),
+    });
+    let mut kinds = match &entry.kind {
+        Kind::Read => commands.map(DeedKind::Looked).collect(),
+        Kind::Change => commands.map(DeedKind::Acted).collect(),
+        Kind::Refused(why) => vec![DeedKind::Refused(why.clone())],
+        Kind::Viewed => Vec::new(),
+        Kind::Acknowledged => vec![DeedKind::Acknowledged],
+        Kind::Hint(id) => vec![DeedKind::Hint(*id)],
+        Kind::GaveUp => vec![DeedKind::GaveUp],
+    };
+    if kinds.is_empty() {
+        kinds.push(DeedKind::Viewed);
+    }
+    kinds.into_iter().map(|kind| Deed {
+        at: entry.at,
+        line: entry.line.clone(),
+        kind,
+    })
+}
