@@ -101,7 +101,7 @@ fn the_scenario_list_is_current() {
 
 #[test]
 fn the_readme_commands_work() {
-    run_commands("README.md", &Sandbox::of("import"));
+    run_commands("README.md", &Sandbox::of("../../docs/team-example"));
 }
 
 fn pages() -> impl Iterator<Item = PathBuf> {

@@ -25,9 +25,58 @@ fn the_authoring_examples_pass() {
 }
 
 #[test]
-fn the_lint_and_diff_examples_work() {
-    for page in ["docs/lint.md", "docs/diff.md"] {
-        run_commands(page, &Sandbox::of("import"));
+fn the_importing_and_alerts_examples_work() {
+    for page in ["docs/importing.md", "docs/alerts.md"] {
+        run_commands(page, &Sandbox::of("../../docs/team-example"));
+    }
+}
+
+#[test]
+fn every_client_sample_sets_the_linger() {
+    let sandbox = Sandbox::of("../../docs/team-example");
+    let page = include_str!("../../docs/importing.md");
+    let (_, table) = page.split_once("| Format | File | Sample |").unwrap();
+    let (table, _) = table.split_once("\n\n").unwrap();
+    for row in table.lines().skip(2) {
+        let code: Vec<_> = row.split('`').skip(1).step_by(2).collect();
+        sandbox.write(code[0], code[1..].join("\n"));
+        sandbox.run(&format!("lint {}", code[0]), 0).has(".ms=20");
+    }
+}
+
+#[test]
+fn every_cluster_sample_is_recognized() {
+    let sandbox = Sandbox::of("../../docs/team-example");
+    let blocks = code_blocks("docs/importing.md", "text");
+    let samples = blocks.iter().find(|it| it.starts_with("==> ")).unwrap();
+    for sample in samples.split("==> ").skip(1) {
+        let (heading, content) = sample.split_once(" <==\n").unwrap();
+        let (name, _) = heading.split_once(',').unwrap();
+        sandbox.write(name, content);
+        sandbox
+            .run(&format!("new --describe topics.txt {name}"), 0)
+            .has(&format!("{name}: read as"));
+    }
+}
+
+/// Plays the last two `console` blocks, whose lines are `:COMMAND` or part of its output.
+#[test]
+fn the_tutorial_resolves_its_incident_with_the_output_that_it_shows() {
+    let blocks = code_blocks("docs/tutorial.md", "console");
+    let session = blocks[blocks.len() - 2..].concat();
+    let commands: Vec<_> = session
+        .lines()
+        .filter_map(|line| line.strip_prefix(':'))
+        .collect();
+    let sandbox = Sandbox::of("../../docs/team-example");
+    sandbox.write("r.md", format!("```sh\n{}\n```", commands.join("\n")));
+    let printed = sandbox.run("runbook r.md missing-replica --verbose", 0);
+    for line in session.lines().filter(|line| !line.starts_with(':')) {
+        assert!(
+            printed.out.contains(line),
+            "no {line:?} in\n{}",
+            printed.out
+        );
     }
 }
 
@@ -75,12 +124,4 @@ fn the_imported_team_example_passes_in_another_folder() {
     second.write("ours.toml", first.read("ours.toml"));
     drop(first);
     second.run(command(1), 0);
-}
-
-#[test]
-fn the_library_example_is_the_crate_doctest() {
-    let doctest = include_str!("../../src/lib.rs");
-    for line in code_blocks("docs/library.md", "rust")[0].lines() {
-        assert!(doctest.contains(line), "not in the doctest: {line}");
-    }
 }
