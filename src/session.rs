@@ -123,16 +123,6 @@ pub struct Session {
 }
 
 impl Session {
-    /// A run of `scenario` at time zero, which can go back in time later.
-    pub fn new(scenario: Arc<Scenario>) -> Self {
-        Self::with_memory(scenario, Memory::Snapshots)
-    }
-
-    /// A run of `scenario` at time zero.
-    pub fn with_memory(scenario: Arc<Scenario>, memory: Memory) -> Self {
-        Self::open(scenario.into(), memory)
-    }
-
     /// A run at time zero of what [`crate::scenario::open`] returned.
     pub fn open(scenario: Loaded, memory: Memory) -> Self {
         let scenario = Arc::new(scenario);

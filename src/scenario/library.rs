@@ -10,7 +10,7 @@ use crate::compact::Sort;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
 
-use super::{Level, Overrides, Source, load};
+use super::{Level, Overrides, Source, open};
 
 static FOLDER: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/scenarios");
 
@@ -104,7 +104,7 @@ pub(crate) fn text_at(path: &str) -> Option<&'static str> {
 
 fn describe(path: &str) -> Option<Entry> {
     let name = stem(path);
-    let scenario = load(Source::Embedded(name.to_owned()), &Overrides::default()).ok()?;
+    let scenario = open(Source::Embedded(name.to_owned()), &Overrides::default()).ok()?;
     Some(Entry {
         name: name.to_owned(),
         category: path

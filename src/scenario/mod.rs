@@ -1,12 +1,13 @@
 //! Scenario files: from TOML to a validated [`Scenario`], or to all their problems at once.
 //!
-//! [`load`] reads a text and those it refers to, parses them into trees that know
+//! [`open`] reads a text and those it refers to, parses them into trees that know
 //! their places, merges what they extend, applies overrides, checks the shape against the
 //! declarative field tables, and lowers the result to [`Config`] and expectations. Invariants: a
 //! `Scenario` exists only if it is consistent; no text makes this module panic; nothing of a text
 //! reaches a terminal unescaped.
 
 pub(crate) mod check;
+mod compat;
 pub mod continued;
 mod extend;
 mod fields;
@@ -45,6 +46,7 @@ use crate::sim::config::{Config, DURATION_MAX};
 use crate::sim::time::SimSpan;
 
 pub use check::{Checked, Verdict, check};
+pub use compat::load;
 pub use extend::EXTENDS_DEPTH_MAX;
 pub use loaded::Loaded;
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
@@ -165,11 +167,6 @@ impl Scenario {
     pub fn names(&self) -> Names {
         Names::of(&self.config)
     }
-}
-
-/// Like [`open`], but returns only what [`Scenario`] can hold.
-pub fn load(source: Source, overrides: &Overrides) -> Result<Scenario, Problems> {
-    open(source, overrides).map(Loaded::into_scenario)
 }
 
 /// Loads a scenario, or reports everything that is wrong with it.

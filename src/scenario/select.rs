@@ -2,6 +2,8 @@
 //!
 //! An existing path wins over a name of the embedded library.
 
+mod compat;
+
 use std::fmt;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,9 +11,11 @@ use std::sync::atomic::AtomicBool;
 
 use crate::compact::Sort;
 use crate::os::progress::loading;
-use crate::scenario::{Loaded, Overrides, Problems, Scenario, Source, library, open};
+use crate::scenario::{Loaded, Overrides, Problems, Source, library, open};
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
+
+pub use compat::load_one;
 
 /// Folders within folders that are looked into at most.
 const FOLDER_DEPTH_MAX: usize = 16;
@@ -41,11 +45,6 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 }
 
 /// Loads the one scenario that is meant; the error is what to print.
-pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
-    open_one(wanted, overrides).map(Loaded::into_scenario)
-}
-
-/// Like [`load_one`], but keeps everything that the scenario specifies.
 pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Loaded, String> {
     let source = one(wanted)?;
     let paint = crate::os::paint_for(&std::io::stderr());

@@ -1,13 +1,26 @@
 //! Released methods of [`Session`] that the product does not use.
 
+use std::sync::Arc;
+
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::typed::{Deed, DeedKind};
+use crate::scenario::Scenario;
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::operation::Step;
 
-use super::{JournalEntry, Session};
+use super::{JournalEntry, Memory, Session};
 
 impl Session {
+    /// A run of `scenario` at time zero, which can go back in time later.
+    pub fn new(scenario: Arc<Scenario>) -> Self {
+        Self::with_memory(scenario, Memory::Snapshots)
+    }
+
+    /// A run of `scenario` at time zero.
+    pub fn with_memory(scenario: Arc<Scenario>, memory: Memory) -> Self {
+        Self::open(scenario.into(), memory)
+    }
+
     /// The commands given so far; after going back, also those still to come again.
     pub fn journal(&self) -> &[JournalEntry] {
         let entry = |it: &Scheduled| {

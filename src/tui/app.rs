@@ -8,7 +8,6 @@ use crossterm::event::{KeyEvent, MouseEvent, MouseEventKind};
 use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
-use crate::scenario::Loaded;
 use crate::session::{Memory, Session};
 use crate::tui::input::{FRAME, Input, Inputs};
 use crate::tui::model::{Origin, Rehearsing};
@@ -17,18 +16,18 @@ use crate::tui::msg::{Effect, Msg};
 use crate::tui::picker::{self, Choice, Picker};
 use crate::tui::run::Run;
 use crate::tui::settings::{Settings, Switch};
-use crate::tui::shell::{Exit, Options, Outcome, Start};
+use crate::tui::shell::{Exit, Launch, Outcome, Start};
 use crate::tui::terminal::Screen;
 use crate::tui::{busy, signals, tour};
 
-/// Takes the terminal until somebody leaves.
-pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
+/// Shows the dashboard until the user quits.
+pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
     let stage = match start {
-        Start::Picker => Stage::Pick(Box::new(Picker::new(options.settings.looks()))),
-        Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &options)),
+        Start::Picker => Stage::Pick(Box::new(Picker::new(launch.settings.looks()))),
+        Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &launch)),
         Start::Pair(both) => {
             let [a, b] = *both;
-            let mut run = options.open(a, Origin::CommandLine);
+            let mut run = launch.open(a, Origin::CommandLine);
             run.set_beside(b);
             Stage::Run(run)
         }
@@ -43,7 +42,7 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
         App {
             screen,
             stage,
-            options,
+            launch,
             clock: None,
             drawn: None,
             grip: Grip::Free,
@@ -56,11 +55,11 @@ pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
 }
 
 /// A run, with the tour where it is the first; not for who is on call, or has an audience.
-fn welcome(session: Session, origin: Origin, options: &Options) -> Box<Run> {
-    let mut run = options.open(session, origin);
+fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
+    let mut run = launch.open(session, origin);
     let has_time =
-        run.model.rehearsing == Rehearsing::Not && options.settings.presenter == Switch::Off;
-    if has_time && options.state.take_tour() {
+        run.model.rehearsing == Rehearsing::Not && launch.settings.presenter == Switch::Off;
+    if has_time && launch.state.take_tour() {
         tour::begin(&mut run.model);
     }
     run
@@ -81,10 +80,10 @@ struct Drawn {
     is_stale: bool,
 }
 
-struct App {
+struct App<'a> {
     screen: Screen,
     stage: Stage,
-    options: Options,
+    launch: Launch<'a>,
     /// When the last frame began, while simulated time passes.
     clock: Option<Instant>,
     drawn: Option<Drawn>,
@@ -95,7 +94,7 @@ struct App {
     typed_ahead: VecDeque<Input>,
 }
 
-impl App {
+impl App<'_> {
     async fn go(mut self, mut inputs: Inputs) -> io::Result<Outcome> {
         // People see something before anything else takes time.
         self.draw()?;
@@ -115,7 +114,7 @@ impl App {
         let (run, last_frame) = match self.stage {
             Stage::Pick(_) => (None, None),
             Stage::Run(run) => {
-                self.options.close(&run);
+                self.launch.close(&run);
                 let last_frame = (run.model.settings.leave_last_frame == Switch::On).then(|| {
                     let mut area = self.screen.area();
                     let mut frame = Buffer::empty(area);
@@ -138,7 +137,7 @@ impl App {
     fn settings(&self) -> &Settings {
         match &self.stage {
             Stage::Run(run) => &run.model.settings,
-            Stage::Pick(_) => &self.options.settings,
+            Stage::Pick(_) => &self.launch.settings,
         }
     }
 
@@ -217,7 +216,7 @@ impl App {
                 self.choose(choice)
             }
             Stage::Run(run) => {
-                let apply = || run.apply(msg, &self.options.load);
+                let apply = || run.handle(msg, self.launch.load);
                 let (effects, meanwhile) = busy::supervised(apply);
                 self.typed_ahead.extend(meanwhile.inputs);
                 if meanwhile.has_drawn {
@@ -245,10 +244,10 @@ impl App {
             Choice::Suspend => self.suspend(),
             Choice::Clear => self.screen.clear().map(|()| None),
             Choice::Run(name) => {
-                match (self.options.load)(&name) {
+                match (self.launch.load)(&name) {
                     Ok(scenario) => {
-                        let session = Session::open(Loaded::restore(scenario), Memory::Snapshots);
-                        let run = welcome(session, Origin::Picker, &self.options);
+                        let session = Session::open(scenario, Memory::Snapshots);
+                        let run = welcome(session, Origin::Picker, &self.launch);
                         self.clock = None;
                         self.stage = Stage::Run(run);
                     }
@@ -280,8 +279,8 @@ impl App {
                 }
                 (Effect::ToPicker, _) => self.back_to_picker(),
                 (Effect::Clipboard(text), _) => self.screen.copy(&text)?,
-                (Effect::Remember(line), Stage::Run(run)) => self.options.remember(run, &line),
-                (Effect::Keep(setting), Stage::Run(run)) => self.options.keep(run, setting),
+                (Effect::Remember(line), Stage::Run(run)) => self.launch.remember(run, &line),
+                (Effect::Keep(setting), Stage::Run(run)) => self.launch.keep(run, setting),
                 // The run has performed all others.
                 _ => {}
             }
@@ -290,10 +289,10 @@ impl App {
     }
 
     fn back_to_picker(&mut self) {
-        self.options.settings = self.settings().clone();
-        let mut picker = Picker::new(self.options.settings.looks());
+        self.launch.settings = self.settings().clone();
+        let mut picker = Picker::new(self.launch.settings.looks());
         if let Stage::Run(run) = &self.stage {
-            self.options.close(run);
+            self.launch.close(run);
             picker.select(&run.session.scenario().name);
         }
         self.stage = Stage::Pick(Box::new(picker));
@@ -315,7 +314,7 @@ impl App {
             if run.model.area != self.screen.area() {
                 run.measure(self.screen.area());
             }
-            self.options.publish(run);
+            self.launch.publish(run);
         }
         let stage = &self.stage;
         self.screen.draw(|buffer| match stage {

@@ -14,6 +14,7 @@
 mod app;
 mod busy;
 mod checklist;
+mod compat;
 pub mod cue;
 pub mod draw;
 mod fork;
@@ -56,8 +57,10 @@ pub mod zoom;
 // Public paths of modules that are defined elsewhere.
 pub use crate::text::number;
 
-pub use app::show;
+pub(crate) use app::dashboard;
 pub use checklist::Checklist;
+pub use compat::{Load, Options, show};
 pub use draw::draw;
-pub use run::{Load, Patience, Run};
-pub use shell::{Exit, Options, Outcome, Start};
+pub use run::{Patience, Run};
+pub(crate) use shell::Launch;
+pub use shell::{Exit, Outcome, Start};

@@ -7,7 +7,7 @@ use crossterm::event::KeyEvent;
 
 use crate::compact::Sort;
 use crate::scenario::library::{self, Entry};
-use crate::scenario::{Level, Overrides, Scenario, Source, load};
+use crate::scenario::{Level, Loaded, Overrides, Source, open};
 use crate::tui::keymap::{self, Context};
 use crate::tui::line_edit::LineEdit;
 use crate::tui::msg::{Msg, Scroll};
@@ -67,7 +67,7 @@ pub struct Picker {
     pub trouble: Option<String>,
     selected: usize,
     /// The selected scenario in full, for the preview.
-    shown: Option<Scenario>,
+    shown: Option<Loaded>,
 }
 
 /// What a message to the list comes to.
@@ -118,7 +118,7 @@ impl Picker {
         let name = self.selected().map(|entry| entry.name.clone());
         if name.as_ref() != self.shown.as_ref().map(|scenario| &scenario.name) {
             self.shown =
-                name.and_then(|name| load(Source::Embedded(name), &Overrides::default()).ok());
+                name.and_then(|name| open(Source::Embedded(name), &Overrides::default()).ok());
         }
     }
 

@@ -4,6 +4,7 @@
 //! It drives the same [`Run`] as the dashboard; a typed line goes through the same prompt.
 
 mod changes;
+mod compat;
 
 use std::io::{self, Write};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -25,12 +26,14 @@ use crate::tui::pace::{Motion, Speed};
 use crate::tui::pane::Pane;
 use crate::tui::run::{Patience, Run, next_step};
 use crate::tui::settings::{Switch, meant, words};
-use crate::tui::shell::{Exit, Options, Outcome};
+use crate::tui::shell::{Exit, Launch, Outcome};
 use crate::tui::theme::Charset;
 use crate::tui::view::View;
 use crate::tui::{busy, draw, panel, text};
 
 use changes::Changes;
+
+pub use compat::tell;
 
 /// Simulated time that passes at most before the keyboard is looked at again.
 const STRIDE: SimSpan = SimSpan::from_seconds(10);
@@ -46,16 +49,16 @@ const ONE_TABLE: u16 = 100;
 const USAGE: &str = "Enter pauses or resumes. Type status, show PANE, why [PANE], next-producer, faster, slower, \
  flip, help [WORD], quit, or any command.";
 
-/// Tells a run to `out`. With a `keyboard`, until somebody leaves; without, until it is over.
-pub fn tell(
+/// Prints a run to `out`: until the user quits, or without a `keyboard` until the run ends.
+pub(crate) fn print(
     session: Session,
-    options: &Options,
+    launch: &Launch<'_>,
     keyboard: Option<&Receiver<String>>,
     out: &mut dyn Write,
 ) -> io::Result<Outcome> {
     let mut teller = Teller {
-        run: options.open(session, Origin::CommandLine),
-        options,
+        run: launch.open(session, Origin::CommandLine),
+        launch,
         out,
         changes: Changes::default(),
         unfinished: String::new(),
@@ -80,9 +83,9 @@ pub fn tell(
         if keyboard.is_none() {
             teller.run.model.pace.motion = Motion::Running;
         }
-        options.publish(&teller.run);
+        launch.publish(&teller.run);
     }
-    options.close(&teller.run);
+    launch.close(&teller.run);
     Ok(Outcome {
         exit: Exit::Quit,
         run: Some(teller.run),
@@ -92,7 +95,7 @@ pub fn tell(
 
 struct Teller<'a> {
     run: Box<Run>,
-    options: &'a Options,
+    launch: &'a Launch<'a>,
     out: &'a mut dyn Write,
     changes: Changes,
     /// The lines of an input that is still incomplete.
@@ -317,9 +320,9 @@ impl Teller<'_> {
 
     fn apply(&mut self, msg: Msg) {
         let _progress = matches!(msg, Msg::Accept).then(busy::announce_on_stderr);
-        for effect in self.run.apply(msg, &self.options.load) {
+        for effect in self.run.handle(msg, self.launch.load) {
             if let Effect::Remember(line) = effect {
-                self.options.remember(&self.run, &line);
+                self.launch.remember(&self.run, &line);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! A run with its screen's state: everything between input and terminal. The loop and the tests
 //! drive exactly this.
 
+mod compat;
 mod logs;
 mod navigate;
 mod view_command;
@@ -20,7 +21,7 @@ use crate::command::{self, CommandProblem};
 use crate::insight::why::why;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::{Mode, Review, Verdict};
-use crate::scenario::{Loaded, Scenario};
+use crate::scenario::Loaded;
 use crate::secrets::{Secrets, Syntax};
 use crate::session::operator::wait_time;
 use crate::session::{Memory, Session};
@@ -42,6 +43,8 @@ use crate::tui::signals;
 use crate::tui::update::update;
 use crate::tui::view::action::Action;
 
+pub use compat::Load;
+
 /// Simulated time between two looks at what there is to be sampled, where nobody sees it pass.
 const UNSEEN_STEP: SimSpan = SimSpan::from_millis(100);
 /// Real time that the engine may take of one frame; the rest is for keys and drawing.
@@ -50,9 +53,8 @@ const SLICE_TIME: Duration = Duration::from_millis(40);
 const WAIT_AT_ONCE: Duration = Duration::from_millis(500);
 const BUSY_STEP: SimSpan = SimSpan::from_millis(1);
 
-/// Loads a scenario by its name: the file that was named on the command line again, or one of the
-/// library. What is wrong comes back as text, as a terminal would show it.
-pub type Load = Box<dyn Fn(&str) -> Result<Scenario, String>>;
+/// Opens a scenario by name, for a restart or the picker. The error is the text to show.
+pub(crate) type Loader<'a> = dyn Fn(&str) -> Result<Loaded, String> + 'a;
 
 /// How much of a frame's simulated time has to pass before it is drawn.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -148,7 +150,7 @@ impl Run {
 
     /// Takes a message, lets the session do what it asks for, and returns what is left for the
     /// terminal and the person's folders.
-    pub fn apply(&mut self, msg: Msg, load: &Load) -> Vec<Effect> {
+    pub(crate) fn handle(&mut self, msg: Msg, load: &Loader<'_>) -> Vec<Effect> {
         self.follow();
         let is_look = rehearsing::is_look(&msg);
         let msg = Action::of(&msg).map_or(Some(msg), |action| self.act(action));
@@ -203,7 +205,7 @@ impl Run {
 }
 
 /// Hands an effect to the session, and its outcome to the model; returns what is left of it.
-fn perform(run: &mut Run, load: &Load, effect: Effect) -> Option<Effect> {
+fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
     let mut left = None;
     let outcome = match effect {
         Effect::Advance(elapsed) => advance(run, elapsed),
@@ -518,14 +520,12 @@ fn complete(session: &Session, line: &str) -> Completion {
     }
 }
 
-fn restart(run: &mut Run, load: &Load) -> Msg {
+fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
     let name = run.session.scenario().name.clone();
     match load(&name) {
         Ok(scenario) => {
-            let before = std::mem::replace(
-                &mut run.session,
-                Session::open(Loaded::restore(scenario), Memory::Snapshots),
-            );
+            let before =
+                std::mem::replace(&mut run.session, Session::open(scenario, Memory::Snapshots));
             run.session.inherit_from(&before);
             if before.mode() == Mode::Operator {
                 // The operator has seen this incident already.

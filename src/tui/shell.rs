@@ -1,35 +1,32 @@
 //! What both faces, the dashboard and plain lines, take from their surroundings and give back.
 
-use std::fmt;
-use std::path::PathBuf;
+use std::path::Path;
 
 use ratatui::buffer::Buffer;
 
 use crate::insight::events::message::count;
 use crate::os::home::State;
 use crate::report::serve::Exporter;
+use crate::scenario::{self, Loaded, Overrides, Paint, Source};
 use crate::session::Session;
 use crate::tui::model::{Notice, Origin};
 use crate::tui::msg::Trouble;
 use crate::tui::pace::Speed;
 use crate::tui::prompt::Prompt;
-use crate::tui::run::{Load, Run};
+use crate::tui::run::{Loader, Run};
 use crate::tui::settings::{Setting, Settings, file, word};
 
-/// How the screen looks and runs.
-pub struct Options {
-    /// How the person likes it.
-    pub settings: Settings,
+/// What a front end is started with.
+pub(crate) struct Launch<'a> {
+    pub(crate) settings: Settings,
     /// The speed at the start.
-    pub speed: Speed,
-    /// Where scenarios come from: for starting over, and for the list.
-    pub load: Load,
+    pub(crate) speed: Speed,
+    pub(crate) load: &'a Loader<'a>,
     /// History, log, and whether the tour was seen.
-    pub state: State,
-    /// Where settings are kept, if anywhere.
-    pub config_file: Option<PathBuf>,
-    /// Who answers scrapes, if anybody.
-    pub exporter: Option<Exporter>,
+    pub(crate) state: &'a State,
+    /// Where changed settings are saved.
+    pub(crate) config_file: Option<&'a Path>,
+    pub(crate) exporter: Option<&'a Exporter>,
 }
 
 /// What is shown first.
@@ -41,6 +38,28 @@ pub enum Start {
     Run(Box<Session>),
     /// Two runs beside each other.
     Pair(Box<[Session; 2]>),
+}
+
+impl Start {
+    /// Opens these scenarios again with their overrides, and any other name from the library.
+    pub(crate) fn loader(&self) -> impl Fn(&str) -> Result<Loaded, String> + use<> {
+        let sessions = match self {
+            Self::Picker => &[],
+            Self::Run(one) => std::slice::from_ref(&**one),
+            Self::Pair(both) => &both[..],
+        };
+        let scenarios = sessions.iter().map(Session::scenario);
+        let named: Vec<_> = scenarios
+            .map(|one| (one.name.clone(), one.origin.clone()))
+            .collect();
+        move |name| {
+            let loaded = match named.iter().find(|(known, _)| known == name) {
+                Some((_, origin)) => scenario::open(origin.source.clone(), &origin.overrides),
+                None => scenario::open(Source::Embedded(name.to_owned()), &Overrides::default()),
+            };
+            loaded.map_err(|problems| problems.render(Paint::Plain))
+        }
+    }
 }
 
 /// What is left when the screen is.
@@ -73,7 +92,7 @@ impl Exit {
     }
 }
 
-impl Options {
+impl Launch<'_> {
     /// Puts a session before the person.
     pub(super) fn open(&self, session: Session, origin: Origin) -> Box<Run> {
         let scenario = session.scenario();
@@ -97,7 +116,7 @@ impl Options {
                 count(notes as u64, "note")
             )));
         }
-        if let Some(exporter) = &self.exporter {
+        if let Some(exporter) = self.exporter {
             run.model.notice = Some(Notice::Done(format!(
                 "serving metrics at {}",
                 exporter.url()
@@ -111,7 +130,7 @@ impl Options {
 
     /// A frame of the run is shown.
     pub(super) fn publish(&self, run: &Run) {
-        if let Some(exporter) = &self.exporter {
+        if let Some(exporter) = self.exporter {
             exporter.publish(&run.session);
         }
     }
@@ -130,7 +149,7 @@ impl Options {
     /// Writes a setting into the configuration file, and says so.
     pub(super) fn keep(&self, run: &mut Run, setting: Setting) {
         let failed = |text| Notice::Failed(Trouble { text, hint: None });
-        run.model.notice = Some(match &self.config_file {
+        run.model.notice = Some(match self.config_file {
             None => failed(
                 "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),
             ),
@@ -145,14 +164,5 @@ impl Options {
     pub(super) fn close(&self, run: &Run) {
         let (now, digest) = (run.session.now(), run.session.digest());
         self.state.log(&format!("{now} quit, digest {digest:016x}"));
-    }
-}
-
-impl fmt::Debug for Options {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Options")
-            .field("settings", &self.settings)
-            .field("speed", &self.speed)
-            .finish_non_exhaustive()
     }
 }

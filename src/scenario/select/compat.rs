@@ -1,0 +1,12 @@
+//! The released loader that returns a [`Scenario`].
+
+use std::path::Path;
+
+use crate::scenario::{Loaded, Overrides, Scenario};
+
+use super::open_one;
+
+/// Like [`open_one`], but returns only what [`Scenario`] can hold.
+pub fn load_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
+    open_one(wanted, overrides).map(Loaded::into_scenario)
+}

@@ -1,0 +1,59 @@
+//! The released entry point of the dashboard, whose loader returns a `Scenario`.
+
+use std::path::PathBuf;
+use std::{fmt, io};
+
+use crate::os::home::State;
+use crate::report::serve::Exporter;
+use crate::scenario::Loaded;
+use crate::tui::pace::Speed;
+use crate::tui::settings::Settings;
+use crate::tui::{Launch, Outcome, Start, dashboard};
+
+pub use crate::tui::run::Load;
+
+/// How the screen looks and runs.
+pub struct Options {
+    /// How the person likes it.
+    pub settings: Settings,
+    /// The speed at the start.
+    pub speed: Speed,
+    /// Where scenarios come from: for starting over, and for the list.
+    pub load: Load,
+    /// History, log, and whether the tour was seen.
+    pub state: State,
+    /// Where settings are kept, if anywhere.
+    pub config_file: Option<PathBuf>,
+    /// Who answers scrapes, if anybody.
+    pub exporter: Option<Exporter>,
+}
+
+impl Options {
+    /// Calls a front end with these options.
+    pub(super) fn launch<T>(&self, front_end: impl FnOnce(Launch<'_>) -> T) -> T {
+        front_end(Launch {
+            settings: self.settings.clone(),
+            speed: self.speed,
+            load: &|name| (self.load)(name).map(Loaded::restore),
+            state: &self.state,
+            config_file: self.config_file.as_deref(),
+            exporter: self.exporter.as_ref(),
+        })
+    }
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("settings", &self.settings)
+            .field("speed", &self.speed)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Shows the dashboard until the user quits.
+pub fn show(start: Start, options: Options) -> io::Result<Outcome> {
+    let outcome = options.launch(|launch| dashboard(start, launch));
+    drop(options);
+    outcome
+}
