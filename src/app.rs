@@ -1,4 +1,6 @@
-//! The subcommands, independent of how their options are parsed.
+//! The work of each subcommand, and the options that it reads.
+//!
+//! A function that returns `Err(Exit)` has already printed the error.
 
 pub mod alerts;
 pub(crate) mod batch;
@@ -19,3 +21,26 @@ pub mod scaffold;
 pub mod screenshot;
 pub mod swarm;
 pub mod sweep;
+
+use std::path::Path;
+use std::{fmt, io};
+
+use crate::os::{Exit, print_error};
+
+/// Prints an error in the command line or in a file that it names.
+pub(crate) fn refuse(problem: impl AsRef<str>) -> Exit {
+    print_error(problem.as_ref());
+    Exit::Usage
+}
+
+/// Prints why an output could not be written.
+pub(crate) fn unwritten(error: impl fmt::Display) -> Exit {
+    print_error(&format!("error: {error}"));
+    Exit::Unwritten
+}
+
+/// [`unwritten`] for a stream to the file `output`, or to standard output.
+pub(crate) fn unwritten_to(output: Option<&Path>, cause: &io::Error) -> Exit {
+    let name = output.unwrap_or(Path::new("standard output")).display();
+    unwritten(format!("could not write {name}: {cause}"))
+}

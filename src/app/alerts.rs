@@ -9,11 +9,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use clap::{Args, ValueEnum};
 
+use super::batch::pool;
 use super::monitor_options::MonitorOptions;
+use super::{refuse, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};
-use crate::os::{Exit, open_output, paint_for, print_error};
+use crate::os::{Exit, open_output, paint_for};
 use crate::scenario::{Loaded, Overrides, Source, library, open, select};
 use crate::sim::config::DURATION_MAX;
 use crate::sim::time::SimSpan;
@@ -74,10 +76,7 @@ pub enum AlertsFormat {
 pub fn run(options: &AlertsOptions) -> Exit {
     let scenarios = match load(options) {
         Ok(scenarios) => scenarios,
-        Err(problem) => {
-            print_error(&problem);
-            return Exit::Usage;
-        }
+        Err(problem) => return refuse(problem),
     };
     let interrupted = interrupt_flag();
     let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
@@ -103,10 +102,7 @@ pub fn run(options: &AlertsOptions) -> Exit {
     match destination.write(&text) {
         Ok(()) if coverage.passed => Exit::Held,
         Ok(()) => Exit::Failed,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
+        Err(error) => unwritten(error),
     }
 }
 
@@ -168,9 +164,8 @@ fn run_all(drills: &[Drill], interrupted: &AtomicBool) -> Option<Vec<Outcome>> {
             outcomes.push((index, drill.run(&mut continues)?));
         }
     };
-    let cores = std::thread::available_parallelism().map_or(1, std::num::NonZeroUsize::get);
     let outcomes: Option<Vec<_>> = std::thread::scope(|scope| {
-        let threads: Vec<_> = (0..cores.min(drills.len()))
+        let threads: Vec<_> = (0..pool::jobs(None).min(drills.len()))
             .map(|_| scope.spawn(work))
             .collect();
         let joined = threads.into_iter().map(std::thread::ScopedJoinHandle::join);

@@ -1,61 +1,79 @@
 //! Subcommands that run no simulation: `list`, `show`, `metrics` and `check`.
 
-use std::fmt::Write as _;
-use std::path::{Path, PathBuf};
+mod compat;
 
+use std::fmt::Write as _;
+use std::path::PathBuf;
+
+use clap::Args;
+
+use super::{refuse, unwritten};
 use crate::insight::metrics::listing;
-use crate::os::output::{Destination, WriteError};
-use crate::scenario::{Overrides, Verdict, check as check_files, library, select};
+use crate::os::output::Destination;
+use crate::os::{Exit, paint_for};
+use crate::scenario::{self, Overrides, Verdict, library, select};
 use crate::text::strings::escaped;
 
-use super::headless::{Exit, paint_for, print_error};
+pub use compat::{check, list, metrics, show};
+
+#[derive(Default, Args)]
+pub(crate) struct ListOptions {}
+
+#[derive(Default, Args)]
+#[non_exhaustive]
+pub(crate) struct ShowOptions {
+    /// Scenario name.
+    name: String,
+}
+
+#[derive(Default, Args)]
+#[non_exhaustive]
+pub(crate) struct MetricsOptions {
+    /// List only the metric paths of this scenario file or library name.
+    scenario: Option<PathBuf>,
+}
+
+#[derive(Default, Args)]
+#[non_exhaustive]
+pub(crate) struct CheckOptions {
+    /// Scenario files, or folders of `*.toml` files.
+    #[arg(required = true, value_name = "FILE|FOLDER")]
+    paths: Vec<PathBuf>,
+}
 
 /// Prints `text`.
 pub fn print(text: &str) -> Exit {
-    match Destination::stdout().write(text) {
-        Ok(()) => Exit::Held,
-        Err(error) => unwritten(&error),
-    }
+    let written = Destination::stdout().write(text);
+    written.map_or_else(unwritten, |()| Exit::Held)
 }
 
-/// Prints what the library has.
-pub fn list() -> Exit {
-    print(&contents())
-}
-
-/// Prints the text of a scenario of the library.
-pub fn show(name: &str) -> Exit {
-    match library::find(name) {
+pub(crate) fn print_source(options: &ShowOptions) -> Exit {
+    match library::find(&options.name) {
         Ok(text) => print(text),
         Err(missing) => {
             let hint = match missing.nearest {
                 Some(nearest) => format!("did you mean `{nearest}`?"),
                 None => "`kdrill list` lists the built-in scenarios".to_owned(),
             };
-            print_error(&format!(
+            refuse(format!(
                 "error: unknown built-in scenario `{}`\n\n{hint}",
-                escaped(name)
-            ));
-            Exit::Usage
+                escaped(&options.name)
+            ))
         }
     }
 }
 
-/// Prints the metric paths of a scenario, or every metric if none is given.
-pub fn metrics(scenario: Option<&Path>) -> Exit {
-    match scenario.map(|path| select::open_one(path, &Overrides::default())) {
+pub(crate) fn print_metrics(options: &MetricsOptions) -> Exit {
+    let open = |path| select::open_one(path, &Overrides::default());
+    match options.scenario.as_deref().map(open) {
         None => print(&listing(None)),
         Some(Ok(scenario)) => print(&listing(Some(&scenario.config))),
-        Some(Err(error)) => {
-            print_error(&error);
-            Exit::Usage
-        }
+        Some(Err(error)) => refuse(error),
     }
 }
 
-/// Prints what is wrong with files.
-pub fn check(paths: &[PathBuf]) -> Exit {
-    let checked = check_files(paths, paint_for(&std::io::stdout()));
+pub(crate) fn print_problems(options: &CheckOptions) -> Exit {
+    let checked = scenario::check(&options.paths, paint_for(&std::io::stdout()));
     let exit = match checked.verdict {
         Verdict::Sound => Exit::Held,
         Verdict::Faulty => Exit::Usage,
@@ -63,12 +81,7 @@ pub fn check(paths: &[PathBuf]) -> Exit {
     exit.merge(print(&checked.text))
 }
 
-fn unwritten(error: &WriteError) -> Exit {
-    print_error(&format!("error: {error}"));
-    Exit::Unwritten
-}
-
-fn contents() -> String {
+pub(crate) fn print_library(ListOptions {}: &ListOptions) -> Exit {
     let mut text = String::new();
     let mut category = String::new();
     for entry in library::list() {
@@ -86,5 +99,5 @@ fn contents() -> String {
             escaped(&entry.question),
         );
     }
-    text
+    print(&text)
 }

@@ -3,22 +3,27 @@
 //!
 //! Each run is identical to `kdrill run`. The report is written atomically.
 
+mod compat;
 mod differences;
 mod text;
 
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
+use clap::Args;
+
+use super::{refuse, unwritten};
 use crate::os::progress::{ProgressLine, interrupt_flag};
-use crate::os::{Exit, open_output, paint_for, print_error};
+use crate::os::{Exit, open_output, paint_for};
 use crate::report::Report;
 use crate::scenario::select;
-use crate::scenario::{Loaded, Overrides, Scenario, secrets};
+use crate::scenario::{Loaded, Overrides, secrets};
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
+pub use compat::{load_both, run};
 pub use differences::Comparison;
 
 /// Things that happen between two looks at the interrupt flag, about.
@@ -57,6 +62,10 @@ pub struct Request {
     pub output: Option<PathBuf>,
 }
 
+/// The options that [`Request`] cannot hold.
+#[derive(Default, Args)]
+pub(crate) struct Options {}
+
 /// One of the two, as people know it.
 #[derive(Clone, Debug)]
 pub struct Side {
@@ -67,26 +76,16 @@ pub struct Side {
 }
 
 /// Runs both and writes what differs.
-pub fn run(request: &Request) -> Exit {
-    let (a, b) = match open_both(request) {
-        Ok(both) => both,
-        Err(problems) => {
-            print_error(&problems);
-            return Exit::Usage;
-        }
-    };
+pub(crate) fn execute(request: &Request, Options {}: &Options) -> Result<Exit, Exit> {
+    let (a, b) = open_both(request).map_err(refuse)?;
     let interrupted = interrupt_flag();
-    let destination =
-        match open_output(request.output.as_deref(), a.files().iter().chain(b.files())) {
-            Ok(destination) => destination,
-            Err(exit) => return exit,
-        };
+    let destination = open_output(request.output.as_deref(), a.files().iter().chain(b.files()))?;
     let mut pair = Pair::new(
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),
     );
     if !finish(&mut pair, request.until, &interrupted) {
-        return Exit::Interrupted;
+        return Err(Exit::Interrupted);
     }
     let comparison = compare(&pair, request);
     let text = match request.format {
@@ -94,21 +93,13 @@ pub fn run(request: &Request) -> Exit {
         Format::Json => comparison.json(),
     };
     match destination.write(&text) {
-        Ok(()) if comparison.is_same() => Exit::Held,
-        Ok(()) => Exit::Failed,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
+        Ok(()) if comparison.is_same() => Ok(Exit::Held),
+        Ok(()) => Ok(Exit::Failed),
+        Err(error) => Err(unwritten(error)),
     }
 }
 
-/// Loads both scenarios, or says everything that is wrong with them.
-pub fn load_both(request: &Request) -> Result<(Scenario, Scenario), String> {
-    open_both(request).map(|(a, b)| (a.into_scenario(), b.into_scenario()))
-}
-
-/// Like [`load_both`], but keeps everything that the scenarios specify.
+/// Loads both scenarios, or reports all their problems.
 pub fn open_both(request: &Request) -> Result<(Loaded, Loaded), String> {
     match (
         loaded(&request.a, &request.set_a, request),

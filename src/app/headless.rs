@@ -3,6 +3,7 @@
 //! The [`Session`] advances in slices so that Ctrl+C takes effect promptly. The report is written
 //! atomically; errors, notes and progress go to standard error.
 
+mod compat;
 mod metrics;
 pub(crate) mod options;
 mod outputs;
@@ -19,6 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use super::{refuse, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
@@ -29,6 +31,8 @@ use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 
 use crate::os::open_output;
+
+pub use compat::{run, run_with};
 
 pub use crate::os::{Exit, paint_for, print_error, print_error as complain, protect_inputs};
 
@@ -66,38 +70,25 @@ pub struct Request {
 }
 
 /// Runs everything that is asked for and writes the report.
-pub fn run(request: &Request) -> Exit {
-    run_with(request, &RunOptions::default())
-}
-
-/// [`run`] with the options that [`Request`] cannot hold.
-pub fn run_with(request: &Request, options: &RunOptions) -> Exit {
+pub(crate) fn execute(request: &Request, options: &RunOptions) -> Result<Exit, Exit> {
     if options.logs.is_some() && select::is_several(&request.scenarios) {
-        print_error("error: --logs takes one scenario");
-        return Exit::Usage;
+        return Err(refuse("error: --logs takes one scenario"));
     }
     let interrupted = listen_for_signals(&request.outputs, options);
-    let destination = match open_output(request.output.as_deref(), &request.scenarios) {
-        Ok(destination) => destination,
-        Err(exit) => return exit,
-    };
-    let mut outputs = match Outputs::open(request) {
-        Ok(outputs) => outputs,
-        Err(exit) => return exit,
-    };
+    let destination = open_output(request.output.as_deref(), &request.scenarios)?;
+    let mut outputs = Outputs::open(request)?;
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();
     for wanted in select(&request.scenarios) {
-        let (outcome, code) = match wanted {
-            Ok(source) => one(&source, (request, options), &mut outputs, &interrupted),
-            Err(problem) => {
-                print_error(&problem.to_string());
-                let (scenario, problem) = (problem.wanted.clone(), problem.to_string());
-                (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage)
-            }
+        let outcome = match wanted {
+            Ok(source) => one(&source, request, options, &mut outputs, &interrupted)
+                .map_err(|stopped| exit.merge(stopped))?,
+            Err(problem) => unloadable(problem.wanted.clone(), problem.to_string()),
         };
-        exit = exit.merge(code);
-        let Some(outcome) = outcome else { return exit };
+        exit = exit.merge(match &outcome {
+            Outcome::Ran(report) => Exit::of(report),
+            Outcome::Unloadable { .. } => Exit::Usage,
+        });
         outcomes.push(outcome);
     }
     let nothing_ran = !outcomes
@@ -105,23 +96,19 @@ pub fn run_with(request: &Request, options: &RunOptions) -> Exit {
         .any(|outcome| matches!(outcome, Outcome::Ran(_)));
     if nothing_ran && request.format == Format::Text {
         // What is wrong was said already.
-        return exit.merge(Exit::Usage);
+        return Err(exit.merge(Exit::Usage));
     }
     let backfill = outputs.backfill.take();
     if !nothing_ran && let Err(unwritten) = outputs.commit() {
         exit = exit.merge(unwritten);
     }
     if request.output.is_none() && outputs::prints_trace(&request.outputs) {
-        return exit;
+        return Ok(exit);
     }
     let text = backfill.map_or_else(|| render(&outcomes, request.format), Backfill::text);
-    match destination.write(&text) {
-        Ok(()) => exit,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            exit.merge(Exit::Unwritten)
-        }
-    }
+    let written = destination.write(&text);
+    written.map_err(|error| exit.merge(unwritten(error)))?;
+    Ok(exit)
 }
 
 /// A flag that Ctrl+C sets, and SIGTERM if there is a server to stop or partial output to remove.
@@ -132,13 +119,20 @@ fn listen_for_signals(outputs: &OutputArgs, options: &RunOptions) -> Arc<AtomicB
     interrupt_flag()
 }
 
-/// Runs one scenario: what it amounts to (nothing when broken off), and its exit code.
+/// Prints why a scenario cannot run, and returns that for the report.
+fn unloadable(scenario: String, problem: String) -> Outcome {
+    print_error(&problem);
+    Outcome::Unloadable { scenario, problem }
+}
+
+/// Runs one scenario. After an error, no further scenario runs and no report is written.
 fn one(
     source: &Source,
-    (request, options): (&Request, &RunOptions),
+    request: &Request,
+    options: &RunOptions,
     outputs: &mut Outputs<'_>,
     interrupted: &AtomicBool,
-) -> (Option<Outcome>, Exit) {
+) -> Result<Outcome, Exit> {
     let name = select::shown(source);
     let overrides = Overrides {
         seed: request.seed,
@@ -147,27 +141,18 @@ fn one(
     };
     let (source, until) = (source.clone(), request.until);
     let load = move || select::open_until(&source, overrides, until);
-    let Some(loaded) = loading(&name, interrupted, load) else {
-        return (None, Exit::Interrupted);
-    };
+    let loaded = loading(&name, interrupted, load).ok_or(Exit::Interrupted)?;
     let inputs = loaded
         .as_ref()
         .map_or_else(Problems::files, |it| it.files().to_vec());
     for output in [&request.output, &request.outputs.trace] {
-        if let Err(exit) = protect_inputs(output.as_deref(), &inputs) {
-            return (None, exit);
-        }
+        protect_inputs(output.as_deref(), &inputs)?;
     }
     let scenario = match loaded {
         Ok(scenario) => scenario,
         Err(problems) => {
-            let problems = problems.render(paint_for(&std::io::stderr()));
-            print_error(&problems);
-            let problem = Outcome::Unloadable {
-                scenario: name,
-                problem: problems,
-            };
-            return (Some(problem), Exit::Usage);
+            let problem = problems.render(paint_for(&std::io::stderr()));
+            return Ok(unloadable(name, problem));
         }
     };
     for note in &scenario.notes {
@@ -175,24 +160,18 @@ fn one(
     }
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     if let Err(problem) = prepare(&mut session, request) {
-        print_error(&problem);
-        let scenario = name;
-        return (Some(Outcome::Unloadable { scenario, problem }), Exit::Usage);
+        return Ok(unloadable(name, problem));
     }
-    let logs = options.logs.as_deref();
-    if let Some(Err(exit)) = logs.map(|it| outputs.begin_logs(it, &session, &inputs)) {
-        return (None, exit);
+    if let Some(folder) = &options.logs {
+        outputs.begin_logs(folder, &session, &inputs)?;
     }
-    if let Err(exit) = finish(&mut session, request, outputs, interrupted) {
-        return (None, exit);
-    }
+    finish(&mut session, request, outputs, interrupted)?;
     let report = if request.format == Format::Csv {
         Report::with_series(&session)
     } else {
         Report::of(&session)
     };
-    let exit = Exit::of(&report);
-    (Some(Outcome::Ran(Box::new(report))), exit)
+    Ok(Outcome::Ran(Box::new(report)))
 }
 
 /// Finds what the command line names in this run; in words what is not there.

@@ -33,16 +33,6 @@ pub(crate) struct ClientFileArgs {
 }
 
 impl ClientFileArgs {
-    /// For the released request types, which name the client as text.
-    pub(crate) fn of_client(name: &str) -> Result<Self, String> {
-        let client = clap::ValueEnum::from_str(name, true)
-            .map_err(|_unknown| format!("error: unknown client `{name}`"))?;
-        Ok(Self {
-            client: Some(client),
-            ..Self::default()
-        })
-    }
-
     pub(crate) fn selection(&self) -> Selection {
         Selection {
             client: self.client.map(|client| match client {

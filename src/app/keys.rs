@@ -4,6 +4,7 @@
 //! assignments are not guessed. Files are written atomically, and rows stop at the first key that
 //! cannot be serialized.
 
+mod compat;
 mod csv_rows;
 mod input;
 mod json_rows;
@@ -20,11 +21,13 @@ use std::path::PathBuf;
 
 use crate::kafka::serializer::KeySerializer;
 
+pub use compat::{NoRows, pass, run, run_as};
 pub use input::{Source, open};
 pub use lines::{LINE_BYTES_MAX, LineError, Lines};
-pub use pass::{Reading, pass};
+pub use pass::Reading;
 pub use place::{Hashes, Placed, Places};
-pub use rows::{NoRows, Rows, run, run_as};
+pub use rows::Rows;
+pub(crate) use rows::{Options, execute};
 pub use tally::{Amount, Large, Spread, Tally};
 
 /// Partitions that can be asked about at most.

@@ -2,36 +2,20 @@
 //!
 //! The file is parsed like a scenario's `config-file`, so errors and notes match the client's.
 
+mod compat;
 mod java;
 mod rdkafka;
 
-use std::path::PathBuf;
-
-use crate::app::catalog;
-use crate::app::import_options::{ClientFileArgs, LintOptions};
-use crate::os::{Exit, paint_for, print_error};
+use crate::app::import_options::LintOptions;
+use crate::app::{catalog, refuse};
+use crate::os::{Exit, paint_for};
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
 use crate::text::number::{bytes, seconds};
 use crate::text::strings::{append, escaped};
 use crate::text::wrap::wrapped;
 
-/// What is looked at, and for which load.
-#[derive(Clone, Debug)]
-pub struct Request {
-    /// A configuration file.
-    pub file: PathBuf,
-    /// Whose configuration it is: `java` or `librdkafka`.
-    pub client: &'static str,
-    /// The client's release; its latest one where none is named.
-    pub version: Option<String>,
-    /// Records per second, above 0.
-    pub rate: u64,
-    /// Bytes of a record's value.
-    pub value_bytes: u32,
-    /// Partitions that are written to.
-    pub partitions: u32,
-}
+pub use compat::{Request, run};
 
 /// The load that a configuration is judged by.
 #[derive(Clone, Copy, Debug)]
@@ -53,26 +37,6 @@ struct Meaning {
 const LINE_CELLS: usize = 100;
 const TOPIC_CELLS: usize = 13;
 
-/// [`explain`] for a named client.
-pub fn run(request: &Request) -> Exit {
-    match ClientFileArgs::of_client(request.client) {
-        Ok(client) => explain(&LintOptions {
-            file: request.file.clone(),
-            client: ClientFileArgs {
-                version: request.version.clone(),
-                ..client
-            },
-            rate: request.rate,
-            value_bytes: request.value_bytes,
-            partitions: request.partitions,
-        }),
-        Err(problem) => {
-            print_error(&problem);
-            Exit::Usage
-        }
-    }
-}
-
 /// Prints what the client refuses, what it silently changes, and what the rest means.
 pub fn explain(options: &LintOptions) -> Exit {
     match open_producer_file(
@@ -81,10 +45,7 @@ pub fn explain(options: &LintOptions) -> Exit {
         options.client.version.as_deref(),
     ) {
         Ok(file) => catalog::print(&text(&file, options)),
-        Err(problems) => {
-            print_error(&problems.render(paint_for(&std::io::stderr())));
-            Exit::Usage
-        }
+        Err(problems) => refuse(problems.render(paint_for(&std::io::stderr()))),
     }
 }
 

@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::batch::journal::{self, Kind, Reader};
-use super::batch::refuse;
 use super::batch::shard::Shard;
 use super::sweep::SweepFormat;
-use super::{swarm, sweep};
+use super::{refuse, swarm, sweep};
 use crate::compact::SortedMap;
 use crate::os::{Exit, input, protect_inputs};
 use crate::tui::settings::Settings;

@@ -48,7 +48,7 @@ impl MonitorOptions {
 }
 
 fn label(text: &str) -> Result<String, String> {
-    Naming::parse_label(text).map(|_| text.to_owned())
+    Naming::default().set_label(text).map(|()| text.to_owned())
 }
 
 /// Absolute paths, because a scenario resolves others from its own folder.

@@ -7,6 +7,7 @@
 mod animation;
 mod auto;
 mod cast;
+mod compat;
 mod director;
 mod journal;
 mod screen;
@@ -17,18 +18,18 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use crate::app::screenshot::Background;
+use crate::app::{refuse, unwritten, unwritten_to};
 use crate::os::interrupt;
-use crate::os::output::WriteError;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
-use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::pace::Speed;
 use crate::tui::settings::Settings;
 
 pub use cast::Asciicast;
+pub use compat::{run, run_with};
 pub use script::{Script, ScriptProblem};
 
 use animation::Animation;
@@ -82,50 +83,23 @@ pub struct Options {
 }
 
 /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
-pub fn run(request: &Request) -> Exit {
-    run_with(request, &Options::default())
-}
-
-/// [`run`] with further options.
-pub fn run_with(request: &Request, options: &Options) -> Exit {
-    let (scenario, journal) = match load(request) {
-        Ok(loaded) => loaded,
-        Err(problem) => {
-            print_error(&problem);
-            return Exit::Usage;
-        }
-    };
+pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
+    let (scenario, journal) = load(request).map_err(refuse)?;
     let interrupted = interrupt_flag();
-    let destination = match open_output(
-        request.output.as_deref(),
-        scenario.files().iter().chain([&request.scenario]),
-    ) {
-        Ok(destination) => destination,
-        Err(exit) => return exit,
-    };
+    let inputs = scenario.files().iter().chain([&request.scenario]);
+    let destination = open_output(request.output.as_deref(), inputs)?;
     // A key script may type a long command.
     let supervision = supervise(&scenario.name, Some(interrupted.clone()));
     let recorded = record(scenario, journal, request, options, &interrupted);
     let Some(bytes) = recorded.filter(|_| interrupt::check().is_ok()) else {
-        return Exit::Interrupted;
+        return Err(Exit::Interrupted);
     };
     drop(supervision);
     let mut stream = destination.stream();
     let written = stream.write_all(&bytes).and_then(|()| stream.flush());
-    let written = written.map_err(|cause| WriteError {
-        destination: request
-            .output
-            .as_ref()
-            .map_or("standard output".to_owned(), |it| it.display().to_string()),
-        cause,
-    });
-    match written.and_then(|()| stream.commit()) {
-        Ok(()) => Exit::Held,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
-    }
+    written.map_err(|cause| unwritten_to(request.output.as_deref(), &cause))?;
+    stream.commit().map_err(unwritten)?;
+    Ok(Exit::Held)
 }
 
 fn load(request: &Request) -> Result<(Loaded, Journal), String> {
@@ -154,8 +128,7 @@ fn record(
 ) -> Option<Vec<u8>> {
     let title = scenario.title.clone();
     let background = Background::wanted_by(request.settings.theme);
-    let session = Session::open(scenario, Memory::Snapshots);
-    let mut director = Director::new(session, journal, request, interrupted);
+    let mut director = Director::new(scenario, journal, request, interrupted);
     if options.is_auto {
         director.automate(request.fps, interrupted)?;
     }

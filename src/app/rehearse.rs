@@ -1,15 +1,19 @@
 //! Scripted headless rehearsals.
 
 pub mod attempts;
+mod compat;
 pub mod own_cluster;
 pub mod picker;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use clap::Args;
+
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
+use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::{self, ScriptLine};
@@ -18,7 +22,11 @@ use crate::scenario::{Loaded, Overrides, Scenario, Source, open};
 use crate::session::{Memory, Session};
 use crate::text::strings::escaped;
 
-use super::headless::{Exit, paint_for, print_error};
+use super::monitor_options::MonitorOptions;
+use super::{refuse, unwritten};
+use own_cluster::OwnClusterOptions;
+
+pub use compat::{load_rehearsal, open_rehearsal, run, run_in, run_with};
 
 /// What to rehearse, and where its debrief goes.
 #[derive(Clone, Debug)]
@@ -33,6 +41,25 @@ pub struct Request {
     pub debrief: Option<PathBuf>,
     /// What is printed.
     pub format: Format,
+}
+
+/// The options that [`Request`] cannot hold.
+#[derive(Default, Args)]
+pub(crate) struct Options {
+    /// What you can see and do; operator on a terminal, practice with --script.
+    #[arg(long, value_name = "MODE")]
+    pub(crate) mode: Option<Mode>,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    #[command(flatten)]
+    pub(crate) own: OwnClusterOptions,
+}
+
+impl Options {
+    /// The values of `--set`, after those that the monitor options stand for.
+    pub(crate) fn overrides(&self) -> Vec<String> {
+        [self.monitor.overrides(), self.own.set.clone()].concat()
+    }
 }
 
 /// What a debrief is printed as.
@@ -61,73 +88,26 @@ impl fmt::Display for Untypable {
 
 impl std::error::Error for Untypable {}
 
-/// Rehearses by a script and writes the debrief.
-pub fn run(request: &Request) -> Exit {
-    run_with(request, &[])
-}
-
-/// [`run`] with values of `--set`.
-pub fn run_with(request: &Request, set: &[String]) -> Exit {
-    run_in(request, set, None)
-}
-
-/// [`run_with`] in a chosen mode, which adds a [`Review`] to the debrief.
-pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
-    match rehearse(request, set, mode) {
-        Ok(exit) => exit,
-        Err(problem) => {
-            print_error(&problem.text);
-            problem.exit
-        }
-    }
-}
-
-struct Failure {
-    text: String,
-    exit: Exit,
-}
-
-impl Failure {
-    fn usage(text: String) -> Self {
-        let exit = Exit::Usage;
-        Self { text, exit }
-    }
-
-    fn unwritten(error: &crate::os::output::WriteError) -> Self {
-        Self {
-            text: format!("error: {error}"),
-            exit: Exit::Unwritten,
-        }
-    }
-}
-
-fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exit, Failure> {
-    let scenario =
-        open_rehearsal_with(&request.source, request.seed, set).map_err(Failure::usage)?;
+/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it.
+pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
+    let (set, mode) = (options.overrides(), options.mode);
+    let scenario = open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
     let lines = match &request.script {
-        Some(path) => read_script(path).map_err(Failure::usage)?,
+        Some(path) => read_script(path).map_err(refuse)?,
         None => Vec::new(),
     };
-    if let Err(exit) = super::headless::protect_inputs(
-        request.debrief.as_deref(),
-        scenario.files().iter().chain(&request.script),
-    ) {
-        return Ok(exit);
-    }
-    let file = match &request.debrief {
-        Some(path) => Some(Destination::file(path).map_err(|error| Failure::unwritten(&error))?),
-        None => None,
-    };
+    let file = open_debrief(request, scenario.files().iter().chain(&request.script))?;
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode.unwrap_or_default());
     let progress = supervise(&session.scenario().name, None);
-    play(&mut session, &lines).map_err(|problem| Failure::usage(format!("error: {problem}")))?;
+    if let Err(problem) = play(&mut session, &lines) {
+        drop(progress);
+        return Err(refuse(format!("error: {problem}")));
+    }
     let review = mode.and_then(|_| session.review());
     drop(progress);
     // The files that commands read are known only now.
-    if let Err(exit) = super::headless::protect_inputs(request.debrief.as_deref(), []) {
-        return Ok(exit);
-    }
+    protect_inputs(request.debrief.as_deref(), [])?;
     let published = if mode.is_some() {
         for entry in session.command_log().entries() {
             if let Kind::Refused(why) = &entry.kind {
@@ -143,11 +123,17 @@ fn rehearse(request: &Request, set: &[String], mode: Option<Mode>) -> Result<Exi
             .debrief()
             .map(|it| publish(&it, file, request.format))
     };
-    let exit = exit_of(session.verdict());
-    match published.ok_or_else(|| Failure::usage("error: no incident to rehearse".to_owned()))? {
-        Exit::Held => Ok(exit),
-        unwritten => Ok(unwritten),
-    }
+    let published = published.ok_or_else(|| refuse("error: no incident to rehearse"))?;
+    Ok(published.merge(exit_of(session.verdict())))
+}
+
+/// Opens the debrief file, if the request names one. It must not be one of `inputs`.
+pub(crate) fn open_debrief<'a>(
+    request: &Request,
+    inputs: impl IntoIterator<Item = &'a PathBuf>,
+) -> Result<Option<Destination>, Exit> {
+    let file = request.debrief.as_deref();
+    file.map(|_| open_output(file, inputs)).transpose()
 }
 
 /// Opens the session of an interactive rehearsal: in operator mode, at its first page.
@@ -199,24 +185,11 @@ fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) 
     let written = file.map_or(Ok(()), |file| file.write(markdown));
     match written.and(Destination::stdout().write(text)) {
         Ok(()) => Exit::Held,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
+        Err(error) => unwritten(error),
     }
 }
 
-/// Loads a scenario that can be won or lost; in words why it cannot.
-pub fn load_rehearsal(source: &Source, seed: Option<u64>) -> Result<Scenario, String> {
-    open_rehearsal(source, seed).map(Loaded::into_scenario)
-}
-
-/// Like [`load_rehearsal`], but keeps everything that the scenario specifies.
-pub fn open_rehearsal(source: &Source, seed: Option<u64>) -> Result<Loaded, String> {
-    open_rehearsal_with(source, seed, &[])
-}
-
-/// [`open_rehearsal`] with values of `--set`.
+/// Loads a scenario that can be won or lost, with values of `--set`. The error is what to print.
 pub fn open_rehearsal_with(
     source: &Source,
     seed: Option<u64>,

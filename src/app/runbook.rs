@@ -9,6 +9,7 @@ use clap::{Args, ValueEnum};
 
 use super::monitor_options::MonitorOptions;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
+use super::{refuse, unwritten};
 use crate::command::units;
 use crate::os::interrupt::Interrupted;
 use crate::os::progress::{supervise, termination_flag};
@@ -143,20 +144,15 @@ impl ChecklistOptions {
             return Ok(None);
         };
         if !has_terminal {
-            return Err(usage(
+            return Err(refuse(
                 "error: --runbook needs a terminal\n\n\
                  `kdrill runbook FILE.md SCENARIO` plays a runbook without one",
             ));
         }
         protect_inputs(output, [path])?;
-        let runbook = self.selection.open(path).map_err(usage)?;
+        let runbook = self.selection.open(path).map_err(refuse)?;
         Ok(Some(Checklist::new(runbook)))
     }
-}
-
-fn usage(problem: impl AsRef<str>) -> Exit {
-    print_error(problem.as_ref());
-    Exit::Usage
 }
 
 impl RunbookOptions {
@@ -166,15 +162,15 @@ impl RunbookOptions {
     }
 
     fn report(&self) -> Result<Exit, Exit> {
-        let runbook = self.selection.open(&self.file).map_err(usage)?;
+        let runbook = self.selection.open(&self.file).map_err(refuse)?;
         let commands = runbook.commands().count();
         if commands == 0 {
-            return Err(usage(format!(
+            return Err(refuse(format!(
                 "error: {} has no commands\n\nput them in a code block marked `sh`, or after `$ `",
                 escaped(&self.file.display().to_string())
             )));
         }
-        let scenario = self.load(commands).map_err(usage)?;
+        let scenario = self.load(commands).map_err(refuse)?;
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
         let destination = open_output(self.output.as_deref(), inputs)?;
         let supervision = supervise(&scenario.name, Some(termination_flag()));
@@ -188,10 +184,7 @@ impl RunbookOptions {
             Format::Json => format!("{:#}\n", serde_json::to_value(&report).unwrap_or_default()),
             Format::Junit => render::junit(&report),
         };
-        destination.write(&text).map_err(|error| {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        })?;
+        destination.write(&text).map_err(unwritten)?;
         Ok(report.exit())
     }
 

@@ -4,11 +4,13 @@
 
 mod clients;
 mod cluster;
+mod compat;
 
 use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
-use crate::app::import_options::{ClientFileArgs, NewOptions};
+use crate::app::import_options::NewOptions;
+use crate::app::{refuse, unwritten};
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::os::input::{self, FileKind};
@@ -18,35 +20,7 @@ use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
 
-/// What the new scenario is made of.
-#[derive(Clone, Debug)]
-pub struct Request {
-    /// A client's configuration file (`--properties`).
-    pub properties: Option<PathBuf>,
-    /// Whose configuration it is: `java` or `librdkafka`.
-    pub client: &'static str,
-    /// What `kafka-topics.sh --describe` printed (`--describe`).
-    pub describe: Option<PathBuf>,
-    /// Where it goes; `None` is standard output.
-    pub output: Option<PathBuf>,
-}
-
-/// [`generate`] for at most one file of each kind.
-pub fn run(request: &Request) -> Exit {
-    match ClientFileArgs::of_client(request.client) {
-        Ok(client) => generate(&NewOptions {
-            properties: Vec::from_iter(request.properties.clone()),
-            client,
-            describe: Vec::from_iter(request.describe.clone()),
-            output: request.output.clone(),
-            ..NewOptions::default()
-        }),
-        Err(problem) => {
-            print_error(&problem);
-            Exit::Usage
-        }
-    }
-}
+pub use compat::{Request, run};
 
 /// Writes a new scenario. Notes about its inputs go to standard error.
 pub fn generate(options: &NewOptions) -> Exit {
@@ -61,14 +35,8 @@ pub fn generate(options: &NewOptions) -> Exit {
     };
     match text.map(|text| Destination::file(output)?.write(&text)) {
         Ok(Ok(())) => Exit::Held,
-        Ok(Err(error)) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
-        Err(problem) => {
-            print_error(&problem);
-            Exit::Usage
-        }
+        Ok(Err(error)) => unwritten(error),
+        Err(problem) => refuse(problem),
     }
 }
 

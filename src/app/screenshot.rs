@@ -4,22 +4,23 @@
 //! or environment.
 
 pub mod ansi;
+mod compat;
 mod glyph;
 mod palette;
 pub(crate) mod raster;
 pub(crate) mod svg;
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use super::{refuse, unwritten};
 use crate::os::progress::{ProgressLine, interrupt_flag};
-use crate::os::{Exit, open_output, print_error};
+use crate::os::{Exit, open_output};
 use crate::scenario::select;
-use crate::scenario::{Loaded, Overrides, Scenario};
+use crate::scenario::{Loaded, Overrides};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
@@ -30,6 +31,7 @@ use crate::tui::settings::Settings;
 use crate::tui::text::{self, cells};
 use crate::tui::view::View;
 
+pub use compat::{run, run_at_key};
 pub use palette::Background;
 
 /// What a still is written as.
@@ -72,20 +74,39 @@ impl Request {
     }
 }
 
-/// Runs the scenario up to the moment and writes the frame.
-pub fn run(request: &Request) -> Exit {
-    write(request, |scenario, interrupted| {
-        Ok(Still::of(scenario, request, interrupted))
-    })
+/// The options that [`Request`] cannot hold.
+#[derive(Default)]
+#[non_exhaustive]
+pub(crate) struct Options {
+    /// Stop at the scenario's key moment instead of [`Request::at`].
+    pub(crate) is_at_key: bool,
 }
 
-/// Like [`run`], at the scenario's key moment instead of [`Request::at`].
-pub fn run_at_key(request: &Request) -> Exit {
-    write(request, |scenario, interrupted| {
-        let mut run = start(scenario, request);
-        go_to_key(&mut run, interrupted)?;
-        Ok(Still::draw(run, request))
-    })
+/// Runs the scenario up to the requested time and writes the frame.
+pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
+    let scenario = select::open_one(&request.scenario, &request.overrides).map_err(refuse)?;
+    let interrupted = interrupt_flag();
+    let destination = open_output(request.output.as_deref(), scenario.files())?;
+    let mut run = start(scenario, request);
+    if options.is_at_key {
+        go_to_key(&mut run, &interrupted)
+            .map_err(|why| refuse(format!("error: {why}\n\ngive --at a time instead")))?;
+    } else {
+        go_to_time(&mut run, request.at, &interrupted);
+    }
+    let still = Still::draw(run, request);
+    if interrupted.load(Ordering::Relaxed) {
+        return Err(Exit::Interrupted);
+    }
+    let text = still.render(request.format);
+    destination.write(&text).map_err(unwritten)?;
+    Ok(Exit::Held)
+}
+
+/// Advances to `at`, or to the end of the run.
+fn go_to_time(run: &mut Run, at: Option<SimSpan>, interrupted: &AtomicBool) {
+    let at = at.map_or(run.session.end(), |at| SimTime::ZERO + at);
+    run.go_showing_progress(at, interrupted);
 }
 
 /// Advances to the key caption or, in a rehearsal without one, to the first page.
@@ -146,39 +167,6 @@ fn lay_out(run: &mut Run, request: &Request) -> Rect {
     area
 }
 
-fn write(
-    request: &Request,
-    take: impl FnOnce(Loaded, &AtomicBool) -> Result<Still, &'static str>,
-) -> Exit {
-    let scenario = match select::open_one(&request.scenario, &request.overrides) {
-        Ok(scenario) => scenario,
-        Err(problem) => {
-            print_error(&problem);
-            return Exit::Usage;
-        }
-    };
-    let interrupted = interrupt_flag();
-    let destination = match open_output(request.output.as_deref(), scenario.files()) {
-        Ok(destination) => destination,
-        Err(exit) => return exit,
-    };
-    let still = match take(scenario, &interrupted) {
-        Ok(_) if interrupted.load(Ordering::Relaxed) => return Exit::Interrupted,
-        Ok(still) => still,
-        Err(problem) => {
-            print_error(&format!("error: {problem}\n\ngive --at a time instead"));
-            return Exit::Usage;
-        }
-    };
-    match destination.write(&still.render(request.format)) {
-        Ok(()) => Exit::Held,
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
-    }
-}
-
 /// One frame, and what it shows.
 #[derive(Debug)]
 pub struct Still {
@@ -189,20 +177,6 @@ pub struct Still {
 }
 
 impl Still {
-    /// Lets the scenario run to the moment and draws.
-    pub fn take(scenario: Scenario, request: &Request) -> Self {
-        Self::of(Arc::new(scenario).into(), request, &AtomicBool::new(false))
-    }
-
-    fn of(scenario: Loaded, request: &Request, interrupted: &AtomicBool) -> Self {
-        let mut run = start(scenario, request);
-        let at = request
-            .at
-            .map_or(run.session.end(), |at| SimTime::ZERO + at);
-        run.go_showing_progress(at, interrupted);
-        Self::draw(run, request)
-    }
-
     fn draw(mut run: Run, request: &Request) -> Self {
         let area = lay_out(&mut run, request);
         let (name, at) = (&run.session.scenario().name, run.session.now());

@@ -9,6 +9,7 @@
 
 mod audit;
 mod check;
+mod compat;
 mod consumers;
 mod delivery;
 mod drive;
@@ -27,12 +28,12 @@ mod transactions;
 mod watch;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 
-use crate::scenario::{self, Overrides, Paint, Scenario, Source};
+use crate::scenario::{self, Overrides, Paint, Source};
 use crate::sim::extension::Setup;
 
 use check::Ending;
+pub use compat::{judge, judge_scenario};
 use exemption::Coverage;
 pub(crate) use exemption::exemptions_help;
 pub use fuzz::{Request, run};
@@ -56,11 +57,6 @@ pub struct Verdict {
     pub digest: Option<u64>,
 }
 
-/// Generates, runs and checks the plan for a seed.
-pub fn judge(seed: u64) -> Verdict {
-    judge_plan(&draw(seed))
-}
-
 /// Runs a plan and checks it.
 pub fn judge_plan(plan: &Plan) -> Verdict {
     run_plan(plan).0
@@ -79,12 +75,6 @@ fn run_plan(plan: &Plan) -> (Verdict, Coverage) {
             text: problems.render(Paint::Plain),
         }),
     }
-}
-
-/// Runs a scenario and checks it. Whether it drains is checked where all loads end by themselves
-/// and no broker or link is down at the end.
-pub fn judge_scenario(scenario: &Scenario) -> Verdict {
-    judge_run(&Arc::clone(&scenario.config).into(), Ending::Open).0
 }
 
 fn judge_run(setup: &Setup, ending: Ending) -> (Verdict, Coverage) {

@@ -22,10 +22,9 @@ use clap::{Args, ValueEnum};
 use super::batch::journal::{self, Header, Journal, Kind};
 use super::batch::pool::{self, Pool};
 use super::batch::progress::Progress;
-use super::batch::refuse;
 use super::batch::shard::{Shard, ShardOptions};
-use super::catalog;
 use super::merge::{MergeOptions, Shards};
+use super::{catalog, refuse, unwritten};
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
@@ -160,10 +159,7 @@ fn write_to(
     written
         .map_err(|error| format!("could not write the output: {error}"))
         .and_then(|()| stream.commit().map_err(|error| error.to_string()))
-        .map_err(|problem| {
-            print_error(&format!("error: {problem}"));
-            Exit::Unwritten
-        })
+        .map_err(unwritten)
 }
 
 /// A sweep with its files open.

@@ -1,12 +1,18 @@
-//! `kdrill diff` on the command line.
+//! `kdrill diff`: in the dashboard, or as a report.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
-use crate::sim::time::SimSpan;
-
 use super::ScreenArgs;
+use super::dashboard::{self, Extras};
+use crate::app::diff::{self, Format, Request};
+use crate::app::refuse;
+use crate::os::Exit;
+use crate::session::{Memory, Session};
+use crate::sim::time::SimSpan;
+use crate::tui::Start;
 
 /// Options of `kdrill diff`.
 #[derive(Debug, Args)]
@@ -63,4 +69,42 @@ pub enum DiffFormatName {
     Text,
     /// JSON with every value that differs.
     Json,
+}
+
+#[derive(Args)]
+pub(super) struct Diff {
+    #[command(flatten)]
+    args: DiffArgs,
+    #[command(flatten)]
+    options: diff::Options,
+}
+
+impl Diff {
+    pub(super) fn run(self) -> Result<ExitCode, Exit> {
+        let args = self.args;
+        let wants_report = args.headless || args.format.is_some() || args.output.is_some();
+        let request = Request {
+            b: args.b.unwrap_or_else(|| args.a.clone()),
+            a: args.a,
+            set: args.set,
+            set_a: args.set_a,
+            set_b: args.set_b,
+            seed: args.seed,
+            until: args.until,
+            format: match args.format {
+                None | Some(DiffFormatName::Text) => Format::Text,
+                Some(DiffFormatName::Json) => Format::Json,
+            },
+            output: args.output,
+        };
+        if wants_report || !dashboard::has_terminal() || args.screen.is_plain() {
+            return diff::execute(&request, &self.options).map(Into::into);
+        }
+        let (a, b) = diff::open_both(&request).map_err(refuse)?;
+        let both = Start::Pair(Box::new(
+            [a, b].map(|it| Session::open(it, Memory::Snapshots)),
+        ));
+        let outcome = dashboard::show(both, &args.screen, Extras::default())?;
+        Ok(outcome.exit.code().into())
+    }
 }

@@ -1,12 +1,13 @@
-//! `kdrill keys` on the command line.
+//! `kdrill keys`.
 
 use std::path::PathBuf;
 
 use clap::builder::TypedValueParser;
 use clap::{Args, ValueEnum};
 
-/// Partitions at most, as the command states it.
-const PARTITIONS_MAX: i64 = 1_000_000;
+use crate::app::{keys, refuse};
+use crate::kafka::serializer::KeySerializer;
+use crate::os::Exit;
 
 /// Options of `kdrill keys`.
 #[derive(Clone, Debug, Args)]
@@ -99,8 +100,60 @@ pub enum ListedKeys {
     All,
 }
 
+#[derive(Args)]
+pub(super) struct Keys {
+    #[command(flatten)]
+    args: KeysArgs,
+    #[command(flatten)]
+    options: keys::Options,
+}
+
+impl Keys {
+    pub(super) fn run(self) -> Result<Exit, Exit> {
+        let args = self.args;
+        if let Some(grow) = args.grow.filter(|grow| *grow <= args.partitions) {
+            return Err(refuse(format!(
+                "error: a topic with {} partitions cannot grow to {grow}: Kafka only adds partitions",
+                args.partitions
+            )));
+        }
+        let request = keys::Request {
+            source: match args.file {
+                Some(path) => keys::Source::File(path),
+                None if args.keys.is_empty() => keys::Source::Stdin,
+                None => keys::Source::Arguments(args.keys),
+            },
+            partitions: args.partitions,
+            grow: args.grow,
+            serializer: match args.serializer {
+                SerializerName::String => KeySerializer::String,
+                SerializerName::Int32 => KeySerializer::Int32,
+                SerializerName::Int64 => KeySerializer::Int64,
+                SerializerName::Json => KeySerializer::Json,
+                SerializerName::Hex => KeySerializer::Hex,
+            },
+            separator: args
+                .separator
+                .map_or(keys::Separator::None, keys::Separator::Byte),
+            null_marker: args.null_marker,
+            format: match args.format {
+                KeysFormat::Text => keys::Format::Text,
+                KeysFormat::Json => keys::Format::Json,
+                KeysFormat::Csv => keys::Format::Csv,
+            },
+            list: match args.list {
+                None => keys::List::Usual,
+                Some(ListedKeys::First(most)) => keys::List::First(most),
+                Some(ListedKeys::All) => keys::List::All,
+            },
+            output: args.output,
+        };
+        keys::execute(&request, &self.options)
+    }
+}
+
 fn partitions() -> impl TypedValueParser<Value = u32> {
-    clap::value_parser!(u32).range(1..=PARTITIONS_MAX)
+    clap::value_parser!(u32).range(1..=i64::from(keys::PARTITIONS_MAX))
 }
 
 fn listed(text: &str) -> Result<ListedKeys, &'static str> {

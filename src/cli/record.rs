@@ -1,13 +1,18 @@
-//! `kdrill record` on the command line.
+//! `kdrill record`.
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, ValueEnum};
 
-use crate::sim::time::SimSpan;
-
-use super::LooksArgs;
 use super::shot::size;
+use super::{LooksArgs, MonitorOptions};
+use crate::app::recording::{self, Asciicast, Options, Request, Script};
+use crate::app::refuse;
+use crate::os::{Exit, protect_inputs};
+use crate::scenario::Overrides;
+use crate::sim::time::SimSpan;
+use crate::tui::pace::Speed;
 
 /// Options of `kdrill record`.
 #[derive(Clone, Debug, Args)]
@@ -66,14 +71,58 @@ pub struct RecordArgs {
     pub output: Option<PathBuf>,
 }
 
-/// `--auto`, which [`RecordArgs`] cannot hold.
-pub(super) fn auto() -> clap::Arg {
-    clap::Arg::new("auto")
-        .long("auto")
-        .action(clap::ArgAction::SetTrue)
-        .display_order(0)
-        .conflicts_with_all(["speed", "keys", "follow_journal", "presenter"])
-        .help("Make a 30 to 90 s demo: pause at captions and speed through quiet stretches")
+#[derive(Args)]
+pub(super) struct Record {
+    #[command(flatten)]
+    args: RecordArgs,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    /// Make a 30 to 90 s demo: pause at captions and speed through quiet stretches.
+    #[arg(long, display_order = 0)]
+    #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
+    auto: bool,
+}
+
+impl Record {
+    pub(super) fn run(self, matches: &ArgMatches) -> Result<Exit, Exit> {
+        let args = self.args;
+        protect_inputs(
+            args.output.as_deref(),
+            args.keys.iter().chain(&args.looks.config),
+        )?;
+        let script = args
+            .keys
+            .as_deref()
+            .map_or(Ok(Script::default()), Script::read)
+            .map_err(refuse)?;
+        let request = Request {
+            settings: args.looks.settings()?,
+            journal: args.follow_journal,
+            scenario: args.scenario,
+            overrides: Overrides {
+                seed: args.seed,
+                until: None,
+                set: [args.set, self.monitor.overrides()].concat(),
+                vary: None,
+            },
+            size: args.size,
+            fps: args.fps,
+            speed: Speed::nearest(args.speed),
+            from: args.from,
+            to: args.to,
+            script,
+            format: match args.asciicast {
+                AsciicastName::V2 => Asciicast::V2,
+                AsciicastName::V3 => Asciicast::V3,
+            },
+            output: args.output,
+        };
+        let options = Options {
+            is_auto: self.auto,
+            keeps_fps: matches.value_source("fps") == Some(ValueSource::CommandLine),
+        };
+        recording::execute(&request, &options)
+    }
 }
 
 /// A version of asciinema's file format.

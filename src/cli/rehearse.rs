@@ -1,11 +1,23 @@
-//! `kdrill rehearse`: what can be written.
+//! `kdrill rehearse`: chooses the incident, and plays it in the dashboard or from a script.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::{Args, ValueEnum};
 
-use super::ScreenArgs;
-use crate::rehearsal::Mode;
+use super::dashboard::{self, Extras, has_terminal};
+use super::{ChecklistOptions, ScreenArgs};
+use crate::app::refuse;
+use crate::app::rehearse::attempts::{self, Attempt};
+use crate::app::rehearse::{self, Format, Request, own_cluster, picker};
+use crate::os::{Exit, print_error, protect_inputs};
+use crate::rehearsal::debrief::Debrief;
+use crate::scenario::{Source, select};
+use crate::tui::{Checklist, Start};
+
+/// Seeds that are drawn are small enough to be typed again.
+const DRAWN_SEEDS: u64 = 1_000_000;
 
 /// Options of `kdrill rehearse`.
 #[derive(Debug, Args)]
@@ -51,11 +63,116 @@ pub enum DebriefFormatName {
     Json,
 }
 
-/// `--mode`, which [`RehearseArgs`] cannot hold.
-pub(super) fn mode() -> clap::Arg {
-    clap::Arg::new("mode")
-        .long("mode")
-        .value_name("MODE")
-        .value_parser(clap::value_parser!(Mode))
-        .help("What you can see and do; operator on a terminal, practice with --script")
+#[derive(Args)]
+pub(super) struct Rehearse {
+    #[command(flatten)]
+    args: RehearseArgs,
+    #[command(flatten)]
+    options: rehearse::Options,
+    #[command(flatten)]
+    runbook: ChecklistOptions,
+}
+
+impl Rehearse {
+    pub(super) fn run(&self) -> Result<ExitCode, Exit> {
+        let args = &self.args;
+        let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
+        let set = &self.options.overrides();
+        // What is picked without a name is drawn anew each time.
+        let seed = args
+            .seed
+            .or_else(|| args.scenario.is_none().then(fresh_seed));
+        let source = match &self.options.own.on {
+            None => source(args, seed.unwrap_or(0)),
+            Some(on) if args.scenario.is_none() => {
+                own_cluster::pick(on, seed.unwrap_or(0), args.level, set)
+            }
+            Some(on) => {
+                // The combined scenario does not refer to the incident's file.
+                protect_inputs(args.debrief.as_deref(), &args.scenario)?;
+                source(args, 0).and_then(|incident| own_cluster::apply(&incident, on, seed, set))
+            }
+        };
+        let request = Request {
+            source: source.map_err(refuse)?,
+            seed,
+            script: args.script.clone(),
+            debrief: args.debrief.clone(),
+            format: match args.format {
+                DebriefFormatName::Text => Format::Text,
+                DebriefFormatName::Json => Format::Json,
+            },
+        };
+        if has_terminal() && args.script.is_none() {
+            return self.on_screen(&request, checklist);
+        }
+        rehearse::execute(&request, &self.options).map(Into::into)
+    }
+
+    fn on_screen(&self, request: &Request, checklist: Option<Checklist>) -> Result<ExitCode, Exit> {
+        let (screen, set) = (&self.args.screen, self.options.overrides());
+        let scenario =
+            rehearse::open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
+        let inputs = scenario.files().iter().chain(&screen.looks.config);
+        let file = rehearse::open_debrief(request, inputs)?;
+        let session = rehearse::begin(&scenario, self.options.mode).map_err(refuse)?;
+        let extras = Extras {
+            checklist,
+            ..Extras::default()
+        };
+        let outcome = dashboard::show(Start::Run(Box::new(session)), screen, extras)?;
+        let is_decided = (outcome.run.as_ref()).is_some_and(|run| run.is_decided());
+        let Some(review) = outcome.run.and_then(|mut run| run.review()) else {
+            return Ok(outcome.exit.code().into());
+        };
+        let exit = rehearse::publish_review(&review, file, request.format);
+        if is_decided && review.is_scored {
+            remember(&review.debrief);
+        }
+        Ok(match exit {
+            Exit::Held if !is_decided => outcome.exit.code().into(),
+            Exit::Held if review.debrief.verdict != "won" => Exit::Failed.into(),
+            exit => exit.into(),
+        })
+    }
+}
+
+/// A seed that nobody has seen.
+#[expect(
+    clippy::disallowed_methods,
+    reason = "a person wants another incident each time; the run is a function of this seed"
+)]
+fn fresh_seed() -> u64 {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH);
+    let nanos = now.map_or(0, |since| since.subsec_nanos());
+    u64::from(nanos) / 7 % DRAWN_SEEDS
+}
+
+fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
+    let Some(wanted) = &args.scenario else {
+        let earlier = attempts::file().map(|file| attempts::read(&file));
+        let last = earlier.as_ref().and_then(|all| all.last());
+        // With a seed of one's own the same incident comes again.
+        let last = last.filter(|_| args.seed.is_none());
+        let last = last.map(|attempt| attempt.scenario.as_str());
+        return picker::pick(seed, args.level, last)
+            .ok_or_else(|| "error: the library has no incident of this level".to_owned());
+    };
+    match select::select(std::slice::from_ref(wanted)).pop() {
+        Some(Ok(source)) => Ok(source),
+        Some(Err(nothing)) => Err(nothing.to_string()),
+        None => Err("error: no incident given".to_owned()),
+    }
+}
+
+/// Compares with the last attempt, and remembers this one.
+fn remember(debrief: &Debrief) {
+    let attempt = Attempt::of(debrief);
+    let Some(file) = attempts::file() else {
+        return;
+    };
+    print_error(&attempts::compared(&attempt, &attempts::read(&file)));
+    if let Err(error) = attempts::remember(&file, &attempt) {
+        print_error(&format!("warning: {error}"));
+    }
 }

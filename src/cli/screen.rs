@@ -1,11 +1,14 @@
-//! What the command line can say about the screen, and `kdrill config`.
+//! Dashboard and appearance options, and the settings that result from them.
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Args;
 
+use crate::app::refuse;
+use crate::os::{Exit, home};
 use crate::tui::preset::Preset;
-use crate::tui::theme::{Colors, Marker, ThemeName};
+use crate::tui::settings::{Settings, Switch, file};
+use crate::tui::theme::{Charset, Colors, Environment, Marker, ThemeName};
 
 /// Dashboard options.
 #[derive(Debug, Args)]
@@ -55,21 +58,52 @@ pub struct LooksArgs {
     pub config: Option<PathBuf>,
 }
 
-/// Subcommands of `kdrill config`.
-#[derive(Debug, Subcommand)]
-pub enum ConfigAction {
-    /// Create a commented configuration file if none exists.
-    Init,
-    /// Print the path of the configuration file.
-    Path,
-    /// Validate the configuration file.
-    Check {
-        /// File to validate instead of your configuration file.
-        #[arg(value_name = "FILE")]
-        file: Option<PathBuf>,
-    },
-    /// Print the default settings, presets, key bindings and styles.
-    Defaults,
-    /// Print the JSON Schema for the configuration file.
-    Schema,
+impl ScreenArgs {
+    /// Whether to print lines instead of drawing panes.
+    pub(super) fn is_plain(&self) -> bool {
+        self.plain || Environment::of_process().is_dumb()
+    }
+
+    /// Settings for this terminal and this user.
+    pub(super) fn settings(&self) -> Result<Settings, Exit> {
+        let terminal = Environment::of_process();
+        let defaults = Settings::new(terminal.colors(), terminal.charset());
+        let own = home::config_file().filter(|path| path.exists());
+        let mut settings = self.looks.layered(defaults, own)?;
+        if self.mouse {
+            settings.mouse = Switch::On;
+        }
+        if self.leave_last_frame {
+            settings.leave_last_frame = Switch::On;
+        }
+        Ok(settings)
+    }
+}
+
+impl LooksArgs {
+    /// Settings for a screenshot or recording, which ignore the terminal and the user's file.
+    pub(super) fn settings(&self) -> Result<Settings, Exit> {
+        self.layered(Settings::default(), None)
+    }
+
+    /// A file over the defaults, and flags over that.
+    fn layered(&self, defaults: Settings, own: Option<PathBuf>) -> Result<Settings, Exit> {
+        let mut settings = match self.config.clone().or(own) {
+            Some(path) => file::load(&path, defaults).map_err(refuse)?,
+            None => defaults,
+        };
+        settings.theme = self.theme.unwrap_or(settings.theme);
+        settings.colors = self.colors.or(settings.colors);
+        settings.marker = self.marker.unwrap_or(settings.marker);
+        if let Some(preset) = self.preset {
+            settings.force_preset(preset);
+        }
+        if self.ascii {
+            settings.charset = Some(Charset::Ascii);
+        }
+        if self.presenter {
+            settings.presenter = Switch::On;
+        }
+        Ok(settings)
+    }
 }

@@ -1,15 +1,16 @@
-//! `kdrill shot` on the command line.
+//! `kdrill shot`.
 
 use std::path::PathBuf;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use clap::{Args, ValueEnum};
+use clap::{ArgMatches, Args, ValueEnum};
 
-use crate::app::screenshot::Background;
+use super::{LooksArgs, MonitorOptions};
+use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
+use crate::os::{Exit, protect_inputs};
+use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
 use crate::tui::pane::Pane;
-
-use super::LooksArgs;
 
 /// Columns and lines of a still at most.
 const CELLS_MAX: u16 = 1_000;
@@ -80,8 +81,55 @@ pub enum StillFormatName {
     Svg,
 }
 
+#[derive(Args)]
+#[command(mut_arg("at", accept_key), mut_arg("pane", accept_logs))]
+pub(super) struct Shot {
+    #[command(flatten)]
+    args: ShotArgs,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+}
+
+impl Shot {
+    pub(super) fn run(self, matches: &ArgMatches) -> Result<Exit, Exit> {
+        let args = self.args;
+        protect_inputs(args.output.as_deref(), &args.looks.config)?;
+        let settings = args.looks.settings()?;
+        let background = args
+            .background
+            .or(Background::wanted_by(settings.theme))
+            .unwrap_or_default();
+        let format = match args.format() {
+            StillFormatName::Txt => StillFormat::Text,
+            StillFormatName::Ansi => StillFormat::Ansi,
+            StillFormatName::Svg => StillFormat::Svg(background),
+        };
+        let mut request = Request {
+            settings,
+            pane: args.pane,
+            scenario: args.scenario,
+            overrides: Overrides {
+                seed: args.seed,
+                until: None,
+                set: [args.set, self.monitor.overrides()].concat(),
+                vary: None,
+            },
+            at: args.at,
+            size: args.size,
+            format,
+            output: args.output,
+        };
+        let raw = |id| matches.get_raw(id)?.next()?.to_str();
+        if raw("pane") == Some("logs") {
+            request.show_logs();
+        }
+        let is_at_key = raw("at") == Some("key");
+        screenshot::execute(&request, &Options { is_at_key })
+    }
+}
+
 /// Lets `--at` take `key`. [`ShotArgs::at`] cannot hold it, so callers check the raw value.
-pub(super) fn accept_key(at: clap::Arg) -> clap::Arg {
+fn accept_key(at: clap::Arg) -> clap::Arg {
     at.help(
         "Simulated time, such as 61s, or `key` for the scenario's key moment; the end of the \
          run by default",
@@ -93,7 +141,7 @@ pub(super) fn accept_key(at: clap::Arg) -> clap::Arg {
 }
 
 /// Lets `--pane` take `logs`, a view of [`Pane::Events`]. Callers check the raw value.
-pub(super) fn accept_logs(pane: clap::Arg) -> clap::Arg {
+fn accept_logs(pane: clap::Arg) -> clap::Arg {
     let panes = Pane::value_variants()
         .iter()
         .filter_map(Pane::to_possible_value);

@@ -1,24 +1,29 @@
-//! `kdrill swarm` on the command line.
+//! `kdrill swarm`.
 
 use std::path::PathBuf;
 
 use clap::Args;
 
+use super::ShardOptions;
+use crate::app::batch::pool;
+use crate::app::swarm::{self, Request, exemptions_help};
+use crate::os::Exit;
+
+const SUMMARY: &str = "Invariants: each record has exactly one outcome; offsets have no gaps; the \
+    high watermark never decreases within a leader epoch; no acknowledged \
+    record is lost with acks=all, two in-sync replicas, clean elections and one \
+    failure at a time; idempotent producers write no duplicates unless the \
+    epoch is bumped; Kafka's ordering guarantees hold; no record stays pending \
+    after recovery; consumer groups receive every record; a seed gives the same \
+    run at any step size.\n\n\
+    Each failure is printed with a replay command and a minimized scenario \
+    file.\n\n\
+    Exit codes: 0 all invariants held, 1 an invariant was violated, 2 invalid \
+    usage.";
+
 /// Options of `kdrill swarm`.
 #[derive(Clone, Debug, Args)]
-#[command(
-    after_help = "Invariants: each record has exactly one outcome; offsets have no gaps; the \
-     high watermark never decreases within a leader epoch; no acknowledged \
-     record is lost with acks=all, two in-sync replicas, clean elections and one \
-     failure at a time; idempotent producers write no duplicates unless the \
-     epoch is bumped; Kafka's ordering guarantees hold; no record stays pending \
-     after recovery; consumer groups receive every record; a seed gives the same \
-     run at any step size.\n\n\
-     Each failure is printed with a replay command and a minimized scenario \
-     file.\n\n\
-     Exit codes: 0 all invariants held, 1 an invariant was violated, 2 invalid \
-     usage."
-)]
+#[command(after_help = SUMMARY)]
 pub struct SwarmArgs {
     /// Check these scenario files, folders or library names instead of random scenarios.
     #[arg(value_name = "SCENARIO")]
@@ -35,4 +40,26 @@ pub struct SwarmArgs {
     /// Write failing scenarios to FOLDER instead of printing them.
     #[arg(short, long, value_name = "FOLDER")]
     pub output: Option<PathBuf>,
+}
+
+#[derive(Args)]
+#[command(after_long_help = format!("{SUMMARY}\n\n{}", exemptions_help()))]
+pub(super) struct Swarm {
+    #[command(flatten)]
+    args: SwarmArgs,
+    #[command(flatten)]
+    shards: ShardOptions,
+}
+
+impl Swarm {
+    pub(super) fn run(self) -> Exit {
+        let request = Request {
+            scenarios: self.args.scenarios,
+            runs: self.args.runs,
+            seed: self.args.seed,
+            jobs: pool::jobs(self.args.jobs),
+            output: self.args.output,
+        };
+        swarm::run_with(&request, &self.shards)
+    }
 }

@@ -1,10 +1,12 @@
-//! `kdrill sweep` and `kdrill merge` on the command line.
+//! `kdrill sweep` and `kdrill merge`.
 
-use clap::{Args, Command};
+use clap::Args;
 
+use super::dashboard::{self, Extras};
 use super::{LooksArgs, ScreenArgs};
-use crate::app::merge::MergeOptions;
-use crate::app::sweep::SweepOptions;
+use crate::app::merge::{self, MergeOptions};
+use crate::app::sweep::{self, SweepOptions};
+use crate::os::{Exit, protect_inputs};
 
 const SWEEP_HELP: &str = "\
 Values of --vary:
@@ -22,26 +24,47 @@ Exit codes: 0 the sweep finished, 1 --find found no value at which the expectati
 const MERGE_HELP: &str = "Exit codes: those of the sweep or swarm; 2 if a shard is missing, \
     incomplete, repeated or mismatched.";
 
-pub(super) fn sweep() -> Command {
-    let command = ScreenArgs::augment_args(SweepOptions::augment_args(Command::new("sweep")));
-    command
-        .about("Run a scenario over a grid of settings, or find the value at which it holds")
-        .long_about(None)
-        .after_help(SWEEP_HELP)
-        .mut_arg("plain", |it| {
-            it.help("Print the report instead of the heat map")
-        })
-        .mut_arg("leave_last_frame", |it| it.hide(true))
+#[derive(Args)]
+#[command(after_help = SWEEP_HELP)]
+#[command(mut_arg("plain", |it| it.help("Print the report instead of the heat map")))]
+#[command(mut_arg("leave_last_frame", |it| it.hide(true)))]
+pub(super) struct Sweep {
+    #[command(flatten)]
+    options: SweepOptions,
+    #[command(flatten)]
+    screen: ScreenArgs,
 }
 
-pub(super) fn merge() -> Command {
-    let command = LooksArgs::augment_args(MergeOptions::augment_args(Command::new("merge")));
-    let of_dashboard = ["marker", "preset", "presenter"].into_iter();
-    of_dashboard
-        .fold(command, |command, id| {
-            command.mut_arg(id, |it| it.hide(true))
-        })
-        .about("Combine the shards of a sweep or swarm into one report")
-        .long_about(None)
-        .after_help(MERGE_HELP)
+impl Sweep {
+    /// Shows the heat map on a terminal, unless a report is requested. Returns the exit code.
+    pub(super) fn run(&self) -> Result<u8, Exit> {
+        let Self { options, screen } = self;
+        protect_inputs(options.output.as_deref(), &screen.looks.config)?;
+        if options.is_headless() || !dashboard::has_terminal() || screen.is_plain() {
+            return Ok(sweep::run(options, &screen.looks.settings()?).code());
+        }
+        let dashboard = |scenario| {
+            let start = dashboard::start(scenario);
+            dashboard::show(start, screen, Extras::default()).map(|outcome| outcome.exit)
+        };
+        sweep::show(options, &screen.settings()?, &dashboard)
+    }
+}
+
+#[derive(Args)]
+#[command(after_help = MERGE_HELP)]
+#[command(mut_arg("marker", |it| it.hide(true)), mut_arg("preset", |it| it.hide(true)))]
+#[command(mut_arg("presenter", |it| it.hide(true)))]
+pub(super) struct Merge {
+    #[command(flatten)]
+    options: MergeOptions,
+    #[command(flatten)]
+    looks: LooksArgs,
+}
+
+impl Merge {
+    pub(super) fn run(&self) -> Result<Exit, Exit> {
+        protect_inputs(self.options.output.as_deref(), &self.looks.config)?;
+        Ok(merge::run(&self.options, &self.looks.settings()?))
+    }
 }

@@ -115,17 +115,11 @@ pub(crate) struct Naming {
 pub(crate) type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
 
 impl Naming {
-    /// Reads `[TARGET:]NAME=VALUE`.
-    pub(crate) fn parse_label(text: &str) -> Result<(String, String), String> {
-        let (name, value) = text
+    /// Adds `[TARGET:]NAME=VALUE`, replacing an earlier label with the same name.
+    pub(crate) fn set_label(&mut self, label: &str) -> Result<(), String> {
+        let (name, value) = label
             .split_once('=')
             .ok_or("expected NAME=VALUE, such as env=prod")?;
-        check_label(name)?;
-        Ok((name.to_owned(), value.to_owned()))
-    }
-
-    /// Adds a label, or replaces an earlier one with the same name.
-    pub(crate) fn set_label(&mut self, name: &str, value: &str) -> Result<(), String> {
         check_label(name)?;
         self.labels.retain(|(known, _)| known != name);
         self.labels.push((name.to_owned(), value.to_owned()));
@@ -230,24 +224,8 @@ impl Naming {
     }
 }
 
-/// What the command line changes about a scenario's [`Naming`].
-#[derive(Clone, Debug, Default)]
-pub(crate) struct NamingOverrides {
-    pub(crate) profile: Option<Profile>,
-    pub(crate) labels: Vec<(String, String)>,
-}
-
-impl NamingOverrides {
-    pub(crate) fn apply(&self, naming: &mut Naming) {
-        naming.profile = self.profile.unwrap_or(naming.profile);
-        for (name, value) in &self.labels {
-            let _checked = naming.set_label(name, value);
-        }
-    }
-}
-
 /// Checks the name of a label that the user adds, which a kind of target and `:` may precede.
-pub(crate) fn check_label(key: &str) -> Result<(), String> {
+fn check_label(key: &str) -> Result<(), String> {
     let name = match key.split_once(':') {
         None => key,
         Some((kind, name)) if Target::KINDS.contains(&kind) => name,
@@ -301,7 +279,7 @@ mod tests {
                 profile,
                 labels: Vec::new(),
             };
-            naming.set_label("env", "ours").unwrap();
+            naming.set_label("env=ours").unwrap();
             let names: BTreeSet<_> = naming.metric_names().collect();
             let mut seen = BTreeSet::new();
             let wanted = |name: &str| !name.starts_with("kafka_log");

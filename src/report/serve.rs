@@ -13,7 +13,7 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::insight::exposition::NamingOverrides;
+use crate::insight::exposition::Profile;
 use crate::session::Session;
 
 use http::{Page, Server};
@@ -24,8 +24,10 @@ use scrape::{DISCOVERY_PATH, Scrape};
 pub struct Exporter {
     server: Server,
     latest: Arc<Mutex<Option<Arc<Scrape>>>>,
-    /// They also apply to runs that the dashboard loads later.
-    pub(crate) naming: NamingOverrides,
+    /// Replaces each run's profile. Only the released API sets this and `labels`.
+    pub(crate) profile: Option<Profile>,
+    /// `NAME=VALUE` labels in addition to each run's.
+    pub(crate) labels: Vec<String>,
 }
 
 impl Exporter {
@@ -50,7 +52,8 @@ impl Exporter {
             Ok(server) => Ok(Self {
                 server,
                 latest,
-                naming: NamingOverrides::default(),
+                profile: None,
+                labels: Vec::new(),
             }),
             Err(cause) => Err(BindError { address, cause }),
         }
@@ -71,7 +74,10 @@ impl Exporter {
     pub fn publish(&self, session: &Session) {
         let latest = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
         let (mut naming, previous) = (session.naming().clone(), latest().clone());
-        self.naming.apply(&mut naming);
+        naming.profile = self.profile.unwrap_or(naming.profile);
+        for label in &self.labels {
+            let _skipped_if_invalid = naming.set_label(label);
+        }
         let scrape = Scrape::of(session, naming, previous.as_deref());
         *latest() = Some(Arc::new(scrape));
     }

@@ -10,8 +10,6 @@ use crate::app::monitor_options::MonitorOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::OccurrenceKind;
-use crate::insight::exposition::{Naming, NamingOverrides};
-use crate::report::serve::{BindError, Exporter};
 use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimSpan;
 use crate::text::strings::nearest;
@@ -62,21 +60,6 @@ pub struct RunOptions {
     /// Write the log of each broker and client to a file in FOLDER. Implies --headless.
     #[arg(long, value_name = "FOLDER")]
     pub logs: Option<PathBuf>,
-}
-
-impl RunOptions {
-    /// Listens at `address`, and serves every run under these options' names and labels.
-    pub fn serve(&self, address: SocketAddr) -> Result<Exporter, BindError> {
-        let mut exporter = Exporter::bind(address)?;
-        let labels = self.monitor.labels.iter();
-        exporter.naming = NamingOverrides {
-            profile: self.monitor.naming.as_ref().and_then(|it| it.parse().ok()),
-            labels: labels
-                .filter_map(|it| Naming::parse_label(it).ok())
-                .collect(),
-        };
-        Ok(exporter)
-    }
 }
 
 /// An address with a port; a port alone, or one of `localhost`, is on loopback.

@@ -1,13 +1,14 @@
 //! The trace, the `/metrics` endpoint and the backfill of a headless run.
 
-use std::io::{self, BufWriter};
+use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 
 use super::{Exit, Request, print_error};
 use crate::app::headless::options::OutputArgs;
+use crate::app::{refuse, unwritten, unwritten_to};
 use crate::insight::events::message::count;
 use crate::logs::export::Export;
-use crate::os::output::{Stream, WriteError};
+use crate::os::output::Stream;
 use crate::report::Format;
 use crate::report::backfill::Backfill;
 use crate::report::serve::Exporter;
@@ -33,7 +34,7 @@ impl<'a> Outputs<'a> {
             None => None,
         };
         let exporter = args.serve_metrics.map(Exporter::bind).transpose();
-        let exporter = exporter.map_err(|error| fail(Exit::Usage, error))?;
+        let exporter = exporter.map_err(|error| refuse(format!("error: {error}")))?;
         if let Some(exporter) = &exporter {
             print_error(&format!("serving metrics at {}", exporter.url()));
         }
@@ -54,13 +55,13 @@ impl<'a> Outputs<'a> {
         inputs: &[PathBuf],
     ) -> Result<(), Exit> {
         let export = Export::create(folder, session.simulation().config(), inputs);
-        self.logs = Some(export.map_err(|error| fail(Exit::Unwritten, error))?);
+        self.logs = Some(export.map_err(unwritten)?);
         Ok(())
     }
 
     pub(super) fn end_logs(&mut self) -> Result<(), Exit> {
         let committed = self.logs.take().map_or(Ok(()), Export::commit);
-        committed.map_err(|error| fail(Exit::Unwritten, error))
+        committed.map_err(unwritten)
     }
 
     /// [`Session::advance_to`], with all of them looking on.
@@ -80,11 +81,11 @@ impl<'a> Outputs<'a> {
                 logged = logs.push(facts, session.simulation());
             }
         });
-        logged.map_err(|error| fail(Exit::Unwritten, error))?;
+        logged.map_err(unwritten)?;
         if let Some((path, trace)) = &mut self.trace {
             let written = written.and_then(|()| trace.push_rule_events(session));
             let flushed = written.and_then(|()| trace.flush());
-            flushed.map_err(|cause| unwritten(path, cause))?;
+            flushed.map_err(|cause| unwritten_to(Some(path), &cause))?;
         }
         if let Some(exporter) = &self.exporter {
             exporter.publish(session);
@@ -102,10 +103,8 @@ impl<'a> Outputs<'a> {
         };
         let omitted = trace.omitted();
         let stream = trace.finish().and_then(|out| Ok(out.into_inner()?));
-        let stream = stream.map_err(|cause| unwritten(path, cause))?;
-        stream
-            .commit()
-            .map_err(|error| fail(Exit::Unwritten, error))?;
+        let stream = stream.map_err(|cause| unwritten_to(Some(path), &cause))?;
+        stream.commit().map_err(unwritten)?;
         if 0 < omitted {
             print_error(&format!(
                 "note: the trace reached its limit and omits {}\n\n\
@@ -132,8 +131,9 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
         .trace_to
         .map_or(SimTime::NEVER, |to| SimTime::ZERO + to);
     if to < from {
-        let problem = format!("--trace-to {to} is before --trace-from {from}: swap them");
-        return Err(fail(Exit::Usage, problem));
+        return Err(refuse(format!(
+            "error: --trace-to {to} is before --trace-from {from}: swap them"
+        )));
     }
     let place = |path: &Path| {
         path.canonicalize()
@@ -145,8 +145,9 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
         .iter()
         .chain(request.scenarios.iter().filter(|it| *it != Path::new("-")));
     if others.any(|other| place(other) == place(path)) {
-        let problem = "--trace would overwrite the report or a scenario: choose another file";
-        return Err(fail(Exit::Usage, problem));
+        return Err(refuse(
+            "error: --trace would overwrite the report or a scenario: choose another file",
+        ));
     }
     let destination = super::open_output(Some(path), [])?;
     let filter = Filter {
@@ -160,14 +161,4 @@ fn open_trace(path: &Path, request: &Request) -> Result<Trace<BufWriter<Stream>>
         filter,
         limit,
     ))
-}
-
-fn unwritten(path: &Path, cause: io::Error) -> Exit {
-    let destination = path.display().to_string();
-    fail(Exit::Unwritten, WriteError { destination, cause })
-}
-
-fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
-    print_error(&format!("error: {problem}"));
-    exit
 }

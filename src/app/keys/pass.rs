@@ -75,16 +75,6 @@ impl Problems {
     }
 }
 
-/// Places every line of `lines`, taken literally. `input` is its name and size.
-pub fn pass<R: Read>(
-    lines: &mut Lines<'_, R>,
-    request: &Request,
-    rows: &mut dyn Rows,
-    input: (&str, Option<u64>),
-) -> Ended {
-    pass_with(&mut literal_reader(request), lines, request, rows, input)
-}
-
 pub(super) fn literal_reader(request: &Request) -> KeyReader {
     let separator = match request.separator {
         Separator::Byte(byte) => Some(byte),

@@ -6,7 +6,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use crate::import::keys::HEAD_BYTES;
+use clap::Args;
+
+use crate::app::{refuse, unwritten_to};
+use crate::import::keys::{FORMATS, HEAD_BYTES};
 use crate::os::open_output;
 use crate::os::output::{Stream, Tap};
 use crate::os::{Exit, paint_for, print_error};
@@ -35,16 +38,6 @@ pub trait Rows {
     }
 }
 
-/// Counts and lists nothing.
-pub struct NoRows;
-
-impl Rows for NoRows {
-    fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> io::Result<()> {
-        tally.count(placed);
-        Ok(())
-    }
-}
-
 /// Rows of a format.
 enum Listed {
     Text(TextRows, BufWriter<Stream>),
@@ -62,13 +55,17 @@ struct Writing<'a> {
     tap: Tap,
 }
 
-/// Answers a request.
-pub fn run(request: &Request) -> Exit {
-    run_as(request, None)
+/// The options that [`Request`] cannot hold.
+#[derive(Default, Args)]
+#[non_exhaustive]
+pub(crate) struct Options {
+    /// The format of the key list; detected by default.
+    #[arg(id = "input-format", long, value_name = "FORMAT", value_parser = FORMATS.to_vec())]
+    pub(super) input_format: Option<String>,
 }
 
-/// Like [`run`], with a value of `--input-format` instead of detection.
-pub fn run_as(request: &Request, format: Option<&str>) -> Exit {
+/// Maps the keys and writes the result.
+pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
     let interrupted = Arc::new(AtomicBool::new(false));
     if request.output.is_some() {
         // A half written file has to be taken away; a second Ctrl+C does not wait for that.
@@ -80,30 +77,19 @@ pub fn run_as(request: &Request, format: Option<&str>) -> Exit {
         let _second = signal_hook::flag::register_conditional_shutdown(signal, code, flag);
         let _first = signal_hook::flag::register(signal, Arc::clone(&interrupted));
     }
-    let input = match input::open(&request.source) {
-        Ok(input) => input,
-        Err(problem) => {
-            print_error(&format!("error: {problem}"));
-            return Exit::Usage;
-        }
-    };
+    let input = input::open(&request.source).map_err(|why| refuse(format!("error: {why}")))?;
     let file = match &request.source {
         Source::Arguments(_) => None,
         Source::File(path) => Some(path.clone()),
         Source::Stdin => Some(PathBuf::from("-")),
     };
-    let stream = match open_output(request.output.as_deref(), &file) {
-        Ok(destination) => destination.stream(),
-        Err(exit) => return exit,
-    };
-    let mut writing = match Writing::new(stream, request) {
-        Ok(writing) => writing,
-        Err(error) => return unwritten(request, &error),
-    };
+    let output = request.output.as_deref();
+    let stream = open_output(output, &file)?.stream();
+    let mut writing = Writing::new(stream, request).map_err(|it| unwritten_to(output, &it))?;
     let ended = match (&request.source, input) {
         (Source::Arguments(keys), _) => pass_arguments(keys, request, &mut writing),
-        (_, Some(input)) => read(input, format, request, &mut writing, &interrupted),
-        (_, None) => return Exit::Usage,
+        (_, Some(input)) => read(input, options, request, &mut writing, &interrupted),
+        (_, None) => return Err(Exit::Usage),
     };
     if !matches!(ended, Ended::Whole(_)) {
         // What is buffered is not flushed either.
@@ -111,25 +97,21 @@ pub fn run_as(request: &Request, format: Option<&str>) -> Exit {
     }
     match ended {
         Ended::Whole(tally) => match writing.finish(&tally) {
-            Ok(()) => Exit::Held,
-            Err(error) => unwritten(request, &error),
+            Ok(()) => Ok(Exit::Held),
+            Err(error) => Err(unwritten_to(output, &error)),
         },
-        Ended::Unfit(problems) => {
-            print_error(&problems.text());
-            Exit::Usage
-        }
-        Ended::Unread(error) => {
-            print_error(&format!("error: the keys could not be read: {error}"));
-            Exit::Usage
-        }
-        Ended::Unwritten(error) => unwritten(request, &error),
-        Ended::Interrupted => Exit::Interrupted,
+        Ended::Unfit(problems) => Err(refuse(problems.text())),
+        Ended::Unread(error) => Err(refuse(format!(
+            "error: the keys could not be read: {error}"
+        ))),
+        Ended::Unwritten(error) => Err(unwritten_to(output, &error)),
+        Ended::Interrupted => Err(Exit::Interrupted),
     }
 }
 
 fn read(
     mut input: Input,
-    format: Option<&str>,
+    options: &Options,
     request: &Request,
     writing: &mut Writing<'_>,
     interrupted: &AtomicBool,
@@ -143,6 +125,7 @@ fn read(
     {
         return Ended::Unread(error);
     }
+    let format = options.input_format.as_deref();
     let mut reader = literal_reader(request).detect(format, &input.name, &head);
 
     if !head.contains(&b'\n') && head.trim_ascii().contains(&b'\r') {
@@ -162,17 +145,6 @@ fn read(
         print_error(&format!("note: {}: {note}", input.name));
     }
     ended
-}
-
-fn unwritten(request: &Request, error: &io::Error) -> Exit {
-    let name = request
-        .output
-        .as_ref()
-        .map_or("standard output".to_owned(), |path| {
-            path.display().to_string()
-        });
-    print_error(&format!("error: could not write {name}: {error}"));
-    Exit::Unwritten
 }
 
 impl<'a> Writing<'a> {

@@ -14,9 +14,9 @@ use super::script::Action;
 use super::{Request, auto, moment};
 use crate::os::progress::ProgressLine;
 
-use crate::scenario::Scenario;
+use crate::scenario::Loaded;
 use crate::secrets::Syntax;
-use crate::session::Session;
+use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue::News;
@@ -27,7 +27,7 @@ use crate::tui::pace::{Motion, Pace};
 use crate::tui::scene::Scene;
 use crate::tui::settings::Switch;
 use crate::tui::text;
-use crate::tui::{Load, Patience, Run};
+use crate::tui::{Patience, Run};
 
 /// How long viewers get to read what a presenter pauses at, or what a tool printed.
 const READING: SimSpan = SimSpan::from_seconds(2);
@@ -73,7 +73,8 @@ impl Track {
 /// A run in front of a camera.
 pub(super) struct Director {
     run: Run,
-    load: Load,
+    /// What a restart runs.
+    scenario: Loaded,
     area: Rect,
     pub(super) shown: Shown,
     script: Track,
@@ -91,12 +92,12 @@ pub(super) struct Director {
 impl Director {
     /// A run at the moment of the first frame, unless it is interrupted on the way.
     pub(super) fn new(
-        mut session: Session,
+        scenario: Loaded,
         mut journal: Journal,
         request: &Request,
         interrupted: &AtomicBool,
     ) -> Self {
-        let again = session.scenario().clone();
+        let mut session = Session::open(scenario.clone(), Memory::Snapshots);
         let end = session.end();
         // A password is recognized only by what follows it in `https://me:PASSWORD@host`.
         for typed in request.script.typed().lines() {
@@ -118,7 +119,7 @@ impl Director {
             let _nobody_reads = run.session.command(&line);
         }
         run.go_showing_progress(moment(request.from), interrupted);
-        let narrates = again
+        let narrates = scenario
             .plan
             .as_ref()
             .is_some_and(|plan| !plan.steps.is_empty());
@@ -139,7 +140,7 @@ impl Director {
             journal,
             news,
             run,
-            load: Box::new(move |_| Ok::<Scenario, String>(again.clone())),
+            scenario,
             area: Rect::new(0, 0, request.size.0, request.size.1),
             shown: Shown::default(),
             script: Track {
@@ -263,7 +264,7 @@ impl Director {
     }
 
     fn tell(&mut self, msg: Msg) {
-        let left = self.run.apply(msg, &self.load);
+        let left = self.run.handle(msg, &|_| Ok(self.scenario.clone()));
         self.has_left |= left
             .iter()
             .any(|effect| matches!(effect, Effect::Quit | Effect::ToPicker));

@@ -3,6 +3,8 @@
 //! An incident applies only if it was seen to work: with the chosen victims, doing nothing loses
 //! and the reference solution wins.
 
+mod compat;
+
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -19,7 +21,9 @@ use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, escaped, listed};
 
-use super::{open_rehearsal, open_rehearsal_with, picker, play};
+use super::{open_rehearsal_with, picker, play};
+
+pub use compat::open;
 
 /// The host's load is measured over this long, after as long a warm-up.
 const MEASURED_SECONDS: u64 = 10;
@@ -42,24 +46,14 @@ pub struct OwnClusterOptions {
     pub set: Vec<String>,
 }
 
-/// Loads an incident as it happens in the scenario `on`. The error is what to print.
-pub fn open(
-    incident: &Source,
-    on: &Path,
-    seed: Option<u64>,
-    set: &[String],
-) -> Result<Loaded, String> {
-    open_rehearsal_with(&apply(incident, on, seed, set)?, seed, set)
-}
-
-/// The scenario that [`open`] loads. Open it with the same `seed` and `set`.
+/// An incident as it happens in the scenario `on`. Open it with the same `seed` and `set`.
 pub fn apply(
     incident: &Source,
     on: &Path,
     seed: Option<u64>,
     set: &[String],
 ) -> Result<Source, String> {
-    let loaded = open_rehearsal(incident, None)?;
+    let loaded = open_rehearsal_with(incident, None, &[])?;
     let _progress = supervise(FITTING, None);
     let host = survey(on, seed, set)?;
     let name = escaped(&loaded.name);
@@ -78,7 +72,8 @@ pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<S
     };
     let mut reasons = format!("error: no incident applies to {}", trial.host.shown);
     for name in picker::shuffled(seed, level) {
-        match trial.fit(open_rehearsal(&Source::Embedded(name.clone()), None)?) {
+        let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[])?;
+        match trial.fit(incident) {
             Ok(source) => return Ok(source),
             Err(why) => append(&mut reasons, format_args!("\n  {name}: {why}")),
         }

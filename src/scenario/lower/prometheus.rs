@@ -167,9 +167,7 @@ fn configure(world: &mut World<'_>, root: Fields<'_>, rules: RuleSet, sample: Si
 fn labels(world: &mut World<'_>, table: &Fields<'_>) -> Vec<(String, String)> {
     let mut naming = Naming::default();
     for node in table.items("labels") {
-        if let Some(label) = node.as_text().map(Naming::parse_label)
-            && let Err(why) = label.and_then(|(name, value)| naming.set_label(&name, &value))
-        {
+        if let Some(Err(why)) = node.as_text().map(|label| naming.set_label(label)) {
             world.problem(Problem::new("invalid label").at(node.place, why));
         }
     }

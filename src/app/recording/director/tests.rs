@@ -32,12 +32,7 @@ fn request(script: &str) -> Request {
 
 fn director(request: &Request) -> Director {
     let (scenario, journal) = crate::app::recording::load(request).unwrap();
-    Director::new(
-        Session::open(scenario, crate::session::Memory::Snapshots),
-        journal,
-        request,
-        &AtomicBool::new(false),
-    )
+    Director::new(scenario, journal, request, &AtomicBool::new(false))
 }
 
 /// All frames: the moment of each, and what was shot.

@@ -3,28 +3,25 @@
 use std::io;
 use std::path::Path;
 
-use kdrill::cli;
-use kdrill::headless::{Exit, catalog, print_error};
-use kdrill::report::output::Destination;
+use crate::app::{catalog, unwritten};
+use crate::os::Exit;
+use crate::os::output::Destination;
 
 /// Prints the completions of a shell.
-pub fn completions(shell: clap_complete::Shell) -> Exit {
+pub(super) fn completions(shell: clap_complete::Shell) -> Exit {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut cli::command(), "kdrill", &mut script);
+    clap_complete::generate(shell, &mut super::command(), "kdrill", &mut script);
     catalog::print(&String::from_utf8_lossy(&script))
 }
 
 /// Prints the manual page, or writes a page for each subcommand.
-pub fn pages(folder: Option<&Path>) -> Exit {
-    let command = cli::command();
+pub(super) fn pages(folder: Option<&Path>) -> Exit {
+    let command = super::command();
     let written = match folder {
         None => page(&command).map(|page| catalog::print(&page)),
         Some(folder) => write_all(command, folder),
     };
-    written.unwrap_or_else(|error| {
-        print_error(&format!("error: could not write the man page: {error}"));
-        Exit::Unwritten
-    })
+    written.unwrap_or_else(|error| unwritten(format!("could not write the man page: {error}")))
 }
 
 fn write_all(mut command: clap::Command, folder: &Path) -> io::Result<Exit> {

@@ -1,0 +1,52 @@
+//! The released request, which [`LintOptions`] replaces.
+
+use std::path::PathBuf;
+
+use super::{Exit, LintOptions, explain, refuse};
+use crate::app::import_options::ClientFileArgs;
+
+/// What is looked at, and for which load.
+#[derive(Clone, Debug)]
+pub struct Request {
+    /// A configuration file.
+    pub file: PathBuf,
+    /// Whose configuration it is: `java` or `librdkafka`.
+    pub client: &'static str,
+    /// The client's release; its latest one where none is named.
+    pub version: Option<String>,
+    /// Records per second, above 0.
+    pub rate: u64,
+    /// Bytes of a record's value.
+    pub value_bytes: u32,
+    /// Partitions that are written to.
+    pub partitions: u32,
+}
+
+/// [`explain`] for a named client.
+pub fn run(request: &Request) -> Exit {
+    match ClientFileArgs::of_client(request.client) {
+        Ok(client) => explain(&LintOptions {
+            file: request.file.clone(),
+            client: ClientFileArgs {
+                version: request.version.clone(),
+                ..client
+            },
+            rate: request.rate,
+            value_bytes: request.value_bytes,
+            partitions: request.partitions,
+        }),
+        Err(problem) => refuse(problem),
+    }
+}
+
+impl ClientFileArgs {
+    /// For the released request types, which name the client as text.
+    pub(crate) fn of_client(name: &str) -> Result<Self, String> {
+        let client = clap::ValueEnum::from_str(name, true)
+            .map_err(|_unknown| format!("error: unknown client `{name}`"))?;
+        Ok(Self {
+            client: Some(client),
+            ..Self::default()
+        })
+    }
+}

@@ -1,0 +1,31 @@
+//! Released entry points.
+
+use super::{Exit, Mode, Options, Request, execute, open_rehearsal_with};
+use crate::scenario::{Loaded, Scenario, Source};
+
+/// Plays the script and writes the debrief.
+pub fn run(request: &Request) -> Exit {
+    run_with(request, &[])
+}
+
+/// [`run`] with values of `--set`.
+pub fn run_with(request: &Request, set: &[String]) -> Exit {
+    run_in(request, set, None)
+}
+
+/// [`run_with`] in a chosen mode, which adds a [`Review`](super::Review) to the debrief.
+pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
+    let mut options = Options::default();
+    (options.mode, options.own.set) = (mode, set.to_vec());
+    execute(request, &options).unwrap_or_else(|exit| exit)
+}
+
+/// Like [`open_rehearsal`], but returns only what [`Scenario`] can hold.
+pub fn load_rehearsal(source: &Source, seed: Option<u64>) -> Result<Scenario, String> {
+    open_rehearsal(source, seed).map(Loaded::into_scenario)
+}
+
+/// [`open_rehearsal_with`] without values of `--set`.
+pub fn open_rehearsal(source: &Source, seed: Option<u64>) -> Result<Loaded, String> {
+    open_rehearsal_with(source, seed, &[])
+}

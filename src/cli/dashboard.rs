@@ -1,0 +1,110 @@
+//! Starts the dashboard or plain front end.
+
+use std::io::{self, IsTerminal};
+use std::sync::mpsc::{Receiver, sync_channel};
+
+use super::ScreenArgs;
+use crate::app::screenshot::ansi;
+use crate::app::{catalog, refuse, unwritten_to};
+use crate::os::home::{self, State};
+use crate::os::output::Destination;
+use crate::os::{Exit, Paint, print_error};
+use crate::report::serve::Exporter;
+use crate::scenario::{self, Loaded, Overrides, Source};
+use crate::session::{Memory, Session};
+use crate::tui::pace::Speed;
+use crate::tui::{self, Checklist, Launch, Outcome, Start, plain};
+
+/// What only some subcommands give the front end.
+#[derive(Default)]
+pub(super) struct Extras {
+    pub(super) exporter: Option<Exporter>,
+    pub(super) checklist: Option<Checklist>,
+    /// Values of `--set` for the scenarios that the picker opens.
+    pub(super) picker_set: Vec<String>,
+}
+
+/// Whether standard input and output are both a terminal.
+pub(super) fn has_terminal() -> bool {
+    io::stdin().is_terminal() && io::stdout().is_terminal()
+}
+
+/// A run of `scenario` at time zero.
+pub(super) fn start(scenario: Loaded) -> Start {
+    Start::Run(Box::new(Session::open(scenario, Memory::Snapshots)))
+}
+
+/// Shows the front end until the user quits.
+pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<Outcome, Exit> {
+    if let Start::Run(session) = &start
+        && session.scenario().path.is_some()
+        && !session.scenario().is_blind()
+    {
+        for note in &session.scenario().notes {
+            print_error(&note.rendered);
+        }
+    }
+    let overrides = Overrides {
+        set: extras.picker_set,
+        ..Overrides::default()
+    };
+    let pick = |name: &str| {
+        let loaded = scenario::open(Source::Embedded(name.to_owned()), &overrides);
+        loaded.map_err(|problems| problems.render(Paint::Plain))
+    };
+    let reload = start.loader();
+    let is_watched = has_terminal() || extras.exporter.is_some();
+    let config_file = screen.looks.config.clone().or_else(home::config_file);
+    let mut launch = Launch {
+        settings: screen.settings()?,
+        speed: screen.speed.map_or(
+            if is_watched { Speed::REAL } else { Speed::Max },
+            Speed::nearest,
+        ),
+        load: match start {
+            Start::Picker => &pick,
+            Start::Run(_) | Start::Pair(_) => &reload,
+        },
+        state: &State::open(home::state_folder().filter(|_| has_terminal())),
+        config_file: config_file.as_deref(),
+        exporter: extras.exporter.as_ref(),
+    };
+    if let Some(checklist) = extras.checklist {
+        checklist.attach(&mut launch.settings);
+    }
+    launch.state.log_panics();
+    let outcome = match start {
+        Start::Run(session) if screen.is_plain() => {
+            let keyboard = has_terminal().then(typed_lines);
+            let out = &mut Destination::stdout().stream();
+            plain::print(*session, &launch, keyboard.as_ref(), out)
+                .map_err(|error| unwritten_to(None, &error))?
+        }
+        start => tui::dashboard(start, launch)
+            .map_err(|error| refuse(format!("error: cannot use the terminal: {error}")))?,
+    };
+    if let Some(frame) = &outcome.last_frame {
+        let _printed = catalog::print(&ansi::render(frame));
+    }
+    Ok(outcome)
+}
+
+/// The terminal's own line editing is what screen readers know; reading it blocks.
+fn typed_lines() -> Receiver<String> {
+    let (sender, lines) = sync_channel(0);
+    std::thread::spawn(move || {
+        let mut command = String::new();
+        io::stdin()
+            .lines()
+            .map_while(Result::ok)
+            .try_for_each(|line| {
+                command.push_str(line.strip_suffix('\\').unwrap_or(&line));
+                if line.ends_with('\\') {
+                    Ok(())
+                } else {
+                    sender.send(std::mem::take(&mut command))
+                }
+            })
+    });
+    lines
+}
