@@ -131,7 +131,8 @@ impl Rehearse {
         }
         Ok(match exit {
             Exit::Held if !is_decided => outcome.exit.code().into(),
-            Exit::Held if review.debrief.verdict != "won" => Exit::Failed.into(),
+            // Only a rehearsal that was won has a time of mitigation.
+            Exit::Held if review.debrief.times.mitigate.is_none() => Exit::Failed.into(),
             exit => exit.into(),
         })
     }

@@ -26,6 +26,8 @@ pub struct Problem {
     title: String,
     pub(crate) marks: Vec<Mark>,
     hints: Vec<String>,
+    /// A key or a path of `--set` does not exist, so no value would be valid there.
+    pub(crate) is_about_path: bool,
 }
 
 /// A stretch of text to underline. The first of a problem is where it stands.
@@ -41,6 +43,15 @@ impl Problem {
             title: escaped(title.as_ref()),
             marks: Vec::new(),
             hints: Vec::new(),
+            is_about_path: false,
+        }
+    }
+
+    /// A key or a path of `--set` that does not exist.
+    pub(crate) fn of_path(title: impl AsRef<str>) -> Self {
+        Self {
+            is_about_path: true,
+            ..Self::new(title)
         }
     }
 

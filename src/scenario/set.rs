@@ -37,7 +37,7 @@ pub(crate) fn apply(root: &mut Table, set: &str, sources: &mut Sources, findings
     };
     let Some(parts) = parts(path, source) else {
         let place = Place::new(source, &(0..path.len()));
-        let problem = Problem::new("invalid path in --set");
+        let problem = Problem::of_path("invalid path in --set");
         return findings.problem(problem.at(place, "expected dot-separated keys"));
     };
     let node = value_node(value, path.len() + 1, source);
@@ -137,7 +137,7 @@ pub(crate) fn put(
         None => {
             let near = crate::text::strings::nearest(&first.text, spec.names());
             Err(
-                Problem::new(format!("unknown key `{}` in {}", first.text, spec.name))
+                Problem::of_path(format!("unknown key `{}` in {}", first.text, spec.name))
                     .at(first.place, "unknown key")
                     .maybe(near),
             )
@@ -190,7 +190,8 @@ fn put_in_item(
     node: Node,
 ) -> Result<(), Problem> {
     let none = || {
-        Problem::new(format!("the scenario has no [[{}]]", key.text)).at(key.place, "not defined")
+        Problem::of_path(format!("the scenario has no [[{}]]", key.text))
+            .at(key.place, "not defined")
     };
     let Some(Value::Array(items)) = table.get_mut(&key.text).map(|node| &mut node.value) else {
         return Err(none());
@@ -217,7 +218,7 @@ fn put_in_item(
                 crate::text::strings::nearest(&rest[0].text, names.iter().map(String::as_str));
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
             let title = format!("unknown {} `{}`", key.text, rest[0].text);
-            return Err(Problem::new(title)
+            return Err(Problem::of_path(title)
                 .at(rest[0].place, "not defined")
                 .maybe(near)
                 .hint(format!(

@@ -161,7 +161,7 @@ impl Shape<'_> {
 
 fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
     let problem =
-        Problem::new(format!("unknown key `{key}` in {}", spec.name)).at(place, "unknown key");
+        Problem::of_path(format!("unknown key `{key}` in {}", spec.name)).at(place, "unknown key");
     if let Some(near) = nearest(key, spec.names()) {
         return problem.hint(format!("did you mean `{near}`?"));
     }

@@ -24,8 +24,8 @@ const KEYS_PER_LOOK: u64 = 32_768;
 #[derive(Debug)]
 pub struct Reading<'a> {
     request: &'a Request,
-    /// How people know the input.
-    name: &'a str,
+    /// The name of the input; `None` for keys on the command line.
+    name: Option<&'a str>,
     key: Vec<u8>,
     problems: Problems,
 }
@@ -139,7 +139,8 @@ pub(super) fn pass_with<R: Read>(
 
 /// Places keys of the command line.
 pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -> Ended {
-    let mut reading = Reading::new(request, "argument");
+    let mut reading = Reading::new(request, "");
+    reading.name = None;
     let mut tally = Tally::new(request.partitions, request.grow);
     for (number, key) in (1..).zip(keys) {
         if let Some(placed) = reading.placed(
@@ -159,7 +160,7 @@ impl<'a> Reading<'a> {
     pub fn new(request: &'a Request, name: &'a str) -> Self {
         Self {
             request,
-            name,
+            name: Some(name),
             key: Vec::new(),
             problems: Problems::default(),
         }
@@ -185,8 +186,9 @@ impl<'a> Reading<'a> {
         let name = self.name;
         self.problems.push(|| {
             format!(
-                "error: {name}:{number}: {} is not a record count; --separator sets the \
+                "error: {}: {} is not a record count; --separator sets the \
                  character between key and count, and --input-format console ignores values",
+                position(name, number),
                 quoted(count)
             )
         });
@@ -222,18 +224,22 @@ impl<'a> Reading<'a> {
     }
 }
 
+/// Where a key is in the input.
+fn position(name: Option<&str>, number: u64) -> String {
+    match name {
+        Some(name) => format!("{name}:{number}"),
+        None => format!("argument {number}"),
+    }
+}
+
 fn unfit_text(
-    name: &str,
+    name: Option<&str>,
     number: u64,
     text: &[u8],
     unfit: Unfit,
     serializer: KeySerializer,
 ) -> String {
-    let place = if name == "argument" {
-        format!("argument {number}")
-    } else {
-        format!("{name}:{number}")
-    };
+    let place = position(name, number);
     let hint = match unfit {
         Unfit::NotText => "; --serializer hex accepts any bytes".to_owned(),
         Unfit::NotWhole | Unfit::OutOfRange(_) | Unfit::NotHex => {

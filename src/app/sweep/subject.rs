@@ -121,11 +121,7 @@ impl Subject {
             }
         }
         let is_exhaustive = self.plan.cells() as u64 <= TRIED_CELLS_MAX;
-        let is_about_path = |it: &Problems| {
-            let openings = ["unknown ", "invalid path", "the scenario has no"];
-            let is_about_path = |title: &str| openings.iter().any(|it| title.starts_with(it));
-            it.iter().any(|it| is_about_path(it.title()))
-        };
+        let is_about_path = |problems: &Problems| problems.iter().any(|it| it.is_about_path);
         match rejections.first() {
             Some(first) if is_exhaustive || rejections.iter().all(is_about_path) => Err(format!(
                 "{}\nerror: no cell of the sweep is valid",
