@@ -7,6 +7,7 @@ mod compat;
 mod config;
 mod dashboard;
 mod diff;
+mod help;
 mod keys;
 mod man;
 mod record;
@@ -44,7 +45,9 @@ pub use swarm::SwarmArgs;
 
 /// The complete command line.
 pub fn command() -> clap::Command {
-    tree::Root::command()
+    let root = tree::Root::command();
+    let template = help::template(&root);
+    root.help_template(template)
 }
 
 /// Runs `kdrill` with the arguments of the process. Exits after `--help` or invalid usage.

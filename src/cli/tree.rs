@@ -28,6 +28,7 @@ pub(super) struct Root {
     run: Box<run::Run>,
 }
 
+// `--help` lists each subcommand under the nearest `subcommand_help_heading` above it.
 // A variant without a doc comment takes the description of its struct.
 #[derive(clap::Subcommand)]
 enum Subcommand {

@@ -380,6 +380,24 @@ fn help_tells_everything_at_80_columns() {
 }
 
 #[test]
+fn the_released_tree_reads_the_matches_of_the_complete_one() {
+    use clap::FromArgMatches;
+    use kdrill::cli::{Action, Cli, ConfigAction, command};
+
+    let action = |line: &str| {
+        let matches = command().get_matches_from(line.split(' '));
+        Cli::from_arg_matches(&matches).unwrap().action.unwrap()
+    };
+    assert!(matches!(action("kdrill check a b"), Action::Check { paths } if paths.len() == 2));
+    assert!(matches!(action("kdrill show a"), Action::Show { name } if name == "a"));
+    assert!(matches!(action("kdrill shot a --at key"), Action::Shot(it) if it.at.is_some()));
+    let Action::Config { action } = action("kdrill config check a") else {
+        panic!("another subcommand");
+    };
+    assert!(matches!(action, ConfigAction::Check { file: Some(_) }));
+}
+
+#[test]
 fn a_swarm_says_what_it_ran_and_finds_nothing_wrong() {
     let folder = Folder::new(&[("quiet.toml", QUIET)]);
     let drawn = folder.kdrill(&["swarm", "--runs", "3", "--seed", "1"]);

@@ -240,6 +240,15 @@ fn mistakes_are_refused_before_any_run() {
 }
 
 #[test]
+fn a_wrong_path_is_refused_in_a_grid_that_is_too_large_to_try() {
+    let sandbox = Sandbox::of("sweep");
+    for path in ["producer.typo.config.linger.ms", "cluster.typo", "typo.key"] {
+        let line = format!("sweep full-buffer --headless --vary {path}=1..100");
+        sandbox.run(&line, 2).has("no cell of the sweep is valid");
+    }
+}
+
+#[test]
 fn a_search_works_downwards_and_says_when_there_is_no_boundary() {
     let sandbox = Sandbox::of("sweep");
     // The expectation holds exactly while the buffer is below 100,000 bytes.

@@ -305,6 +305,28 @@ fn a_run_from_the_list_goes_back_to_it() {
 }
 
 #[test]
+fn a_run_from_the_list_is_served_with_the_given_naming_and_labels() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let address = listener.local_addr().expect("its address");
+    drop(listener);
+    let line = format!("--serve-metrics {address} --naming strimzi --label env=ours");
+    let mut pty = Pty::run(&line.split(' ').collect::<Vec<_>>());
+    pty.wait_for("Scenarios");
+    pty.press(b"dead-leader\r");
+    pty.wait_for("Ledger");
+    let series = crate::serve::eventually(|| {
+        let page = crate::serve::get(address, "/metrics");
+        let strimzi = "kafka_server_replicamanager_leadercount{";
+        page.lines()
+            .find(|it| it.starts_with(strimzi))
+            .map(str::to_owned)
+    });
+    assert!(series.contains("env=\"ours\""), "{series}");
+    pty.press(b"\x03");
+    pty.assert_given_back(0);
+}
+
+#[test]
 fn a_scenario_that_cannot_run_never_takes_the_terminal() {
     let mut pty = Pty::run(&["no-such-scenario"]);
     let status = pty.child.wait().expect("it ends");
