@@ -543,3 +543,21 @@ fn metrics_lists_the_paths_of_a_scenario() {
     let missing = folder.kdrill(&["metrics", "missing.toml"]);
     assert_eq!(missing.status.code(), Some(2));
 }
+
+#[test]
+fn the_released_lint_request_still_runs() {
+    use kdrill::headless::Exit;
+
+    let folder = Folder::new(&[("p.properties", "acks=all\n")]);
+    let lint = |client| {
+        kdrill::lint::run(&kdrill::lint::Request {
+            file: folder.path().join("p.properties"),
+            client,
+            version: None,
+            rate: 100,
+            value_bytes: 100,
+            partitions: 1,
+        })
+    };
+    assert_eq!((lint("java"), lint("cobol")), (Exit::Held, Exit::Usage));
+}

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use clap::{Args, Command, FromArgMatches};
+
 use super::{Exit, LintOptions, explain, refuse};
 use crate::app::import_options::ClientFileArgs;
 
@@ -24,19 +26,19 @@ pub struct Request {
 
 /// [`explain`] for a named client.
 pub fn run(request: &Request) -> Exit {
-    match ClientFileArgs::of_client(request.client) {
-        Ok(client) => explain(&LintOptions {
-            file: request.file.clone(),
-            client: ClientFileArgs {
-                version: request.version.clone(),
-                ..client
-            },
-            rate: request.rate,
-            value_bytes: request.value_bytes,
-            partitions: request.partitions,
-        }),
-        Err(problem) => refuse(problem),
-    }
+    // Options that the request lacks keep their command-line defaults.
+    let matches = LintOptions::augment_args(Command::new("lint")).get_matches_from(["lint", "-"]);
+    let mut options = LintOptions::from_arg_matches(&matches).expect("only the file is required");
+    options.client = match ClientFileArgs::of_client(request.client) {
+        Ok(client) => client,
+        Err(problem) => return refuse(problem),
+    };
+    options.client.version.clone_from(&request.version);
+    options.file.clone_from(&request.file);
+    options.rate = request.rate;
+    options.value_bytes = request.value_bytes;
+    options.partitions = request.partitions;
+    explain(&options)
 }
 
 impl ClientFileArgs {
