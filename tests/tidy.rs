@@ -5,6 +5,9 @@
     reason = "a file that cannot be read fails the test"
 )]
 
+#[path = "tidy/tui.rs"]
+mod tui;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -9,7 +9,7 @@ use ratatui::buffer::Buffer;
 use tokio::time::Instant;
 
 use crate::session::{Memory, Session};
-use crate::tui::input::{FRAME, Input, Inputs};
+use crate::tui::input::{FRAME, Input, Inputs, signals};
 use crate::tui::model::{Origin, Rehearsing};
 use crate::tui::mouse::{self, Grip};
 use crate::tui::msg::{Effect, Msg};
@@ -18,7 +18,7 @@ use crate::tui::run::Run;
 use crate::tui::settings::{Settings, Switch};
 use crate::tui::shell::{Exit, Launch, Outcome, Start};
 use crate::tui::terminal::Screen;
-use crate::tui::{busy, signals, tour};
+use crate::tui::{busy, tour};
 
 /// Shows the dashboard until the user quits.
 pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {

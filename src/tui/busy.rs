@@ -14,8 +14,7 @@ use tokio::time::Instant;
 
 use crate::os::interrupt::{self, Interrupted, Status, Supervision};
 use crate::os::print_error;
-use crate::tui::input::{FRAME, Input, translate};
-use crate::tui::signals::ENDING_FLAG;
+use crate::tui::input::{FRAME, Input, signals::ENDING_FLAG, translate};
 
 /// Work that ends sooner shows nothing, and leaves the keyboard alone.
 const DELAY: Duration = Duration::from_millis(200);

@@ -9,7 +9,6 @@ use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
 use crate::session::Session;
-use crate::tui::fork;
 use crate::tui::layout::{self, Slot};
 use crate::tui::model::{Extent, Model};
 use crate::tui::panel::difference::Difference;
@@ -100,7 +99,7 @@ fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Sc
         let name = format!(" {mark} {}  ", branch.name());
         let after = text::put(buffer, place, (0, 0), &name, style);
         let room = place.width.saturating_sub(after);
-        let words = fork::caption(scene.session, other.session);
+        let words = branch_caption(scene.session, other.session);
         let words = text::visible(&words).into_owned();
         let words = text::fit(&words, room, scene.theme().glyphs.ellipsis);
         text::put(buffer, place, (after, 0), &words, styles.text.dim);
@@ -170,5 +169,17 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
     let style = model.theme.styles.text.plain;
     for (row, line) in (0..area.height).zip(text::wrap(&words, area.width)) {
         text::put(buffer, area, (0, row), &line, style);
+    }
+}
+
+/// What makes a branch another one: its scenario's name, or the last command of its own.
+fn branch_caption(session: &Session, other: &Session) -> String {
+    let (name, beside) = (&session.scenario().name, &other.scenario().name);
+    let mut typed = session.command_log().schedule().iter();
+    let own = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
+    match own {
+        Some(entry) => format!("{} {}", entry.at, entry.line),
+        None if name != beside => name.clone(),
+        None => "no commands unique to this branch".to_owned(),
     }
 }

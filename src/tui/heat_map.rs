@@ -11,9 +11,8 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use tokio::time::Instant;
 
-use crate::tui::input::{Input, Inputs};
+use crate::tui::input::{Input, Inputs, signals::HANG_UP};
 use crate::tui::shell::Exit;
-use crate::tui::signals::HANG_UP;
 use crate::tui::terminal::Screen;
 use crate::tui::theme::Theme;
 

@@ -1,5 +1,7 @@
 //! The one place that waits: keys, the terminal's size, signals, and the next frame's time.
 
+pub(super) mod signals;
+
 use std::io;
 use std::time::Duration;
 
@@ -7,7 +9,7 @@ use crossterm::event::{Event, EventStream, KeyEvent, KeyEventKind, MouseEvent};
 use futures_util::StreamExt;
 use tokio::time::{Instant, sleep_until};
 
-use crate::tui::signals::Signals;
+use signals::Signals;
 
 /// Time between two frames: at most 20 of them in a second.
 pub const FRAME: Duration = Duration::from_millis(50);

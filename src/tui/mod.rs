@@ -12,12 +12,12 @@
 //! - However the program ends, the terminal is given back ([`terminal`]).
 
 mod app;
+mod bindings;
 mod busy;
 mod checklist;
 mod compat;
 pub mod cue;
 pub mod draw;
-mod fork;
 pub mod glyph;
 pub(crate) mod heat_map;
 mod input;
@@ -37,14 +37,13 @@ pub mod plain;
 mod plan;
 pub mod preset;
 pub mod prompt;
-mod rehearsing;
 pub mod run;
 pub mod scene;
 pub mod seek;
+mod setting;
 pub mod settings;
 mod shell;
 pub mod shorten;
-mod signals;
 mod terminal;
 pub mod text;
 pub mod theme;

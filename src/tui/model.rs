@@ -1,6 +1,8 @@
 //! The state of the screen, and nothing else: what is focused, open, typed, scrolled. The run
 //! itself lives in the session.
 
+mod view;
+
 use std::time::Duration;
 
 use ratatui::layout::Rect;

@@ -1,5 +1,7 @@
 //! Everything that can reach the screen's state, and everything that it can ask for.
 
+pub(super) mod target;
+
 use std::time::Duration;
 
 use crate::command::screen::Branch;
@@ -8,8 +10,8 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::line_edit::Edit;
 use crate::tui::pane::Pane;
 use crate::tui::preset::Preset;
-use crate::tui::seek::Target;
-use crate::tui::settings::Setting;
+use crate::tui::setting::Setting;
+use target::Target;
 
 /// What can reach the screen's state: keys by their meaning, real time, answers of the session.
 #[derive(Clone, Debug, PartialEq)]

@@ -10,8 +10,10 @@ use crate::command::screen::Branch;
 use crate::tui::layout::overview::{self, Idle};
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::model::{Detail, Model};
-use crate::tui::panel::{caption, difference};
+use crate::tui::pane::Pane;
+use crate::tui::panel::{caption, difference, markers, producers};
 use crate::tui::scene::Scene;
+use crate::tui::view::View;
 
 /// From this size of the body on, there are two dashboards side by side.
 const WIDTH_BOTH: u16 = 200;
@@ -139,5 +141,49 @@ fn shown(model: &Model, body: Rect, (wants, idle): (Wants, Idle)) -> Vec<Slot> {
             outline: body,
             panes: model.focus.alone(),
         }],
+    }
+}
+
+impl Scene<'_> {
+    /// What the run would like to show.
+    pub fn wants(&self) -> Wants {
+        let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
+        let config = self.config();
+        let simulation = self.session.simulation();
+        let partitions = match (self.pane_view(Pane::Partitions), self.topic()) {
+            (View::Topics, _) => config.topics.len(),
+            (_, Some(topic)) => simulation.partitions_of(topic) as usize,
+            (_, None) => simulation.partitions().count(),
+        };
+        // The producers table gets as much space as a playbook.
+        let playbook = match self.pane_view(Pane::Expectations) {
+            View::Producers => producers::ranges(self).len() + 1,
+            _ => self.playbook_lines(),
+        };
+        Wants {
+            partitions: cells(partitions),
+            machines: cells(config.brokers.len().saturating_add(config.producers.len())),
+            consumers: cells(config.groups.len().saturating_add(config.consumers.len())),
+            lanes: cells(self.lane_lines()),
+            expectations: cells(self.session.insight().judgements().len()),
+            playbook: cells(playbook),
+        }
+    }
+
+    /// Lines that a playbook may come to need, about; 0 where there is none.
+    fn playbook_lines(&self) -> usize {
+        let plan = self.session.scenario().plan.as_ref();
+        plan.map_or(0, |plan| {
+            2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
+        })
+    }
+
+    /// Lines that the transaction markers may come to need; 0 without transactions.
+    fn lane_lines(&self) -> usize {
+        if self.config().is_transactional() {
+            markers::timeline::rows(self).max(1)
+        } else {
+            0
+        }
     }
 }

@@ -2,8 +2,11 @@
 //! drive exactly this.
 
 mod compat;
+mod fork;
 mod logs;
 mod navigate;
+mod rehearsing;
+mod runbook;
 mod view_command;
 mod watch;
 
@@ -30,16 +33,14 @@ use crate::sim::Progress;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue;
 use crate::tui::draw;
-use crate::tui::fork;
+use crate::tui::input::signals;
 use crate::tui::keymap::{self, Context};
 use crate::tui::model::{Layer, Model, Notice, Origin, RunFacts};
 use crate::tui::msg::{Advanced, Completion, Effect, Life, Msg, Sought, Trouble};
 use crate::tui::pace::{Motion, Speed};
-use crate::tui::rehearsing;
 use crate::tui::scene::{Scene, ask_for_series, is_secret};
 use crate::tui::seek::{self, Target, Wait};
 use crate::tui::settings::{Settings, Switch};
-use crate::tui::signals;
 use crate::tui::update::update;
 use crate::tui::view::action::Action;
 

@@ -1,5 +1,7 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
+mod views;
+
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::fmt;
@@ -12,7 +14,6 @@ use crate::insight::metrics::metric::{Metric, PartitionFigure, TopicFigure};
 use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
-use crate::rehearsal::Rehearsal;
 use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::extension::Occurrence;
@@ -20,13 +21,11 @@ use crate::sim::fact::Fact;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProducerView, QueueView};
-use crate::tui::layout::Wants;
 use crate::tui::layout::overview::Idle;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::listing::{Order, SortKey};
 use crate::tui::model::{Detail, Model, Rehearsing};
 use crate::tui::pane::Pane;
-use crate::tui::panel::{self, markers, producers};
 use crate::tui::seek::{self, Told};
 use crate::tui::theme::Theme;
 use crate::tui::view::View;
@@ -172,48 +171,6 @@ impl<'a> Scene<'a> {
         })
     }
 
-    /// What the run would like to show.
-    pub fn wants(&self) -> Wants {
-        let cells = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
-        let config = self.config();
-        let simulation = self.session.simulation();
-        let partitions = match (self.pane_view(Pane::Partitions), self.topic()) {
-            (View::Topics, _) => config.topics.len(),
-            (_, Some(topic)) => simulation.partitions_of(topic) as usize,
-            (_, None) => simulation.partitions().count(),
-        };
-        // The producers table gets as much space as a playbook.
-        let playbook = match self.pane_view(Pane::Expectations) {
-            View::Producers => producers::ranges(self).len() + 1,
-            _ => self.playbook_lines(),
-        };
-        Wants {
-            partitions: cells(partitions),
-            machines: cells(config.brokers.len().saturating_add(config.producers.len())),
-            consumers: cells(config.groups.len().saturating_add(config.consumers.len())),
-            lanes: cells(self.lane_lines()),
-            expectations: cells(self.session.insight().judgements().len()),
-            playbook: cells(playbook),
-        }
-    }
-
-    /// Lines that a playbook may come to need, about; 0 where there is none.
-    fn playbook_lines(&self) -> usize {
-        let plan = self.session.rehearsal().map(Rehearsal::playbook);
-        plan.map_or(0, |plan| {
-            2 + 2 * plan.alerts.len() + plan.victory.len() + 2 * plan.steps.len()
-        })
-    }
-
-    /// Lines that the transaction markers may come to need; 0 without transactions.
-    fn lane_lines(&self) -> usize {
-        if self.config().is_transactional() {
-            markers::timeline::rows(self).max(1)
-        } else {
-            0
-        }
-    }
-
     /// The panes that have had nothing to show, and that the scenario does not point at.
     pub(crate) fn idle(&self) -> Idle {
         let insight = self.session.insight();
@@ -258,12 +215,6 @@ impl<'a> Scene<'a> {
         {
             order.stable_sort_by_cached_key(|&index| Reverse(severity(index)));
         }
-    }
-
-    /// The rows that are scrolled into `height` lines.
-    pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
-        let first = usize::from(self.model.scroll_of(pane, panel::list(rows.len(), height)));
-        &rows[first..rows.len().min(first + usize::from(height))]
     }
 
     /// What stands in a pane's place in this run.

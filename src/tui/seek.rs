@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::command::screen::Moment;
 use crate::insight::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::Progress;
@@ -16,19 +15,10 @@ use crate::sim::time::SimTime;
 use crate::tui::msg::Trouble;
 use crate::tui::widget::timeline::{Mark, MarkKind};
 
+pub use crate::tui::msg::target::Target;
+
 /// Real time that a seek may take before anything is drawn.
 const AT_ONCE: Duration = Duration::from_millis(100);
-
-/// Where to go.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
-    /// A moment as people say it.
-    Moment(Moment),
-    /// The last mark before now.
-    MarkBefore,
-    /// The first mark after now.
-    MarkAfter,
-}
 
 /// How long somebody waits for a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

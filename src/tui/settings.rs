@@ -4,16 +4,17 @@
 pub mod describe;
 pub mod file;
 
-use clap::ValueEnum;
 use ratatui::style::Style;
 
-use crate::tui::keymap::Keymap;
+use crate::tui::bindings::Keymap;
+use crate::tui::checklist::Checklist;
 use crate::tui::preset::{Layouts, Preset};
+use crate::tui::setting::AUTO;
 use crate::tui::theme::{Charset, Colors, Marker, Theme, ThemeName};
 use crate::tui::view::ViewState;
 
-/// The value that leaves a setting to the terminal.
-const AUTO: &str = "auto";
+pub(crate) use crate::tui::setting::round;
+pub use crate::tui::setting::{Setting, Switch, meant, word, words};
 
 /// How somebody likes the screen.
 #[derive(Clone, Debug, PartialEq)]
@@ -44,36 +45,8 @@ pub struct Settings {
     /// Scenarios may not change the preset.
     is_preset_forced: bool,
     pub(crate) view: ViewState,
-}
-
-/// On or off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Switch {
-    /// Off.
-    Off,
-    /// On.
-    On,
-}
-
-/// A setting that is one of a few words. What is said of each here is its help.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Setting {
-    /// Colour theme.
-    Theme,
-    /// Colour depth; auto detects it from the terminal.
-    Colors,
-    /// Character set; auto detects it from the locale.
-    Charset,
-    /// Chart drawing style.
-    Marker,
-    /// Pane layout.
-    Preset,
-    /// Click panes, scroll, drag the timeline; Shift selects text.
-    Mouse,
-    /// Show captions and a large clock, and pause at each timeline mark.
-    Presenter,
-    /// Keep the last frame in the terminal on exit.
-    LeaveLastFrame,
+    /// The runbook of every run that is shown with these settings.
+    pub(crate) checklist: Option<Checklist>,
 }
 
 impl Settings {
@@ -94,6 +67,7 @@ impl Settings {
             terminal: (colors, charset),
             is_preset_forced: false,
             view: ViewState::default(),
+            checklist: None,
         }
     }
 
@@ -124,7 +98,6 @@ impl Settings {
         self.view = ViewState {
             followed: Some(0),
             hides_captions: self.view.hides_captions,
-            checklist: self.view.checklist.take(),
             ..ViewState::default()
         };
     }
@@ -184,49 +157,9 @@ impl Default for Settings {
     }
 }
 
-impl Setting {
-    /// What it can be.
-    pub fn values(self) -> Vec<String> {
-        let or_auto = |words: Vec<String>| [vec![AUTO.to_owned()], words].concat();
-        match self {
-            Self::Theme => words::<ThemeName>(),
-            Self::Colors => or_auto(words::<Colors>()),
-            Self::Charset => or_auto(words::<Charset>()),
-            Self::Marker => words::<Marker>(),
-            Self::Preset => words::<Preset>(),
-            Self::Mouse | Self::Presenter | Self::LeaveLastFrame => words::<Switch>(),
-        }
+impl Checklist {
+    /// Makes it part of the runs that are shown with these settings.
+    pub fn attach(self, settings: &mut Settings) {
+        settings.checklist = Some(self);
     }
-
-    /// What it is for, in a line.
-    pub fn help(self) -> String {
-        let help = self
-            .to_possible_value()
-            .and_then(|value| value.get_help().map(ToString::to_string));
-        help.unwrap_or_default()
-    }
-}
-
-/// A value as it is written on the command line and in the file.
-pub fn word<T: ValueEnum>(value: &T) -> String {
-    value
-        .to_possible_value()
-        .map_or_else(String::new, |value| value.get_name().to_owned())
-}
-
-/// All values of a type, written so.
-pub fn words<T: ValueEnum>() -> Vec<String> {
-    T::value_variants().iter().map(word).collect()
-}
-
-/// The value that a word stands for.
-pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
-    T::from_str(word, false).ok()
-}
-
-/// What stands so many places after `from` in a ring; the first where `from` is not in it.
-pub(crate) fn round<'a, T: PartialEq>(ring: &'a [T], from: &T, places: isize) -> Option<&'a T> {
-    let place = ring.iter().position(|one| one == from);
-    let next = |place| (place as isize + places).rem_euclid(ring.len() as isize) as usize;
-    ring.get(place.map_or(0, next))
 }

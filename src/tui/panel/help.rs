@@ -7,8 +7,23 @@ use ratatui::text::{Line, Span};
 use crate::command::{self, screen};
 use crate::tui::keymap::{Context, KEYMAP};
 use crate::tui::model::Model;
-use crate::tui::rehearsing;
 use crate::tui::text;
+
+/// Words of the prompt that only a rehearsal has, with what they do.
+pub(crate) const REHEARSAL_WORDS: [(&str, &str); 6] = [
+    ("ack", "acknowledge the page"),
+    ("briefing", "show the briefing or debrief"),
+    (
+        "diagnose",
+        "name the cause; without an argument, list the causes",
+    ),
+    (
+        "escalate",
+        "ask another team; without an argument, list the teams",
+    ),
+    ("give-up", "give up and reveal the cause"),
+    ("hint", "show the next hint (costs points)"),
+];
 
 /// Cells of a key; what is longer has lines of its own.
 const KEY_CELLS: u16 = 11;
@@ -81,7 +96,7 @@ fn sections(model: &Model) -> Vec<(&'static str, Vec<Entry>)> {
         keys(Context::Dashboard),
         ("Commands", commands.cloned().collect()),
         ("Dashboard commands", owned(screen::REFERENCE)),
-        ("Rehearsal commands", owned(&rehearsing::WORDS)),
+        ("Rehearsal commands", owned(&REHEARSAL_WORDS)),
         ("Timeline marks", owned(&marks)),
         keys(Context::Prompt),
         keys(Context::Filter),

@@ -4,9 +4,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use crate::command::pipe::Grep;
 use crate::logs::{self, Level};
-use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -17,22 +15,6 @@ use crate::tui::text;
 /// A filter searches this many of the newest entries.
 const SEARCHED_MAX: usize = 2_000;
 const INDENT: &str = "  ";
-
-/// What the pane is set to show.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct LogsView {
-    /// `None` is all processes.
-    pub(crate) source: Option<Peer>,
-    pub(crate) greps: Vec<Grep>,
-    /// While the pane is scrolled up, it shows nothing later than this.
-    pub(crate) held_at: Option<SimTime>,
-}
-
-impl LogsView {
-    pub(crate) fn source(&self) -> Peer {
-        self.source.unwrap_or(Peer::Any)
-    }
-}
 
 #[derive(Debug)]
 pub(super) struct LogsPane<'a> {

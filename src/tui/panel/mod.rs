@@ -12,7 +12,7 @@ pub mod footer;
 pub mod header;
 pub mod help;
 pub mod ledger;
-pub(super) mod logs;
+mod logs;
 pub mod markers;
 pub mod metrics;
 mod overview;
@@ -147,5 +147,13 @@ pub(crate) fn list(lines: usize, visible: u16) -> Extent {
     Extent {
         lines: u16::try_from(lines).unwrap_or(u16::MAX),
         visible,
+    }
+}
+
+impl Scene<'_> {
+    /// The rows that are scrolled into `height` lines.
+    pub(crate) fn visible<'r, T>(&self, pane: Pane, rows: &'r [T], height: u16) -> &'r [T] {
+        let first = usize::from(self.model.scroll_of(pane, list(rows.len(), height)));
+        &rows[first..rows.len().min(first + usize::from(height))]
     }
 }

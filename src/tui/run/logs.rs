@@ -6,9 +6,8 @@ use crate::logs;
 use crate::sim::config::Peer;
 use crate::tui::model::Detail;
 use crate::tui::pane::Pane;
-use crate::tui::panel::logs::LogsView;
 use crate::tui::settings::round;
-use crate::tui::view::View;
+use crate::tui::view::{LogsView, View};
 
 impl Run {
     /// Opens the pane to follow a log.

@@ -1,6 +1,6 @@
 //! View changes that need the session: following, opening and explaining rows, switching views.
 
-use super::{Run, view_command};
+use super::{Run, rehearsing, view_command};
 use crate::insight::events::row::Event;
 use crate::insight::metrics::sampler::{PRODUCERS_SHOWN_MAX, shown_of_producer};
 use crate::insight::names;
@@ -11,7 +11,6 @@ use crate::tui::model::{Detail, Layer, Notice, Sheet};
 use crate::tui::msg::Msg;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{events, producers};
-use crate::tui::rehearsing;
 use crate::tui::settings::{meant, round};
 use crate::tui::view::View;
 use crate::tui::view::action::Action;

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::{Setting, Settings, Switch, word, words};
-use crate::tui::keymap::{ACTIONS, binding_of};
+use crate::tui::bindings::{ACTIONS, binding_of};
 use crate::tui::pane::Pane;
 use crate::tui::preset::Preset;
 

@@ -2,7 +2,6 @@
 
 use strum::VariantArray;
 
-use crate::tui::model::Model;
 use crate::tui::msg::Msg;
 
 /// [`Msg`] is exhaustive, so these travel as [`Msg::Jump`] with numbers that no explanation has.
@@ -35,21 +34,5 @@ impl Action {
             .iter()
             .copied()
             .find(|it| *it as u8 == number)
-    }
-
-    /// Whether the footer offers it now.
-    pub(crate) fn is_offered(self, model: &Model) -> bool {
-        let view = model.view();
-        match self {
-            Self::Runbook | Self::CopyStep => model.checklist().is_some(),
-            Self::TickStep => model.is_reading_checklist(),
-            Self::Open if model.is_reading_checklist() => false,
-            Self::Open => view.row_to_open().is_some(),
-            Self::NextView => view.views > 1,
-            Self::Pin => model.is_pinned(),
-            Self::Captions => view.captions_seen > 0,
-            Self::Left | Self::Right => view.sheet_left_max > 0,
-            Self::NextLog | Self::PreviousLog => model.is_reading_logs(),
-        }
     }
 }

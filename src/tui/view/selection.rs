@@ -3,8 +3,6 @@
 use super::ViewState;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimTime;
-use crate::tui::model::Model;
-use crate::tui::msg::Scroll;
 
 /// Identifies a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,47 +52,10 @@ impl ViewState {
     }
 
     /// The first and last line of the selected row.
-    fn selected_lines(&self) -> Option<(usize, usize)> {
+    pub(crate) fn selected_lines(&self) -> Option<(usize, usize)> {
         let selected = self.selected?;
         let first = self.rows.iter().position(|it| *it == selected)?;
         let lines = self.rows[first..].iter().take_while(|it| **it == selected);
         Some((first, first + lines.count() - 1))
-    }
-}
-
-impl Model {
-    /// Moves the selection. The first arrow key selects the first visible row.
-    pub(crate) fn select(&mut self, by: Scroll) {
-        let (top, visible) = self.visible_rows();
-        let view = self.view_mut();
-        let line = match (view.selected_lines(), by) {
-            (None, Scroll::PageDown) => top + visible,
-            (None, _) => top,
-            (Some((first, _)), Scroll::Up) => first.saturating_sub(1),
-            (Some((first, _)), Scroll::PageUp) => first.saturating_sub(visible),
-            (Some((_, last)), Scroll::Down) => last + 1,
-            (Some((_, last)), Scroll::PageDown) => last + visible,
-        };
-        view.selected = view.rows.get(line).or(view.rows.last()).copied();
-        self.reveal_selection();
-    }
-
-    /// Scrolls to the selected row, or clears the selection if the row is gone.
-    pub(crate) fn reveal_selection(&mut self) {
-        let Some((first, last)) = self.view().selected_lines() else {
-            self.view_mut().selected = None;
-            return;
-        };
-        let (top, visible) = self.visible_rows();
-        let top = top.max((last + 1).saturating_sub(visible)).min(first);
-        self.scroll[self.focus.index()] = u16::try_from(top).unwrap_or(u16::MAX);
-    }
-
-    /// The first visible line of the focused pane, and the number of visible lines.
-    fn visible_rows(&self) -> (usize, usize) {
-        let extent = self.extents[self.focus.index()];
-        let lines = self.view().rows.len().min(extent.lines.into());
-        let visible = lines.saturating_sub(extent.scroll_max().into());
-        (self.scroll_of(self.focus, extent).into(), visible.max(1))
     }
 }

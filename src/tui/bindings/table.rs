@@ -6,11 +6,10 @@ use super::{Binding, Context, When};
 use crate::command::screen::Moment;
 use crate::tui::key::Key;
 use crate::tui::line_edit::Edit;
-use crate::tui::msg::{Msg, Scroll};
+use crate::tui::msg::{Msg, Scroll, target::Target};
 use crate::tui::pane::Pane;
 use crate::tui::preset::Preset;
-use crate::tui::seek::Target;
-use crate::tui::settings::Setting;
+use crate::tui::setting::Setting;
 use crate::tui::view::action::Action;
 
 const fn key(code: KeyCode) -> Key {

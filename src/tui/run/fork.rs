@@ -103,15 +103,3 @@ fn refused(text: &str, hint: &str) -> Msg {
         hint: Some(hint.to_owned()),
     }))
 }
-
-/// What makes a branch another one: its scenario's name, or the last command of its own.
-pub fn caption(session: &Session, other: &Session) -> String {
-    let (name, beside) = (&session.scenario().name, &other.scenario().name);
-    let mut typed = session.command_log().schedule().iter();
-    let own = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
-    match own {
-        Some(entry) => format!("{} {}", entry.at, entry.line),
-        None if name != beside => name.clone(),
-        None => "no commands unique to this branch".to_owned(),
-    }
-}

@@ -2,61 +2,21 @@
 
 use std::time::Duration;
 
+use crate::rehearsal::Verdict;
 use crate::rehearsal::operator::TEAMS;
-use crate::rehearsal::{Review, Verdict};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::model::{Layer, Model, Notice, Rehearsing, Sheet};
 use crate::tui::msg::{Completion, Msg, Trouble};
 use crate::tui::pace::Motion;
 use crate::tui::pane::Pane;
+use crate::tui::panel::help::REHEARSAL_WORDS;
 use crate::tui::run::Run;
 use crate::tui::update::update;
 use crate::tui::view::action::Action;
 
-/// Words of the prompt that only a rehearsal has, with what they do.
-pub(super) const WORDS: [(&str, &str); 6] = [
-    ("ack", "acknowledge the page"),
-    ("briefing", "show the briefing or debrief"),
-    (
-        "diagnose",
-        "name the cause; without an argument, list the causes",
-    ),
-    (
-        "escalate",
-        "ask another team; without an argument, list the teams",
-    ),
-    ("give-up", "give up and reveal the cause"),
-    ("hint", "show the next hint (costs points)"),
-];
 /// A debrief compares the attempt with other runs only if one takes less real time than this.
 const COMPARISON_TIME_MAX: Duration = Duration::from_secs(10);
-
-/// The part of a rehearsal that [`Model`] has no fields for.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Shift {
-    /// Follows [`Session::is_on_call`].
-    is_on_call: bool,
-    has_asked_for_diagnosis: bool,
-    /// The number of completed actions and replies that were announced.
-    announced: usize,
-    pub(super) review: Option<Review>,
-}
-
-impl Model {
-    /// Whether the screen shows only what an operator could see.
-    pub(crate) const fn is_on_call(&self) -> bool {
-        self.view().shift.is_on_call
-    }
-
-    /// The panes of operator mode, in the order of Tab.
-    pub(super) fn on_call_panes(&self) -> Option<Vec<Pane>> {
-        let chart = (!self.view().charted.is_empty()).then_some(Pane::Wait);
-        let panes = [Pane::Expectations, Pane::Fill].into_iter().chain(chart);
-        self.is_on_call()
-            .then(|| panes.chain([Pane::Events]).collect())
-    }
-}
 
 /// Follows the session's mode, and keeps the focus on the panes that it has.
 pub(super) fn follow(run: &mut Run) {
@@ -128,7 +88,7 @@ pub(super) fn command(run: &mut Run, line: &str) -> Option<Msg> {
 
 /// Completes the screen's own words, where one of them is begun.
 pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
-    let words = WORDS
+    let words = REHEARSAL_WORDS
         .iter()
         .filter(|(word, _)| session.rehearsal().is_some() && word.starts_with(line.trim_start()));
     words.map(|(word, _)| (*word).to_owned()).collect()

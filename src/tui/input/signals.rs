@@ -4,14 +4,14 @@ use std::io;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
-use crate::tui::input::Input;
+use super::Input;
 
 /// `SIGHUP`. A lost terminal exits with this number on every platform.
-pub(super) const HANG_UP: i32 = 1;
+pub(crate) const HANG_UP: i32 = 1;
 
 /// Set by the signals that end the dashboard, for work that cannot await [`Signals`]. It exists
 /// once they have been opened, since their default actions never return after that.
-pub(super) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
+pub(crate) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 #[cfg(unix)]
 #[derive(Debug)]

@@ -1,0 +1,143 @@
+//! Reading and changing the [`ViewState`] of a model.
+
+use super::Model;
+use crate::tui::checklist::{Checklist, PANE};
+use crate::tui::listing::Order;
+use crate::tui::msg::Scroll;
+use crate::tui::pane::Pane;
+use crate::tui::view::selection::RowKey;
+use crate::tui::view::{View, ViewState};
+
+impl Model {
+    pub(crate) const fn view(&self) -> &ViewState {
+        &self.settings.view
+    }
+
+    pub(crate) const fn view_mut(&mut self) -> &mut ViewState {
+        &mut self.settings.view
+    }
+
+    /// Whether the buffer panes stay on one producer.
+    pub(crate) fn is_pinned(&self) -> bool {
+        self.view().followed != Some(self.producer)
+    }
+
+    pub(crate) const fn pin(&mut self, producer: usize) {
+        self.producer = producer;
+        self.view_mut().followed = None;
+    }
+
+    /// Focuses a pane and shows this view from its top, unfiltered and in its default order.
+    pub(crate) fn show(&mut self, pane: Pane, view: View) {
+        self.focus_on(pane);
+        self.view_mut().chosen[pane.index()] = Some(view);
+        self.view_mut().selected = None;
+        self.scroll[pane.index()] = 0;
+        self.orders[pane.index()] = Order::default();
+        if self.filtered == pane {
+            self.filter.take();
+        }
+    }
+
+    pub(crate) fn is_reading_logs(&self) -> bool {
+        self.focus == Pane::Events && self.shows_logs()
+    }
+
+    pub(crate) fn shows_logs(&self) -> bool {
+        self.is_on_call() || self.view().chosen[Pane::Events.index()] == Some(View::Logs)
+    }
+
+    /// Whether `Esc` has a selection to clear or a drill-down to leave.
+    pub(crate) fn can_go_up(&self) -> bool {
+        let view = self.view();
+        view.selected.is_some()
+            || (self.focus == Pane::Partitions && view.topic.is_some())
+            || (self.focus == Pane::Expectations && view.service.is_some())
+    }
+
+    /// Returns from a drill-down to the row that opened it, or else clears the selection.
+    pub(crate) fn go_up(&mut self) {
+        let (pane, view) = (self.focus, self.view_mut());
+        let parent = match pane {
+            Pane::Partitions => view
+                .topic
+                .take()
+                .map(|it| (View::Topics, RowKey::Topic(it))),
+            Pane::Expectations => view
+                .service
+                .take()
+                .map(|(from, to)| (View::Producers, RowKey::Producers(from, to))),
+            _ => None,
+        };
+        if let Some((view, _)) = parent {
+            self.show(pane, view);
+        }
+        self.view_mut().selected = parent.map(|(_, row)| row);
+    }
+
+    /// Whether the screen shows only what an operator could see.
+    pub(crate) const fn is_on_call(&self) -> bool {
+        self.view().shift.is_on_call
+    }
+
+    /// The panes of operator mode, in the order of Tab.
+    pub(crate) fn on_call_panes(&self) -> Option<Vec<Pane>> {
+        let chart = (!self.view().charted.is_empty()).then_some(Pane::Wait);
+        let panes = [Pane::Expectations, Pane::Fill].into_iter().chain(chart);
+        self.is_on_call()
+            .then(|| panes.chain([Pane::Events]).collect())
+    }
+
+    pub(crate) const fn checklist(&self) -> Option<&Checklist> {
+        self.settings.checklist.as_ref()
+    }
+
+    pub(crate) fn is_reading_checklist(&self) -> bool {
+        let chosen = self.view().chosen[PANE.index()];
+        self.checklist().is_some()
+            && self.focus == PANE
+            && chosen.is_none_or(|it| it == View::Runbook)
+    }
+
+    /// The prompt opens empty, so nothing in it is a copy.
+    pub(crate) const fn forget_copied_step(&mut self) {
+        if let Some(checklist) = &mut self.settings.checklist {
+            checklist.copied = None;
+        }
+    }
+
+    /// Moves the selection. The first arrow key selects the first visible row.
+    pub(crate) fn select(&mut self, by: Scroll) {
+        let (top, visible) = self.visible_rows();
+        let view = self.view_mut();
+        let line = match (view.selected_lines(), by) {
+            (None, Scroll::PageDown) => top + visible,
+            (None, _) => top,
+            (Some((first, _)), Scroll::Up) => first.saturating_sub(1),
+            (Some((first, _)), Scroll::PageUp) => first.saturating_sub(visible),
+            (Some((_, last)), Scroll::Down) => last + 1,
+            (Some((_, last)), Scroll::PageDown) => last + visible,
+        };
+        view.selected = view.rows.get(line).or(view.rows.last()).copied();
+        self.reveal_selection();
+    }
+
+    /// Scrolls to the selected row, or clears the selection if the row is gone.
+    pub(crate) fn reveal_selection(&mut self) {
+        let Some((first, last)) = self.view().selected_lines() else {
+            self.view_mut().selected = None;
+            return;
+        };
+        let (top, visible) = self.visible_rows();
+        let top = top.max((last + 1).saturating_sub(visible)).min(first);
+        self.scroll[self.focus.index()] = u16::try_from(top).unwrap_or(u16::MAX);
+    }
+
+    /// The first visible line of the focused pane, and the number of visible lines.
+    fn visible_rows(&self) -> (usize, usize) {
+        let extent = self.extents[self.focus.index()];
+        let lines = self.view().rows.len().min(extent.lines.into());
+        let visible = lines.saturating_sub(extent.scroll_max().into());
+        (self.scroll_of(self.focus, extent).into(), visible.max(1))
+    }
+}
