@@ -1,0 +1,203 @@
+//! The table of brokers.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+use ratatui::text::Span;
+use ratatui::widgets::Widget;
+
+use super::Cluster;
+use crate::insight::finding::SATURATED;
+use crate::insight::metrics::metric::{BrokerFigure, Metric};
+use crate::insight::names;
+use crate::sim::fact::BrokerState;
+use crate::sim::ids::BrokerIndex;
+use crate::sim::time::SimSpan;
+use crate::text::number;
+use crate::tui::listing::SortKey;
+use crate::tui::pane::Pane;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::theme::Theme;
+use crate::tui::widget::table::{Column, Table, total_cells};
+
+/// A disk that is further behind than this is in trouble.
+const BACKLOG_BAD: SimSpan = SimSpan::from_seconds(1);
+/// A broker with this many pending requests is listed before the others.
+const REQUESTS_MANY: u32 = 100;
+/// A broker's id with its rack takes at most this many cells.
+const BROKER_CELLS: usize = 12;
+/// Disk and heap usage come after this many columns.
+const USAGE_PLACE: usize = 3;
+
+pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
+    ("leaders", |row| f64::from(row.leaders)),
+    ("requests", |row| f64::from(row.requests)),
+    ("disk lag", |row| row.backlog.as_seconds()),
+    ("write rate", |row| row.appended.unwrap_or(0.0)),
+];
+
+/// One broker.
+#[derive(Clone, Debug, PartialEq)]
+pub struct BrokerRow {
+    /// Kafka's node id.
+    pub id: String,
+    /// Where it stands.
+    pub rack: Option<String>,
+    /// Process and registration.
+    pub state: BrokerState,
+    /// Partitions that it leads.
+    pub leaders: u32,
+    /// Requests that are not answered.
+    pub requests: u32,
+    /// How far its disk is behind.
+    pub backlog: SimSpan,
+    /// Bytes appended per second.
+    pub appended: Option<f64>,
+}
+
+impl Cluster<'_> {
+    /// The widest that the table can be in a pane of this width.
+    pub(super) fn brokers_width(&self, width: u16) -> u16 {
+        total_cells(&broker_columns(width, BROKER_CELLS as u16, self))
+    }
+
+    /// Draws the brokers from row `first` on, and returns the number of lines used.
+    pub(super) fn draw_brokers(&self, first: usize, area: Rect, buffer: &mut Buffer) -> u16 {
+        let rows: Vec<Vec<Span<'_>>> = self
+            .places
+            .iter()
+            .skip(first)
+            .take(usize::from(area.height))
+            .map(|&place| self.broker_cells(place))
+            .collect();
+        let longest = rows.iter().map(|cells| cells[0].width()).max();
+        let name_cells = longest.map_or(6, |cells| cells.clamp(6, BROKER_CELLS) as u16);
+        (&Table {
+            theme: self.theme,
+            columns: &broker_columns(area.width, name_cells, self),
+            rows: &rows,
+        })
+            .render(area, buffer);
+        (rows.len() as u16).saturating_add(1)
+    }
+
+    fn broker_cells(&self, place: usize) -> Vec<Span<'static>> {
+        let (row, styles) = (&self.brokers[place], self.theme.styles);
+        let (word, tone) = state(self.theme, row.state);
+        let backlog = match row.backlog {
+            SimSpan::ZERO => styles.text.dim,
+            behind if behind > BACKLOG_BAD => styles.tone.warn,
+            _ => styles.text.plain,
+        };
+        let appended = row
+            .appended
+            .map_or(self.theme.glyphs.none.to_owned(), number::byte_rate);
+        let id = match &row.rack {
+            Some(rack) => format!("{} {}", row.id, text::visible(rack)),
+            None => row.id.clone(),
+        };
+        let mut cells = vec![
+            Span::styled(id, styles.text.strong),
+            Span::styled(word, tone),
+            Span::styled(row.leaders.to_string(), styles.text.plain),
+            Span::styled(row.requests.to_string(), styles.text.plain),
+            Span::styled(number::span(row.backlog), backlog),
+            Span::styled(appended, styles.text.plain),
+        ];
+        let usage = self.usage.iter().map(|(_, shares)| match shares[place] {
+            Some(share) if share >= SATURATED => {
+                Span::styled(whole_percent(share), styles.tone.bad)
+            }
+            Some(share) => Span::styled(whole_percent(share), styles.text.plain),
+            None => Span::styled(self.theme.glyphs.none, styles.text.dim),
+        });
+        cells.splice(USAGE_PLACE..USAGE_PLACE, usage);
+        cells
+    }
+}
+
+/// Columns of the brokers' table that fit into a width, with so many cells for a broker's name.
+fn broker_columns(width: u16, name_cells: u16, pane: &Cluster<'_>) -> Vec<Column> {
+    let mut columns = vec![
+        Column::words("broker", name_cells),
+        Column::words("state", 8),
+        Column::numbers("leaders", 7),
+        Column::numbers("requests", 8),
+        Column::numbers("disk lag", 9),
+        Column::numbers("write rate", 10),
+    ];
+    // A disk that is behind tells more than the others.
+    if width < total_cells(&columns[..5]) {
+        columns[0] = Column::words("id", name_cells.saturating_sub(4));
+        columns[2] = Column::numbers("ldrs", 4);
+    }
+    let usage = pane.usage.iter().map(|(name, _)| Column::numbers(name, 4));
+    columns.splice(USAGE_PLACE..USAGE_PLACE, usage);
+    columns
+}
+
+fn state(theme: &Theme, state: BrokerState) -> (&'static str, Style) {
+    let tone = &theme.styles.tone;
+    match state {
+        BrokerState::Running => ("running", tone.good),
+        BrokerState::Paused => ("paused", tone.warn),
+        BrokerState::ShuttingDown => ("stopping", tone.warn),
+        BrokerState::Dead => ("dead", tone.bad),
+        BrokerState::Fenced => ("fenced", tone.bad),
+        BrokerState::Starting => ("starting", tone.warn),
+    }
+}
+
+pub(super) fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
+    let simulation = scene.session.simulation();
+    let view = simulation.broker(broker);
+    BrokerRow {
+        id: names::broker(scene.config(), broker),
+        rack: scene.config().brokers[broker.index()].rack.clone(),
+        // That it has to be started matters more than that the controller has noticed.
+        state: match view.state {
+            BrokerState::Fenced if simulation.check_answers(broker).is_err() => BrokerState::Dead,
+            state => state,
+        },
+        leaders: view.leaders,
+        requests: view.requests,
+        backlog: view.disk_backlog,
+        appended: scene.last(Metric::Broker(broker, BrokerFigure::AppendRate)),
+    }
+}
+
+pub(super) fn usage(scene: &Scene<'_>) -> Vec<(&'static str, Vec<Option<f64>>)> {
+    let simulation = scene.session.simulation();
+    let brokers = (0..scene.config().brokers.len() as u16).map(BrokerIndex);
+    let disk = |it| simulation.disk_share(it);
+    let mut columns: Vec<(_, Vec<_>)> = vec![
+        ("disk", brokers.clone().map(disk).collect()),
+        (
+            "heap",
+            brokers.map(|it| simulation.heap_share(it)).collect(),
+        ),
+    ];
+    columns.retain(|(_, shares)| shares.iter().any(Option::is_some));
+    columns
+}
+
+fn whole_percent(share: f64) -> String {
+    format!("{:.0}%", share.min(1.0) * 100.0)
+}
+
+pub(super) fn broker_order(scene: &Scene<'_>, brokers: &[BrokerRow], height: u16) -> Vec<usize> {
+    let mut order = scene.arranged(Pane::Cluster, brokers, &SORT_KEYS, |row| {
+        let rack = row.rack.as_deref().unwrap_or("");
+        format!("{} {rack} {}", row.id, state(scene.theme(), row.state).0)
+    });
+    scene.worst_first(Pane::Cluster, &mut order, height, |index| {
+        let row = &brokers[index];
+        (
+            row.state != BrokerState::Running,
+            row.backlog > BACKLOG_BAD,
+            (row.requests / REQUESTS_MANY).checked_ilog10(),
+        )
+    });
+    order
+}

@@ -1,0 +1,63 @@
+//! The table of one producer's batch latencies by stage.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::Span;
+use ratatui::widgets::Widget;
+
+use super::Cluster;
+use crate::insight::metrics::latency::{Percentiles, Stage};
+use crate::text::number;
+use crate::tui::scene::Scene;
+use crate::tui::widget::table::{Column, Table};
+
+/// The width of the table.
+pub(super) const CELLS: u16 = 49;
+
+pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
+    let latency = scene.session.insight().latency();
+    let of = |stage: Stage| Some((stage, latency.percentiles(scene.producer()?, stage)?));
+    Stage::ALL.into_iter().filter_map(of).collect()
+}
+
+impl Cluster<'_> {
+    /// Where batches spend their time, in whatever room is left.
+    pub(super) fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
+        const COLUMNS: [Column; 5] = [
+            Column::words("batch latency", 13),
+            Column::numbers("p50", 8),
+            Column::numbers("p95", 8),
+            Column::numbers("p99", 8),
+            Column::numbers("max", 8),
+        ];
+        let styles = self.theme.styles;
+        // The total stays where not all stages fit.
+        let stages = usize::from(area.height - 2);
+        let rows: Vec<Vec<Span<'_>>> = self
+            .latencies
+            .iter()
+            .enumerate()
+            .filter(|(place, (stage, _))| *place < stages || *stage == Stage::Total)
+            .map(|(_, (stage, latency))| {
+                let style = match stage {
+                    Stage::Total => styles.text.strong,
+                    _ => styles.text.plain,
+                };
+                let figure = |span| Span::styled(number::span(span), style);
+                let name = Span::styled(stage.name(), styles.text.dim);
+                let Percentiles {
+                    p50, p95, p99, max, ..
+                } = *latency;
+                vec![name, figure(p50), figure(p95), figure(p99), figure(max)]
+            })
+            .collect();
+        if !rows.is_empty() {
+            (&Table {
+                theme: self.theme,
+                columns: &COLUMNS,
+                rows: &rows,
+            })
+                .render(area, buffer);
+        }
+    }
+}
