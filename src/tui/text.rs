@@ -131,6 +131,13 @@ pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
     }
 }
 
+/// Draws lines from the top of `area`, as many as fit.
+pub(crate) fn put_lines(buffer: &mut Buffer, area: Rect, lines: &[Line<'_>]) {
+    for (row, line) in (0..area.height).zip(lines) {
+        put_line(buffer, area, row, line);
+    }
+}
+
 /// As [`put_line`], ending in `ellipsis` where the line is cut.
 pub fn put_line_cut(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>, ellipsis: &str) {
     put_line(buffer, area, dy, line);

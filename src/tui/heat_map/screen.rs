@@ -129,9 +129,7 @@ fn draw_detail(buffer: &mut Buffer, pane: Rect, detail: &Detail, theme: &Theme) 
         hidden => format!("{hidden} more"),
     };
     draw_title(buffer, pane, (&detail.name, &more), theme);
-    for (y, line) in (0..area.height).zip(&lines) {
-        text::put_line(buffer, area, y, line);
-    }
+    text::put_lines(buffer, area, &lines);
 }
 
 fn keys(layout: &Layout, detail: &Detail, theme: &Theme) -> Line<'static> {

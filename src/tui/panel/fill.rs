@@ -225,9 +225,7 @@ impl Widget for &Fill<'_> {
         }
         let mut rest = below(area, bar_lines);
         let lines = self.words(rest);
-        for (row, line) in (0..rest.height).zip(&lines) {
-            text::put_line(buffer, rest, row, line);
-        }
+        text::put_lines(buffer, rest, &lines);
         let used = lines.len() as u16;
         rest = below(rest, used + u16::from(rest.height >= used + 12));
         self.draw_history(rest, buffer);

@@ -278,8 +278,6 @@ impl Footer<'_> {
             ..area
         };
         Clear.render(above, buffer);
-        for (row, line) in (0..height).zip(&lines) {
-            text::put_line(buffer, above, row, line);
-        }
+        text::put_lines(buffer, above, &lines);
     }
 }

@@ -368,9 +368,7 @@ impl Panel for Ledger<'_> {
 impl Widget for &Ledger<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         if area.height < LEDGER_LINES {
-            for (row, line) in (0..area.height).zip(self.flowing(area.width)) {
-                text::put_line(buffer, area, row, &line);
-            }
+            text::put_lines(buffer, area, &self.flowing(area.width));
             return;
         }
         self.tall(area, buffer);

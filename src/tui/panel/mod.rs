@@ -79,7 +79,7 @@ pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Sel
         (View::Chart, _) => without_rows(MetricChart(scene)),
         (View::Metrics, _) => without_rows(overview::OverviewPane::read(scene)),
         (View::Logs, _) => without_rows(logs::LogsPane::read(scene, area)),
-        (View::Runbook, _) => with_rows(runbook::RunbookPane::read(scene, area)),
+        (View::Runbook, _) => with_rows(runbook::read(scene, area)),
         (View::Topics, _) => with_rows(partitions::by_topic::read(scene, area)),
         (View::HeatMap, _) => with_rows(partitions::heat_map::HeatMap::read(scene, area)),
         (View::Offsets, _) => without_rows(markers::Markers::read(scene, area)),

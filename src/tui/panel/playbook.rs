@@ -19,12 +19,12 @@ use crate::tui::text;
 /// With more alerting rules, the inactive ones are only counted.
 const ALERTS_LISTED_MAX: usize = 6;
 
-/// What the pane shows.
+/// A checklist that scrolls: the playbook of a rehearsal, or a runbook.
 #[derive(Debug)]
 pub struct Playbook {
-    lines: Vec<Line<'static>>,
-    value: Line<'static>,
-    first: u16,
+    pub(super) lines: Vec<Line<'static>>,
+    pub(super) value: Line<'static>,
+    pub(super) first: usize,
 }
 
 impl Playbook {
@@ -54,7 +54,7 @@ impl Playbook {
         Self {
             lines,
             value,
-            first: scene.model.scroll[Pane::Expectations.index()],
+            first: scene.model.scroll[Pane::Expectations.index()].into(),
         }
     }
 }
@@ -283,10 +283,7 @@ impl Panel for Playbook {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let shown = self.lines.iter().skip(first);
-        for (row, line) in shown.take(usize::from(area.height)).enumerate() {
-            text::put_line(buffer, area, row as u16, line);
-        }
+        let first = self.first.min(self.extent(area).scroll_max().into());
+        text::put_lines(buffer, area, &self.lines[first..]);
     }
 }

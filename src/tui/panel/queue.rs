@@ -290,9 +290,7 @@ impl Panel for Queue<'_> {
         if rest.height >= 7 {
             lines.push(self.contents(rest.width));
         }
-        for (row, line) in (0..rest.height).zip(&lines) {
-            text::put_line(buffer, rest, row, line);
-        }
+        text::put_lines(buffer, rest, &lines);
         let used = lines.len() as u16;
         rest = below(rest, used + u16::from(rest.height >= used + 12));
         if rest.height < 3 {

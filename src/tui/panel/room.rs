@@ -197,9 +197,11 @@ impl Panel for Room<'_> {
                 text::put_line(buffer, room, row, line);
             }
         }
-        for (row, line) in (0..).zip([self.refused(), self.shared(), self.present()]) {
-            text::put_line(buffer, area, row, &line);
-        }
+        text::put_lines(
+            buffer,
+            area,
+            &[self.refused(), self.shared(), self.present()],
+        );
         let rest = below(area, if area.height >= 12 { 4 } else { 3 });
         if rest.height < 3 {
             return;

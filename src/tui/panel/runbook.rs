@@ -1,15 +1,12 @@
 //! The runbook's text, with a tick before each command and list item.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::rehearsal::Verdict;
 use crate::runbook::{Entry, Kind};
 use crate::tui::checklist::{Checklist, PANE};
-use crate::tui::listing::Listing;
-use crate::tui::model::Extent;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::playbook::Playbook;
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::view::selection::RowKey;
@@ -19,49 +16,38 @@ const DEPTH_MAX: usize = 4;
 /// Cells of a line number and the space after it.
 const GUTTER: usize = 4;
 
-#[derive(Debug)]
-pub(super) struct RunbookPane {
-    lines: Vec<Line<'static>>,
-    value: Line<'static>,
-    first: usize,
-}
-
-impl RunbookPane {
-    pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Self, Vec<RowKey>) {
-        let (mut lines, mut rows) = (Vec::new(), Vec::new());
-        let (mut value, mut first) = (String::new(), 0);
-        if let Some(checklist) = scene.model.checklist() {
-            let next = checklist.next();
-            for index in 0..checklist.entries().len() {
-                // Without the focus, the pane begins at the text before the next command.
-                if next.is_some_and(|it| index == it.saturating_sub(1)) {
-                    first = lines.len();
-                }
-                lines.extend(entry(scene, checklist, (index, next), area.width));
-                rows.resize(lines.len(), RowKey::Step(index));
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
+    let (mut lines, mut rows) = (Vec::new(), Vec::new());
+    let (mut value, mut first) = (String::new(), 0);
+    if let Some(checklist) = scene.model.checklist() {
+        let next = checklist.next();
+        for index in 0..checklist.entries().len() {
+            // Without the focus, the pane begins at the text before the next command.
+            if next.is_some_and(|it| index == it.saturating_sub(1)) {
+                first = lines.len();
             }
-            let (done, all) = checklist.progress();
-            value = format!("{done} of {all} run");
+            lines.extend(entry(scene, checklist, (index, next), area.width));
+            rows.resize(lines.len(), RowKey::Step(index));
         }
-        if let Some(rehearsal) = scene.session.rehearsal()
-            && scene.session.verdict() == Verdict::UnderWay
-        {
-            let left = rehearsal.deadline().since(scene.now()).as_seconds();
-            value = format!("{value}, {left:.0} s left");
-        }
-        if scene.model.is_focused(PANE) {
-            first = scene.model.scroll[PANE.index()].into();
-        }
-        let value = Span::styled(value, scene.theme().styles.text.dim).into();
-        (
-            Self {
-                lines,
-                value,
-                first,
-            },
-            rows,
-        )
+        let (done, all) = checklist.progress();
+        value = format!("{done} of {all} run");
     }
+    if let Some(rehearsal) = scene.session.rehearsal()
+        && scene.session.verdict() == Verdict::UnderWay
+    {
+        let left = rehearsal.deadline().since(scene.now()).as_seconds();
+        value = format!("{value}, {left:.0} s left");
+    }
+    if scene.model.is_focused(PANE) {
+        first = scene.model.scroll[PANE.index()].into();
+    }
+    let value = Span::styled(value, scene.theme().styles.text.dim).into();
+    let pane = Playbook {
+        lines,
+        value,
+        first,
+    };
+    (pane, rows)
 }
 
 /// `  12 ✓ $ kafka-topics.sh …`, wrapped behind the mark.
@@ -123,25 +109,4 @@ fn wrapped(entry: &Entry, width: u16) -> Vec<String> {
     lines
         .flat_map(|it| text::fold(&text::visible(&it), width))
         .collect()
-}
-
-impl Panel for RunbookPane {
-    fn value(&self, _room: u16) -> Line<'static> {
-        self.value.clone()
-    }
-
-    fn listing(&self) -> Listing {
-        Listing::None
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.lines.len(), area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = self.first.min(self.extent(area).scroll_max().into());
-        for (row, line) in (0..area.height).zip(&self.lines[first..]) {
-            text::put_line(buffer, area, row, line);
-        }
-    }
 }

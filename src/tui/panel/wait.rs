@@ -393,9 +393,7 @@ impl Widget for &Wait<'_> {
             }
         }
         let heading = self.heading(area);
-        for (row, line) in (0..).zip(&heading) {
-            text::put_line(buffer, area, row, line);
-        }
+        text::put_lines(buffer, area, &heading);
         let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));
         if rest.height < 3 || (self.absence.is_some() && peak(&self.truth_history) == 0.0) {
             return;

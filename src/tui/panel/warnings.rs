@@ -157,14 +157,6 @@ impl Panel for Warnings<'_> {
 impl Widget for &Warnings<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        for (row, line) in self
-            .lines
-            .iter()
-            .skip(first)
-            .take(usize::from(area.height))
-            .enumerate()
-        {
-            text::put_line(buffer, area, row as u16, line);
-        }
+        text::put_lines(buffer, area, &self.lines[first..]);
     }
 }

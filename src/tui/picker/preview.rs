@@ -36,9 +36,7 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     })
         .render(outline, buffer);
     let inside = inside(outline);
-    for (row, line) in (0..inside.height).zip(lines(theme, scenario, inside.width)) {
-        text::put_line(buffer, inside, row, &line);
-    }
+    text::put_lines(buffer, inside, &lines(theme, scenario, inside.width));
 }
 
 fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
