@@ -19,8 +19,8 @@ use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
-use crate::tui::panel::metrics::Metrics;
-use crate::tui::panel::{Panel, list, whole};
+use crate::tui::panel::Panel;
+use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::bar::{Part, StackedBar};
@@ -98,31 +98,16 @@ impl Panel for Fill<'_> {
     }
 
     fn listing(&self) -> Listing {
-        if self.metrics.is_some() {
-            Metrics::listing()
-        } else {
-            Listing::None
-        }
+        metrics::listing(self.metrics.as_ref())
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        match &self.metrics {
-            Some(metrics) => list(
-                metrics.lines(area.width),
-                area.height.saturating_sub(metrics_start(area) + 1),
-            ),
-            None => whole(area),
-        }
+        metrics::extent(self.metrics.as_ref(), area)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         self.render(area, buffer);
     }
-}
-
-/// The row at which the table of metrics begins, where the pane has the whole screen.
-const fn metrics_start(area: Rect) -> u16 {
-    area.height / 2
 }
 
 impl Fill<'_> {
@@ -186,18 +171,22 @@ impl Fill<'_> {
     }
 }
 
+/// Draws a bar at the top of `area`, two lines high if that is tall. Returns the area below.
+pub(super) fn draw_bar(bar: &StackedBar<'_>, area: Rect, buffer: &mut Buffer) -> Rect {
+    let height = if area.height >= 14 { 2 } else { 1 };
+    for line in (Rect { height, ..area }).rows() {
+        bar.render(line, buffer);
+    }
+    below(area, height)
+}
+
 impl Widget for &Fill<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
-        let mut area = area.intersection(buffer.area);
+        let area = area.intersection(buffer.area);
         if area.is_empty() {
             return;
         }
-        if let Some(metrics) = &self.metrics {
-            let start = metrics_start(area);
-            let first = self.first.min(self.extent(area).scroll_max());
-            metrics.draw(below(area, start + 1), first, buffer);
-            area.height = start;
-        }
+        let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
         if let Some(absence) = self.absence {
             text::put(buffer, area, (0, 0), absence, self.theme.styles.text.dim);
             if self.top > 0.0 {
@@ -212,18 +201,7 @@ impl Widget for &Fill<'_> {
             total: self.buffer.total_bytes,
             rest: self.free(),
         };
-        let bar_lines = if area.height >= 14 { 2 } else { 1 };
-        for line in 0..bar_lines {
-            (&bar).render(
-                Rect {
-                    y: area.y + line,
-                    height: 1,
-                    ..area
-                },
-                buffer,
-            );
-        }
-        let mut rest = below(area, bar_lines);
+        let mut rest = draw_bar(&bar, area, buffer);
         let lines = self.words(rest);
         text::put_lines(buffer, rest, &lines);
         let used = lines.len() as u16;

@@ -10,8 +10,11 @@ use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
+use crate::tui::layout::below;
 use crate::tui::listing::{Listing, SortKey};
+use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
+use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -110,6 +113,32 @@ impl<'a> Metrics<'a> {
             text::put_right(buffer, room, 0, &value.content, style);
         }
     }
+}
+
+/// The listing of a buffer pane, which has the metrics only while it is expanded.
+pub(super) fn listing(metrics: Option<&Metrics<'_>>) -> Listing {
+    metrics.map_or(Listing::None, |_| Metrics::listing())
+}
+
+/// The extent of a buffer pane. The metrics take its lower half.
+pub(super) fn extent(metrics: Option<&Metrics<'_>>, area: Rect) -> Extent {
+    let visible = area.height.saturating_sub(area.height / 2 + 1);
+    metrics.map_or(whole(area), |it| list(it.lines(area.width), visible))
+}
+
+/// Draws the metrics of a buffer pane from line `first` on, and returns the area above them.
+pub(super) fn draw(
+    metrics: Option<&Metrics<'_>>,
+    first: u16,
+    mut area: Rect,
+    buffer: &mut Buffer,
+) -> Rect {
+    if let Some(table) = metrics {
+        let first = first.min(extent(metrics, area).scroll_max());
+        table.draw(below(area, area.height / 2 + 1), first, buffer);
+        area.height /= 2;
+    }
+    area
 }
 
 /// A metric's value with its unit.

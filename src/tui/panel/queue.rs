@@ -16,8 +16,9 @@ use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
-use crate::tui::panel::metrics::Metrics;
-use crate::tui::panel::{Panel, list, whole};
+use crate::tui::panel::Panel;
+use crate::tui::panel::fill::draw_bar;
+use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -211,11 +212,6 @@ impl<'a> Queue<'a> {
     }
 }
 
-/// The row at which the table of metrics begins, where the pane has the whole screen.
-const fn metrics_start(area: Rect) -> u16 {
-    area.height / 2
-}
-
 impl Panel for Queue<'_> {
     fn value(&self, room: u16) -> Line<'static> {
         let share = self.view.messages as f64 / self.total() as f64;
@@ -242,50 +238,26 @@ impl Panel for Queue<'_> {
     }
 
     fn listing(&self) -> Listing {
-        if self.metrics.is_some() {
-            Metrics::listing()
-        } else {
-            Listing::None
-        }
+        metrics::listing(self.metrics.as_ref())
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        match &self.metrics {
-            Some(metrics) => list(
-                metrics.lines(area.width),
-                area.height.saturating_sub(metrics_start(area) + 1),
-            ),
-            None => whole(area),
-        }
+        metrics::extent(self.metrics.as_ref(), area)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let mut area = area.intersection(buffer.area);
+        let area = area.intersection(buffer.area);
         if area.is_empty() {
             return;
         }
-        if let Some(metrics) = &self.metrics {
-            let start = metrics_start(area);
-            let first = self.first.min(self.extent(area).scroll_max());
-            metrics.draw(below(area, start + 1), first, buffer);
-            area.height = start;
-        }
+        let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
         let parts = self.parts().map(|(_, part)| part);
         let bar = StackedBar {
             parts: &parts,
             total: self.total(),
             rest: self.free(),
         };
-        let bar_lines = if area.height >= 14 { 2 } else { 1 };
-        for row in 0..bar_lines {
-            let line = Rect {
-                y: area.y + row,
-                height: 1,
-                ..area
-            };
-            ratatui::widgets::Widget::render(&bar, line, buffer);
-        }
-        let mut rest = below(area, bar_lines);
+        let mut rest = draw_bar(&bar, area, buffer);
         let mut lines = self.legend(rest.width);
         if rest.height >= 7 {
             lines.push(self.contents(rest.width));

@@ -7,26 +7,23 @@ use ratatui::text::{Line, Span};
 
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::sim::fact::BlockedOn;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 use crate::sim::view::{QueueView, ThreadState};
 use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
-use crate::tui::panel::wait::{axis_label, axis_top, ratio, thread_lines, thresholds};
-use crate::tui::panel::{Panel, list, whole};
+use crate::tui::panel::Panel;
+use crate::tui::panel::wait::{
+    LABEL_CELLS, TRUTH_SPAN, axis_label, axis_top, ratio, threads, thresholds,
+};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::chart::{Chart, Curve, Extras, Sample, Stroke, plot_columns};
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
-
-/// Time over which the current value of the share is taken.
-const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
-/// Cells of the vertical axis' labels: two digits behind the point.
-const LABEL_CELLS: u16 = 4;
 
 /// What the pane shows.
 #[derive(Debug)]
@@ -86,10 +83,7 @@ impl<'a> Room<'a> {
                 (Some(metric), Some(other)) => other.samples(metric, cells),
                 _ => Vec::new(),
             },
-            threads: match producer {
-                Some(producer) if scene.is_expanded() => thread_lines(scene, producer),
-                _ => Vec::new(),
-            },
+            threads: threads::lines(scene),
             first: scene.model.scroll[Pane::Wait.index()],
         }
     }
@@ -145,12 +139,6 @@ impl<'a> Room<'a> {
             None => Line::from(Span::styled("no blocked threads", styles.text.dim)),
         }
     }
-
-    /// Lines at the bottom for threads, where the pane has the whole screen.
-    fn threads_height(&self, area: Rect) -> u16 {
-        let wanted = u16::try_from(self.threads.len()).unwrap_or(u16::MAX);
-        wanted.saturating_add(1).min(area.height / 3)
-    }
 }
 
 impl Panel for Room<'_> {
@@ -168,35 +156,19 @@ impl Panel for Room<'_> {
     }
 
     fn listing(&self) -> Listing {
-        if self.threads.is_empty() {
-            Listing::None
-        } else {
-            Listing::Lines
-        }
+        threads::listing(&self.threads)
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        if self.threads.is_empty() {
-            return whole(area);
-        }
-        let visible = self.threads_height(area).saturating_sub(1);
-        list(self.threads.len(), visible)
+        threads::extent(&self.threads, area)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let mut area = area.intersection(buffer.area);
+        let area = area.intersection(buffer.area);
         if area.is_empty() {
             return;
         }
-        if !self.threads.is_empty() {
-            let height = self.threads_height(area);
-            let first = self.first.min(self.extent(area).scroll_max());
-            let room = below(area, area.height - height);
-            area.height -= height;
-            for (row, line) in (1..height).zip(self.threads.iter().skip(usize::from(first))) {
-                text::put_line(buffer, room, row, line);
-            }
-        }
+        let area = threads::draw(&self.threads, self.first, area, buffer);
         text::put_lines(
             buffer,
             area,

@@ -3,9 +3,7 @@
 //! The client counts a wait when it ends, over two windows of 30 s: the metric climbs late, falls
 //! while a thread stays blocked, and then jumps.
 
-mod threads;
-
-pub(super) use threads::lines as thread_lines;
+pub(super) mod threads;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -23,7 +21,7 @@ use crate::tui::layout::below;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
-use crate::tui::panel::{Panel, fill, list, whole};
+use crate::tui::panel::{Panel, fill};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -115,11 +113,11 @@ pub fn thresholds(scene: &Scene<'_>, metric: Metric) -> Vec<f64> {
 /// A share of waiting from which on the application is noticeably held up.
 const SHARE_WARNED: f64 = 0.1;
 /// Time over which the truth's current value is taken.
-const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
+pub(super) const TRUTH_SPAN: SimSpan = SimSpan::from_seconds(1);
 /// A wait that is shown by itself.
 const LONG_WAIT: SimSpan = SimSpan::from_seconds(1);
 /// Cells of the vertical axis' labels: two digits behind the point.
-const LABEL_CELLS: u16 = 4;
+pub(super) const LABEL_CELLS: u16 = 4;
 
 impl<'a> Wait<'a> {
     /// The pane now.
@@ -177,10 +175,7 @@ impl<'a> Wait<'a> {
                 };
                 axis_top([&history(METRIC), &history(TRUTH)])
             }),
-            threads: match producer {
-                Some(producer) if scene.is_expanded() => threads::lines(scene, producer),
-                _ => Vec::new(),
-            },
+            threads: threads::lines(scene),
             first: scene.model.scroll[Pane::Wait.index()],
         }
     }
@@ -220,21 +215,11 @@ impl Panel for Wait<'_> {
     }
 
     fn listing(&self) -> Listing {
-        if self.threads.is_empty() {
-            Listing::None
-        } else {
-            Listing::Lines
-        }
+        threads::listing(&self.threads)
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        if self.threads.is_empty() {
-            return whole(area);
-        }
-        list(
-            self.threads.len(),
-            threads_height(area, self.threads.len()).saturating_sub(1),
-        )
+        threads::extent(&self.threads, area)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
@@ -371,27 +356,13 @@ impl Wait<'_> {
     }
 }
 
-/// Lines at the bottom for threads, where the pane has the whole screen.
-fn threads_height(area: Rect, threads: usize) -> u16 {
-    let wanted = u16::try_from(threads).unwrap_or(u16::MAX).saturating_add(1);
-    wanted.min(area.height / 3)
-}
-
 impl Widget for &Wait<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
-        let mut area = area.intersection(buffer.area);
+        let area = area.intersection(buffer.area);
         if area.is_empty() {
             return;
         }
-        if !self.threads.is_empty() {
-            let height = threads_height(area, self.threads.len());
-            let first = self.first.min(self.extent(area).scroll_max());
-            let room = below(area, area.height - height);
-            area.height -= height;
-            for (row, line) in (1..height).zip(self.threads.iter().skip(usize::from(first))) {
-                text::put_line(buffer, room, row, line);
-            }
-        }
+        let area = threads::draw(&self.threads, self.first, area, buffer);
         let heading = self.heading(area);
         text::put_lines(buffer, area, &heading);
         let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));

@@ -1,5 +1,7 @@
 //! What each application thread of a producer does now.
 
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -8,15 +10,19 @@ use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ThreadState, ThreadView};
 use crate::text::number;
+use crate::tui::layout::below;
+use crate::tui::listing::Listing;
+use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
+use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 
-/// One line a thread.
-pub(in crate::tui::panel) fn lines(
-    scene: &Scene<'_>,
-    producer: ProducerIndex,
-) -> Vec<Line<'static>> {
+/// One line for each thread of the shown producer. Only the expanded pane has them.
+pub(crate) fn lines(scene: &Scene<'_>) -> Vec<Line<'static>> {
+    let Some(producer) = scene.producer().filter(|_| scene.is_expanded()) else {
+        return Vec::new();
+    };
     let threads = scene.view(producer).threads;
     threads
         .iter()
@@ -24,6 +30,38 @@ pub(in crate::tui::panel) fn lines(
         .map(|(number, thread)| line(scene, (producer, number), thread))
         .filter(|line| scene.shows(Pane::Wait, || line.to_string()))
         .collect()
+}
+
+pub(crate) const fn listing(lines: &[Line<'_>]) -> Listing {
+    if lines.is_empty() {
+        Listing::None
+    } else {
+        Listing::Lines
+    }
+}
+
+/// The height of the list at the bottom of `area`, with the blank line above it.
+fn height(lines: &[Line<'_>], area: Rect) -> u16 {
+    let wanted = u16::try_from(lines.len()).unwrap_or(u16::MAX);
+    wanted.saturating_add(1).min(area.height / 3)
+}
+
+pub(crate) fn extent(lines: &[Line<'_>], area: Rect) -> Extent {
+    if lines.is_empty() {
+        return whole(area);
+    }
+    list(lines.len(), height(lines, area).saturating_sub(1))
+}
+
+/// Draws the list from line `first` on, and returns the area above it.
+pub(crate) fn draw(lines: &[Line<'_>], first: u16, mut area: Rect, buffer: &mut Buffer) -> Rect {
+    if !lines.is_empty() {
+        let first = usize::from(first.min(extent(lines, area).scroll_max()));
+        let top = area.height - height(lines, area);
+        text::put_lines(buffer, below(area, top.saturating_add(1)), &lines[first..]);
+        area.height = top;
+    }
+    area
 }
 
 fn line(
