@@ -217,6 +217,18 @@ pub struct Trouble {
     pub hint: Option<String>,
 }
 
+impl Trouble {
+    pub(crate) fn new(text: impl Into<String>) -> Self {
+        let text = text.into();
+        Self { text, hint: None }
+    }
+
+    pub(crate) fn with_hint(text: &str, hint: &str) -> Self {
+        let (text, hint) = (text.to_owned(), Some(hint.to_owned()));
+        Self { text, hint }
+    }
+}
+
 /// What the word before the cursor could become.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {

@@ -87,10 +87,7 @@ impl Prompt {
             None
         };
         self.offer = None;
-        self.trouble = problem.map(|why| Trouble {
-            text: format!("nothing was pasted: {why}"),
-            hint: None,
-        });
+        self.trouble = problem.map(|why| Trouble::new(format!("nothing was pasted: {why}")));
     }
 
     /// The lines of this input before the one that is being typed.

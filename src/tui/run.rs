@@ -377,10 +377,11 @@ fn give(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
 fn save(session: &Session, file: Option<&Path>) -> Msg {
     let saved = session.save(file);
     let words = |path: PathBuf| format!("saved: replay with `kdrill run {}`", path.display());
-    Msg::Answered(saved.map(words).map_err(|error| Trouble {
-        text: error.to_string(),
-        hint: None,
-    }))
+    Msg::Answered(
+        saved
+            .map(words)
+            .map_err(|error| Trouble::new(error.to_string())),
+    )
 }
 
 /// Goes back one event. Where finding it would freeze the screen, seeks [`BUSY_STEP`] back instead.
@@ -475,16 +476,19 @@ fn moved(run: &mut Run, movement: impl FnOnce(&mut Session)) -> Advanced {
     run.model.producers = run.session.simulation().config().producers.len();
     run.follow();
     run.renew_watch();
-    let life = if run.session.is_over() {
-        Life::Over
-    } else {
-        Life::Going
-    };
     Advanced {
         from,
         to: run.session.now(),
         elapsed: Duration::ZERO,
-        life,
+        life: life(&run.session),
+    }
+}
+
+fn life(session: &Session) -> Life {
+    if session.is_over() {
+        Life::Over
+    } else {
+        Life::Going
     }
 }
 

@@ -80,10 +80,7 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
 pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTime, Trouble> {
     let now = session.now();
     let marks = || marks.iter().map(|mark| mark.at);
-    let none = |side: &str| Trouble {
-        text: format!("no known mark {side} the current time"),
-        hint: None,
-    };
+    let none = |side: &str| Trouble::new(format!("no known mark {side} the current time"));
     match target {
         Target::Moment(moment) => Ok(moment.from(now, session.end())),
         Target::MarkBefore => marks()
@@ -101,10 +98,9 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
 pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
     session.prepare_for_steps_back(to);
     if !session.approach(to) {
-        return Err(Trouble {
-            text: "cannot rewind: this run has no earlier checkpoint".to_owned(),
-            hint: None,
-        });
+        return Err(Trouble::new(
+            "cannot rewind: this run has no earlier checkpoint",
+        ));
     }
     let began = Instant::now();
     while session.advance_slice(to) == Progress::BudgetSpent {

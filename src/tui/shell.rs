@@ -123,7 +123,7 @@ impl Launch<'_> {
             )));
         }
         if let Some(text) = self.state.repair_history() {
-            run.model.notice = Some(Notice::Failed(Trouble { text, hint: None }));
+            run.model.notice = Some(Notice::Failed(Trouble::new(text)));
         }
         Box::new(run)
     }
@@ -148,7 +148,7 @@ impl Launch<'_> {
 
     /// Writes a setting into the configuration file, and says so.
     pub(super) fn keep(&self, run: &mut Run, setting: Setting) {
-        let failed = |text| Notice::Failed(Trouble { text, hint: None });
+        let failed = |text| Notice::Failed(Trouble::new(text));
         run.model.notice = Some(match self.config_file {
             None => failed(
                 "cannot locate the configuration directory: set HOME or XDG_CONFIG_HOME".to_owned(),

@@ -70,15 +70,7 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
             seek(model, sought);
             Vec::new()
         }
-        Msg::Answered(_)
-        | Msg::Completed(_)
-        | Msg::Explained(_)
-        | Msg::Restarted(_)
-        | Msg::NotRestarted(_)
-        | Msg::Cued(_)
-        | Msg::Decided
-        | Msg::Refused(_)
-        | Msg::Hinted(_) => {
+        _ if !is_key(&msg) => {
             answer(model, msg);
             Vec::new()
         }
@@ -233,12 +225,16 @@ fn stay(model: &mut Model) {
     model.seek = None;
 }
 
-/// There is another number of branches, or another one in focus.
-fn branch(model: &mut Model, branched: Branched) {
+fn close_prompt(model: &mut Model) {
     if model.layer == Layer::Prompt {
         model.prompt.clear();
         model.layer = Layer::None;
     }
+}
+
+/// There is another number of branches, or another one in focus.
+fn branch(model: &mut Model, branched: Branched) {
+    close_prompt(model);
     model.fork = branched.focus;
     model.life = branched.life;
     model.run = branched.length;
@@ -251,10 +247,7 @@ fn branch(model: &mut Model, branched: Branched) {
 
 /// A seek began; where it did not get there at once, frames go on.
 fn seek(model: &mut Model, sought: Sought) {
-    if model.layer == Layer::Prompt {
-        model.prompt.clear();
-        model.layer = Layer::None;
-    }
+    close_prompt(model);
     model.pace.motion = Motion::Seeking(sought.to);
     model.seek = Some(Seek {
         from: sought.way.to,

@@ -10,8 +10,8 @@ use crate::command::screen::Branch;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::model::Rehearsing;
-use crate::tui::msg::{Branched, Life, Msg, Trouble};
-use crate::tui::run::Run;
+use crate::tui::msg::{Branched, Msg, Trouble};
+use crate::tui::run::{Run, life};
 use crate::tui::scene::ask_for_series;
 
 /// Splits the run here: A goes on as it is, B is for trying something else.
@@ -86,11 +86,7 @@ fn branched(run: &Run, focus: Option<Branch>, words: String) -> Msg {
     let session = &run.session;
     Msg::Branched(Branched {
         focus,
-        life: if session.is_over() {
-            Life::Over
-        } else {
-            Life::Going
-        },
+        life: life(session),
         length: session.end().since(SimTime::ZERO),
         producers: session.simulation().config().producers.len(),
         words,
@@ -98,8 +94,5 @@ fn branched(run: &Run, focus: Option<Branch>, words: String) -> Msg {
 }
 
 fn refused(text: &str, hint: &str) -> Msg {
-    Msg::Answered(Err(Trouble {
-        text: text.to_owned(),
-        hint: Some(hint.to_owned()),
-    }))
+    Msg::Answered(Err(Trouble::with_hint(text, hint)))
 }

@@ -176,8 +176,5 @@ pub(super) fn conclude(run: &mut Run) {
 
 /// What cannot be done, in words.
 pub(super) fn failed(text: &str) -> Msg {
-    Msg::Refused(Trouble {
-        text: text.to_owned(),
-        hint: None,
-    })
+    Msg::Refused(Trouble::new(text))
 }

@@ -33,7 +33,7 @@ impl Model {
     }
 
     fn refuse(&mut self, text: &str) {
-        self.notice = Some(Notice::Failed(trouble(text)));
+        self.notice = Some(Notice::Failed(Trouble::new(text)));
     }
 
     /// Expands the checklist, or returns to the dashboard.
@@ -85,19 +85,12 @@ impl Model {
 const NONE: &str = "there is no runbook; start with `kdrill rehearse NAME --runbook FILE.md`";
 const NO_MORE: &str = "the runbook has no further command";
 
-fn trouble(text: &str) -> Trouble {
-    Trouble {
-        text: text.to_owned(),
-        hint: None,
-    }
-}
-
 /// What to know before running a command.
 fn warning(command: &crate::runbook::Command) -> Option<Trouble> {
     let missing = (!command.missing.is_empty())
         .then(|| format!("replace the placeholder: {}", command.missing.join(", ")));
     let text = command.skip.map(str::to_owned).or(missing)?;
-    Some(trouble(&text))
+    Some(Trouble::new(text))
 }
 
 impl Run {
@@ -116,7 +109,7 @@ impl Run {
     pub(super) fn runbook_command(&mut self, line: &str) -> Option<Result<Msg, String>> {
         let mut words = line.split_whitespace();
         words.next().filter(|it| *it == "runbook")?;
-        let refused = |text: &str| Some(Ok(Msg::Answered(Err(trouble(text)))));
+        let refused = |text: &str| Some(Ok(Msg::Answered(Err(Trouble::new(text)))));
         let Some(checklist) = &mut self.model.settings.checklist else {
             return refused(NONE);
         };

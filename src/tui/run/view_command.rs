@@ -35,7 +35,7 @@ pub(super) fn run(run: &mut Run, line: &str) -> Option<Result<String, Trouble>> 
         _ => return None,
     };
     if run.model.is_on_call() {
-        return Some(Err(trouble(
+        return Some(Err(Trouble::with_hint(
             "hidden until the debrief",
             "use `query` or Kafka's tools",
         )));
@@ -60,11 +60,14 @@ pub(super) fn chart(run: &mut Run, paths: &[&str]) -> Result<String, Trouble> {
     let metrics = resolve(paths, run.session.simulation().config())?;
     if !metrics.iter().all(|it| is_visible(*it, &run.session)) {
         let text = "no real exporter has one of these metrics";
-        return Err(trouble(text, "Tab completes those that an operator has"));
+        return Err(Trouble::with_hint(
+            text,
+            "Tab completes those that an operator has",
+        ));
     }
     for session in std::iter::once(&mut run.session).chain(&mut run.other) {
         if metrics.iter().any(|it| session.track(*it).is_err()) {
-            return Err(trouble(
+            return Err(Trouble::with_hint(
                 "too many metrics are being sampled",
                 "restart the run to free them",
             ));
@@ -90,23 +93,16 @@ fn resolve(paths: &[&str], config: &Config) -> Result<Vec<MetricId>, Trouble> {
     for path in paths {
         metrics.extend(pattern::expand(path, config).map_err(|problem| {
             let nearest = problem.nearest.map(|it| format!("did you mean `{it}`?"));
-            trouble(&problem.message, nearest.as_deref().unwrap_or(USAGE))
+            Trouble::with_hint(&problem.message, nearest.as_deref().unwrap_or(USAGE))
         })?);
     }
     match metrics.len() {
-        0 => Err(trouble("`chart` requires a metric", USAGE)),
+        0 => Err(Trouble::with_hint("`chart` requires a metric", USAGE)),
         1..=CHARTED_MAX => Ok(metrics),
         count => {
             let text = format!("{count} metrics match; a chart shows at most {CHARTED_MAX}");
-            Err(trouble(&text, "use a narrower pattern"))
+            Err(Trouble::with_hint(&text, "use a narrower pattern"))
         }
-    }
-}
-
-fn trouble(text: &str, hint: &str) -> Trouble {
-    Trouble {
-        text: text.to_owned(),
-        hint: Some(hint.to_owned()),
     }
 }
 
