@@ -150,7 +150,7 @@ impl Teller<'_> {
                 if let Some(checklist) = self.run.model.checklist() {
                     writeln!(self.out, "{}.\n{}", checklist::USAGE, checklist.summary())?;
                 }
-                self.obey("")?;
+                self.pace(Msg::TogglePause)?;
             }
         }
         Ok(())
@@ -244,11 +244,15 @@ impl Teller<'_> {
 
     /// Obeys a line, and names the runbook's next command if that changes.
     fn follow_runbook(&mut self, line: &str) -> io::Result<()> {
-        let summary = |run: &Run| run.model.checklist().map(Checklist::summary);
-        let before = summary(&self.run);
+        let state = |checklist: &Checklist| (checklist.progress(), checklist.next());
+        let before = self.run.model.checklist().map(state);
         self.obey(line)?;
-        let after = summary(&self.run).filter(|it| before.as_ref() != Some(it));
-        after.map_or(Ok(()), |it| writeln!(self.out, "{it}"))
+        let changed = self
+            .run
+            .model
+            .checklist()
+            .filter(|it| before != Some(state(it)));
+        changed.map_or(Ok(()), |it| writeln!(self.out, "{}", it.summary()))
     }
 
     fn runbook(&mut self) -> io::Result<()> {
@@ -278,7 +282,10 @@ impl Teller<'_> {
                 self.apply(Msg::ProducerNext);
                 return self.show(Pane::Fill);
             }
-            ["why"] => return self.obey("why warnings"),
+            ["why"] => {
+                self.apply(Msg::Focus(Pane::Warnings));
+                self.apply(Msg::AskWhy);
+            }
             [verb @ ("why" | "show"), ref name @ ..] => {
                 let Some(pane) = meant(&name.join(" ")) else {
                     return writeln!(

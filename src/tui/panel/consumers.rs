@@ -217,20 +217,18 @@ fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
 
 /// The partitions of a member: `events 0-3, 7`.
 fn read_words(scene: &Scene<'_>, view: &ConsumerView) -> String {
-    let simulation = scene.session.simulation();
-    let mut runs: Vec<(String, u32, u32)> = Vec::new();
+    let mut runs: Vec<(&str, u32, u32)> = Vec::new();
     for assigned in &view.assigned {
-        let name = simulation.partition_name(assigned.partition);
-        let (topic, number) = name.rsplit_once('-').unwrap_or((&name, "0"));
-        let number = number.parse().unwrap_or(0);
+        let name = assigned.partition.name();
+        let (topic, number) = (names::topic(scene.config(), name.topic), name.number);
         match runs.last_mut() {
-            Some((last, _, to)) if last == topic && *to + 1 == number => *to = number,
-            _ => runs.push((topic.to_owned(), number, number)),
+            Some((last, _, to)) if *last == topic && *to + 1 == number => *to = number,
+            _ => runs.push((topic, number, number)),
         }
     }
     let mut words = String::new();
     let mut topic = "";
-    for (name, from, to) in &runs {
+    for (name, from, to) in runs {
         if name == topic {
             words.push(',');
         } else {

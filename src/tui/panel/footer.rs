@@ -9,7 +9,7 @@ use ratatui::widgets::{Clear, Widget};
 use crate::tui::keymap::{self, Context};
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::{Layer, Model, Notice};
-use crate::tui::msg::Trouble;
+use crate::tui::msg::{Msg, Trouble};
 use crate::tui::text;
 use crate::tui::theme::Theme;
 
@@ -174,7 +174,7 @@ pub fn keys_line(
     let styles = theme.styles;
     let mut bindings: Vec<_> = keymap::offered(context, model).collect();
     // Help and quit close the line; they must not be pushed out by the others.
-    let last = bindings.iter().position(|binding| binding.footer == "help");
+    let last = bindings.iter().position(|binding| binding.msg == Msg::Help);
     let closing = last.map_or(Vec::new(), |place| bindings.split_off(place));
     let keys = |binding: &keymap::Binding| {
         model.map_or(binding.footer_keys.to_owned(), |model| {

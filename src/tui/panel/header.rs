@@ -9,7 +9,7 @@ use crate::insight::expect::judge::Outcome;
 use crate::sim::time::SimTime;
 use crate::tui::model::Model;
 use crate::tui::msg::Life;
-use crate::tui::pace::{Motion, Pace};
+use crate::tui::pace::{Motion, Pace, Speed};
 use crate::tui::panel::expectations::verdict;
 use crate::tui::panel::playbook;
 use crate::tui::scene::Scene;
@@ -132,9 +132,9 @@ fn speed(model: &Model) -> Line<'static> {
         return Line::default();
     }
     let times = model.theme.glyphs.times;
-    let asked = match model.pace.speed.name().as_str() {
-        "max" => "max".to_owned(),
-        name => format!("{times}{name}"),
+    let asked = match model.pace.speed {
+        Speed::Max => Speed::Max.name(),
+        speed => format!("{times}{}", speed.name()),
     };
     let mut spans = vec![
         Span::styled("speed ", styles.text.dim),

@@ -46,15 +46,25 @@ const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
     ("duplicated", |(_, of)| of.tally.duplicated as f64),
 ];
 
-/// Nobody who was told of the failure knows better.
-const AMBIGUOUS: &str = "failed but written";
-
 /// One item: its name, its figure, how it should look when it is not zero.
 struct Item {
     name: &'static str,
     sign: &'static str,
     value: u64,
     style: Style,
+    /// Whether a flat pane shows it even when it is zero.
+    shows_zero: bool,
+}
+
+impl Item {
+    const fn unless_zero(mut self) -> Self {
+        self.shows_zero = false;
+        self
+    }
+
+    const fn is_shown_flat(&self) -> bool {
+        self.shows_zero || self.value > 0
+    }
 }
 
 impl<'a> Ledger<'a> {
@@ -124,17 +134,19 @@ impl<'a> Ledger<'a> {
             sign,
             value,
             style,
+            shows_zero: true,
         };
         [
             item("acknowledged", "=", tally.acknowledged(), styles.text.plain),
-            item("pending", "+", self.total.under_way, styles.text.plain),
+            item("pending", "+", self.total.under_way, styles.text.plain).unless_zero(),
             item("failed", "+", tally.failed(), styles.tone.warn),
             item(
                 "abandoned on exit",
                 "+",
                 tally.abandoned(),
                 styles.tone.warn,
-            ),
+            )
+            .unless_zero(),
         ]
     }
 
@@ -147,6 +159,7 @@ impl<'a> Ledger<'a> {
             sign: "",
             value,
             style,
+            shows_zero: true,
         };
         [
             item("refused", tally.refused, styles.tone.warn),
@@ -156,7 +169,7 @@ impl<'a> Ledger<'a> {
                 tally.acknowledged_lost,
                 styles.tone.bad,
             ),
-            item(AMBIGUOUS, tally.failed_present, styles.tone.warn),
+            item("failed but written", tally.failed_present, styles.tone.warn).unless_zero(),
             item("duplicated", tally.duplicated, styles.tone.bad),
             item("reordered", tally.reordered, styles.tone.bad),
         ]
@@ -182,19 +195,14 @@ impl<'a> Ledger<'a> {
             Span::styled("sent ", styles.text.dim),
             Span::styled(number::count(self.total.sent), styles.text.strong),
         ];
-        for item in &self.sum() {
-            if item.value > 0 || item.sign == "=" || item.name == "failed" {
-                first.extend(self.spans(item, &format!(" {} ", item.sign)));
-            }
+        for item in self.sum().iter().filter(|item| item.is_shown_flat()) {
+            first.extend(self.spans(item, &format!(" {} ", item.sign)));
         }
         let mut lines = vec![first];
-        // What is ambiguous is shown in a flat pane only where there is something.
         let mut harm = self.harm();
         // Where one line is all, it must not be full of zeros while records stand twice.
         harm.stable_sort_by_key(|item| item.value == 0);
-        let harm = harm
-            .iter()
-            .filter(|item| item.name != AMBIGUOUS || item.value > 0);
+        let harm = harm.iter().filter(|item| item.is_shown_flat());
         for (place, item) in harm.enumerate() {
             let lead = if place == 0 { "   " } else { "  " };
             let next = self.spans(item, lead);

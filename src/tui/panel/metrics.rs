@@ -2,7 +2,6 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::Span;
 
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::reported;
@@ -21,7 +20,6 @@ use crate::tui::theme::Theme;
 
 /// Cells of one column of metrics.
 const COLUMN_CELLS: u16 = 58;
-const NO_DATA: &str = "no data";
 const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(_, value, _)| {
     value.filter(|value| !value.is_nan()).unwrap_or(-1.0)
 })];
@@ -30,7 +28,7 @@ const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(
 #[derive(Debug)]
 pub struct Metrics<'a> {
     theme: &'a Theme,
-    rows: Vec<(String, String)>,
+    rows: Vec<(String, Option<f64>, MetricUnit)>,
 }
 
 impl<'a> Metrics<'a> {
@@ -59,12 +57,9 @@ impl<'a> Metrics<'a> {
                 .collect()
         });
         let places = scene.arranged(Pane::Fill, &rows, &SORT_KEYS, |(name, ..)| name.clone());
-        let shown = places.into_iter().map(|place| &rows[place]);
         Self {
             theme: scene.theme(),
-            rows: shown
-                .map(|(name, value, unit)| (name.clone(), formatted(*value, *unit)))
-                .collect(),
+            rows: places.into_iter().map(|it| rows[it].clone()).collect(),
         }
     }
 
@@ -88,7 +83,7 @@ impl<'a> Metrics<'a> {
         let styles = self.theme.styles;
         let lines = self.lines(area.width);
         let cells = area.width / Self::columns(area.width);
-        for (place, (name, value)) in self.rows.iter().enumerate() {
+        for (place, (name, value, unit)) in self.rows.iter().enumerate() {
             let (column, line) = (place / lines.max(1), place % lines.max(1));
             let Some(row) = line.checked_sub(usize::from(first)) else {
                 continue;
@@ -102,15 +97,13 @@ impl<'a> Metrics<'a> {
                 width: cells.saturating_sub(3),
                 height: 1,
             };
-            let quiet = value == NO_DATA || value.starts_with("0 ") || value == "0";
-            let style = if quiet {
+            let style = if is_quiet(*value, *unit) {
                 styles.text.dim
             } else {
                 styles.text.plain
             };
             text::put(buffer, room, (0, 0), name.as_str(), styles.text.dim);
-            let value = Span::styled(value.as_str(), style);
-            text::put_right(buffer, room, 0, &value.content, style);
+            text::put_right(buffer, room, 0, &formatted(*value, *unit), style);
         }
     }
 }
@@ -141,10 +134,20 @@ pub(super) fn draw(
     area
 }
 
+/// Whether a value is missing, or is not a ratio and rounds to zero in [`formatted`].
+fn is_quiet(value: Option<f64>, unit: MetricUnit) -> bool {
+    let value = value.filter(|value| !value.is_nan());
+    value.is_none_or(|value| match unit {
+        MetricUnit::Bytes | MetricUnit::BytesPerSecond => value <= 0.5,
+        MetricUnit::Ratio => false,
+        _ => (value * 100.0).round() == 0.0,
+    })
+}
+
 /// A metric's value with its unit.
 fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
     let Some(value) = value.filter(|value| !value.is_nan()) else {
-        return NO_DATA.to_owned();
+        return "no data".to_owned();
     };
     match unit {
         MetricUnit::Bytes => number::bytes_f64(value),
