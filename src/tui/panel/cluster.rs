@@ -64,11 +64,6 @@ pub struct Cluster<'a> {
 }
 
 impl<'a> Cluster<'a> {
-    /// The pane now.
-    pub fn read(scene: &'a Scene<'a>) -> Self {
-        Self::read_rows(scene, u16::MAX).0
-    }
-
     /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
         let (config, height) = (scene.config(), height.saturating_sub(1));

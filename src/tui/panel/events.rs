@@ -41,11 +41,6 @@ pub struct Events<'a> {
 }
 
 impl<'a> Events<'a> {
-    /// The pane now: only the entries that fit are put into words.
-    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        Self::read_rows(scene, area).0
-    }
-
     /// The pane, and its rows from the newest.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let items = items(scene);

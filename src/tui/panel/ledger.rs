@@ -68,11 +68,6 @@ impl Item {
 }
 
 impl<'a> Ledger<'a> {
-    /// The pane now.
-    pub fn read(scene: &'a Scene<'a>) -> Self {
-        Self::for_height(scene, u16::MAX)
-    }
-
     pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();

@@ -3,6 +3,7 @@
 pub mod caption;
 pub mod card;
 pub mod cluster;
+mod compat;
 mod consumers;
 pub mod difference;
 pub mod events;

@@ -30,11 +30,6 @@ pub struct Warnings<'a> {
 }
 
 impl<'a> Warnings<'a> {
-    /// The pane now.
-    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        Self::read_rows(scene, area).0
-    }
-
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let theme = scene.theme();
         if scene.is_secret() {

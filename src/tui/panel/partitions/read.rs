@@ -19,11 +19,6 @@ use crate::tui::view::selection::RowKey;
 const KEYS_MAX: usize = 8;
 
 impl<'a> Partitions<'a> {
-    /// The pane now.
-    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
-        Self::read_rows(scene, area).0
-    }
-
     pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let all = scene.partitions();
         let views = scene.topic().map_or(&*all, |topic| of_topic(&all, topic));

@@ -1,0 +1,45 @@
+//! Released constructors of panels. The dashboard also needs the rows, or has a height to fill.
+
+use ratatui::layout::Rect;
+
+use super::cluster::Cluster;
+use super::events::Events;
+use super::ledger::Ledger;
+use super::partitions::Partitions;
+use super::warnings::Warnings;
+use crate::tui::scene::Scene;
+
+impl<'a> Cluster<'a> {
+    /// The pane now.
+    pub fn read(scene: &'a Scene<'a>) -> Self {
+        Self::read_rows(scene, u16::MAX).0
+    }
+}
+
+impl<'a> Events<'a> {
+    /// The pane now: only the entries that fit are put into words.
+    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
+        Self::read_rows(scene, area).0
+    }
+}
+
+impl<'a> Ledger<'a> {
+    /// The pane now.
+    pub fn read(scene: &'a Scene<'a>) -> Self {
+        Self::for_height(scene, u16::MAX)
+    }
+}
+
+impl<'a> Partitions<'a> {
+    /// The pane now.
+    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
+        Self::read_rows(scene, area).0
+    }
+}
+
+impl<'a> Warnings<'a> {
+    /// The pane now.
+    pub fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
+        Self::read_rows(scene, area).0
+    }
+}
