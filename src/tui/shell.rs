@@ -166,3 +166,34 @@ impl Launch<'_> {
         self.state.log(&format!("{now} quit, digest {digest:016x}"));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::session::Memory;
+    use crate::tui::msg::Msg;
+
+    #[test]
+    fn a_restart_keeps_everything_of_a_file_that_vanishes_after_loading() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("own.toml");
+        std::fs::write(&path, "extends = 'full-buffer'").unwrap();
+        let overrides = Overrides {
+            seed: Some(77),
+            ..Overrides::default()
+        };
+        let loaded = scenario::open(Source::Path(path.clone()), &overrides).unwrap();
+        let session = Session::open(loaded, Memory::Snapshots);
+        let load = Start::Run(Box::new(session.clone())).loader();
+        let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
+
+        // `Scenario` cannot hold a view.
+        std::fs::write(&path, "extends = 'full-buffer'\nview.focus = 'ledger'").unwrap();
+        run.handle(Msg::Restart, &|name| {
+            load(name).inspect(|_| std::fs::remove_file(&path).unwrap())
+        });
+        assert!(!path.exists());
+        assert_eq!(run.session.view().focus.as_deref(), Some("ledger"));
+        assert_eq!(run.session.scenario().config.seed, 77);
+    }
+}
