@@ -5,8 +5,10 @@
 //! at its exact moment. Commands of one moment keep their order: the file's come first, as they
 //! did, and what was typed comes after everything else of its moment, as all commands do.
 //!
-//! Invariant: nothing is taken on trust. [`is_same`] says whether a text that was read back means
+//! Invariant: nothing is taken on trust. `continues` says whether a text that was read back means
 //! the same run; a text that does not is no continuation.
+
+mod compat;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -23,27 +25,9 @@ use super::relocate::{Relocation, reference};
 use super::{Loaded, Scenario, Source, library, secrets};
 
 pub use crate::os::output::folder_of;
-
-/// A command that was typed: when, what, and its meaning.
-pub type Typed<'a> = (SimTime, &'a str, &'a Command);
-
-fn as_actions(typed: &[Typed<'_>]) -> Vec<Scheduled> {
-    typed
-        .iter()
-        .map(|&(at, line, command)| Scheduled {
-            at,
-            line: line.to_owned(),
-            operation: Arc::new(command.clone().into()),
-        })
-        .collect()
-}
+pub use compat::{Typed, is_same, texts};
 
 /// Texts that may give the run again when they become the file `path`, the best one first.
-pub fn texts(scenario: &Scenario, typed: &[Typed<'_>], path: &Path) -> Vec<String> {
-    candidates(&Arc::new(scenario.clone()).into(), &as_actions(typed), path)
-}
-
-/// [`texts`] for any scenario and actions.
 pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) -> Vec<String> {
     let folder = folder_of(path);
     // In its folder a name means the file of that name, and nothing extends itself.
@@ -77,13 +61,7 @@ pub(crate) fn candidates(scenario: &Loaded, typed: &[Scheduled], path: &Path) ->
     texts
 }
 
-/// Whether `read` is the run of `scenario` with what was typed in it.
-pub fn is_same(read: &Scenario, scenario: &Scenario, typed: &[Typed<'_>]) -> bool {
-    let [read, original] = [read, scenario].map(|it| Setup::from(Arc::clone(&it.config)));
-    continues(&read, &original, &as_actions(typed))
-}
-
-/// [`is_same`] for any setup and actions.
+/// Whether `read` is the run of `original` with what was typed in it.
 pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> bool {
     // Members that the timeline adds must keep their indexes.
     if !read
