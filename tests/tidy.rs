@@ -5,6 +5,8 @@
     reason = "a file that cannot be read fails the test"
 )]
 
+#[path = "tidy/compat.rs"]
+mod compat;
 #[path = "tidy/tui.rs"]
 mod tui;
 
