@@ -99,15 +99,21 @@ pub struct QuantityError {
     pub flaw: Flaw,
 }
 
+impl Flaw {
+    pub(crate) const fn reason(self) -> &'static str {
+        match self {
+            Self::NotANumber => "not a number",
+            Self::Negative => "cannot be negative",
+            Self::NoUnit => "the unit is missing",
+            Self::UnknownUnit => "unknown unit",
+            Self::TooLarge => "too large",
+        }
+    }
+}
+
 impl fmt::Display for QuantityError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let why = match self.flaw {
-            Flaw::NotANumber => "not a number",
-            Flaw::Negative => "cannot be negative",
-            Flaw::NoUnit => "the unit is missing",
-            Flaw::UnknownUnit => "unknown unit",
-            Flaw::TooLarge => "too large",
-        };
+        let why = self.flaw.reason();
         write!(f, "{why}: expected {}", self.quantity.expected())
     }
 }

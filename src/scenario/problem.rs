@@ -26,7 +26,7 @@ pub struct Problem {
     title: String,
     pub(crate) marks: Vec<Mark>,
     hints: Vec<String>,
-    /// A key or a path of `--set` does not exist, so no value would be valid there.
+    /// A key, name or path of `--set` does not exist, so the mistake is not in a quantity.
     pub(crate) is_about_path: bool,
 }
 
@@ -45,6 +45,11 @@ impl Problem {
             hints: Vec::new(),
             is_about_path: false,
         }
+    }
+
+    /// An unknown name: `what` follows "unknown " in the title.
+    pub(crate) fn unknown(what: impl AsRef<str>) -> Self {
+        Self::of_path(format!("unknown {}", what.as_ref()))
     }
 
     /// A key or a path of `--set` that does not exist.

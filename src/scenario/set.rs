@@ -137,7 +137,7 @@ pub(crate) fn put(
         None => {
             let near = crate::text::strings::nearest(&first.text, spec.names());
             Err(
-                Problem::of_path(format!("unknown key `{}` in {}", first.text, spec.name))
+                Problem::unknown(format!("key `{}` in {}", first.text, spec.name))
                     .at(first.place, "unknown key")
                     .maybe(near),
             )

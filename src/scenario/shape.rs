@@ -161,7 +161,7 @@ impl Shape<'_> {
 
 fn unknown_key(spec: &TableSpec, key: &str, place: Place) -> Problem {
     let problem =
-        Problem::of_path(format!("unknown key `{key}` in {}", spec.name)).at(place, "unknown key");
+        Problem::unknown(format!("key `{key}` in {}", spec.name)).at(place, "unknown key");
     if let Some(near) = nearest(key, spec.names()) {
         return problem.hint(format!("did you mean `{near}`?"));
     }
@@ -268,7 +268,7 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
         (Kind::Bytes(most), value) => match units::bytes(&written(value)) {
             Ok(bytes) if bytes <= u64::from(*most) => Ok(()),
             Ok(_) => bad(format!("`{name}` is too large")),
-            Err(error) => bad(format!("`{name}`: {}", flaw(error))),
+            Err(error) => bad(format!("`{name}`: {}", error.flaw.reason())),
         },
         (Kind::Number(least, most), value) => match number(value) {
             Some(number) if *least <= number && number <= *most => Ok(()),
@@ -285,10 +285,10 @@ fn scalar(name: &str, kind: &Kind, whole: &Kind, node: &Node) -> Result<(), Prob
                 let title = format!("`{name}` is too large");
                 Err(Problem::new(title).at(node.place, most(*quantity)))
             }
-            Err(error) => bad(format!("`{name}`: {}", flaw(error))),
+            Err(error) => bad(format!("`{name}`: {}", error.flaw.reason())),
         },
         (Kind::Word(words), Value::Text(text)) if kind.word(text).is_none() => {
-            let problem = Problem::new(format!("unknown `{name}` \"{text}\""));
+            let problem = Problem::unknown(format!("`{name}` \"{text}\""));
             let problem = problem.at(node.place, expected(whole));
             Err(match client_advice(text).filter(|_| name == "client") {
                 Some(advice) => problem.hint(advice),
@@ -366,12 +366,6 @@ fn most(quantity: Quantity) -> String {
         }
         Quantity::Size | Quantity::ByteRate => "at most 2^64 bytes".to_owned(),
     }
-}
-
-fn flaw(error: QuantityError) -> String {
-    let text = error.to_string();
-    text.split_once(": expected")
-        .map_or(text.clone(), |(why, _)| why.to_owned())
 }
 
 /// Whether a value is what its kind allows, as far as that can be said without looking inside.

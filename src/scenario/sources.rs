@@ -341,7 +341,7 @@ fn unreadable(path: &Path, kind: FileKind, error: &std::io::Error) -> Problem {
 fn unknown_name(name: &str) -> Problem {
     let names = library::names();
     let near = nearest(name, names.iter().map(String::as_str)).map(str::to_owned);
-    Problem::new(format!("unknown built-in scenario `{name}`"))
+    Problem::unknown(format!("built-in scenario `{name}`"))
         .maybe(near.as_deref())
         .hint("run `kdrill list` to see the built-in scenarios")
 }

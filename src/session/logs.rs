@@ -23,6 +23,11 @@ impl Session {
         Some(parse(line, &self.names)?.map(|command| self.read_logs(&command)))
     }
 
+    pub(crate) fn record_logs_read(&mut self, source: Peer) {
+        let line = format!("logs {}", self.names.peer_name(source));
+        self.record_read(&line, Meaning::read(Verb::Logs).on([source]));
+    }
+
     pub(crate) fn read_logs(&mut self, command: &LogsCommand) -> String {
         let Some(source) = command.source else {
             return command
@@ -30,8 +35,7 @@ impl Session {
                 .iter()
                 .fold(self.log_sources(), |text, it| it.filter(&text));
         };
-        let line = format!("logs {}", self.names.peer_name(source));
-        self.record_read(&line, Meaning::read(Verb::Logs).on([source]));
+        self.record_logs_read(source);
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
         let mut lines: Vec<String> = entries
             .flat_map(|lines| lines.into_iter().rev())

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::scenario::Scenario;
 use crate::rehearsal::log::Scheduled;
+use crate::scenario::Scenario;
 use crate::sim::command::Command;
 use crate::sim::extension::Setup;
 use crate::sim::time::SimTime;

@@ -42,7 +42,7 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
         } else if !ids.contains(&id) {
             let count = ids.len();
             world.problem(
-                Problem::new(format!("unknown broker {id}"))
+                Problem::unknown(format!("broker {id}"))
                     .at(
                         broker.place_of("id"),
                         format!("expected an id from 1 to {count}"),
@@ -139,7 +139,7 @@ pub(super) fn controllers(world: &mut World<'_>, root: Fields<'_>) -> Vec<Broker
             .map(|broker| broker.id.to_string())
             .position(|known| known == id);
         let Some(at) = at.map(|at| BrokerIndex(at as u16)) else {
-            let problem = Problem::new(format!("unknown broker {id}"));
+            let problem = Problem::unknown(format!("broker {id}"));
             world.problem(
                 problem
                     .at(item.place, "expected a broker id")
@@ -309,7 +309,7 @@ fn peers(world: &mut World<'_>, fields: Fields<'_>, name: &str) -> Vec<Peer> {
         let ids = ids.iter().map(String::as_str);
         let known: Vec<&str> = producers.chain(groups).chain(ids).collect();
         let near = nearest(name, known.iter().copied()).filter(|near| near.len() > 1);
-        let problem = Problem::new(format!("unknown link endpoint `{name}`"))
+        let problem = Problem::unknown(format!("link endpoint `{name}`"))
             .at(
                 fields.place_of("between"),
                 "expected a producer, a consumer group, a broker id, \"controller\" or \"*\"",

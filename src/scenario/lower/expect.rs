@@ -301,7 +301,7 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
             .chain(ErrorClass::names())
             .chain(AUTHENTICATION_SUBCLASSES),
     );
-    let problem = Problem::new(format!("unknown event `{name}`"));
+    let problem = Problem::unknown(format!("event `{name}`"));
     let problem = problem.at(
         fields.place_of("event"),
         "expected an exception or event kind",
@@ -326,7 +326,7 @@ fn producer(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Pr
         return Some(ProducerIndex(at as u16));
     }
     let near = nearest(name, world.producers.iter().map(String::as_str));
-    let problem = Problem::new(format!("unknown producer `{name}`")).maybe(near);
+    let problem = Problem::unknown(format!("producer `{name}`")).maybe(near);
     world
         .findings
         .problem(problem.at(fields.place_of("producer"), ""));
@@ -367,7 +367,7 @@ fn log_check(
     if names.partition(partition).is_none() {
         let known: Vec<String> = names.partitions().collect();
         let near = nearest(partition, known.iter().map(String::as_str));
-        let problem = Problem::new(format!("unknown partition `{partition}`"));
+        let problem = Problem::unknown(format!("partition `{partition}`"));
         world.problem(
             problem
                 .at(fields.place_of("log"), "expected TOPIC-N")

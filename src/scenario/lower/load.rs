@@ -105,7 +105,7 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
         let problem = Problem::new("`replay` and `topic` must differ");
         world.problem(problem.at(place, "expected another topic"));
     } else if !exists {
-        let problem = Problem::new("unknown `replay` topic");
+        let problem = Problem::unknown("`replay` topic");
         world.problem(problem.at(place, "expected an existing topic"));
     }
     let others = [
@@ -230,7 +230,7 @@ fn throttle(world: &mut World<'_>, fields: &Fields<'_>) -> Option<Throttle> {
     let Some(metric) = ProducerMetric::from_name(name) else {
         let known = ProducerMetric::ALL.iter().map(|metric| metric.name());
         let near = crate::text::strings::nearest(name, known);
-        let problem = Problem::new(format!("unknown producer metric `{name}`"));
+        let problem = Problem::unknown(format!("producer metric `{name}`"));
         world.problem(
             problem
                 .at(table.place_of("metric"), "not supported")

@@ -105,7 +105,7 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
         let (name, place) = (fields.text(key)?, fields.place_of(key));
         filter.apply(world, place, |world| {
             if let Some(known) = known.filter(|known| !known.contains(&name)) {
-                let problem = Problem::new(format!("unknown {key} `{name}`")).at(place, "");
+                let problem = Problem::unknown(format!("{key} `{name}`")).at(place, "");
                 world.problem(problem.maybe(nearest(name, known.iter().copied())));
             }
             Some(name.to_owned())

@@ -152,7 +152,7 @@ fn after(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) -
     let index = earlier.iter().position(|it| *it == Some(name));
     if index.is_none() {
         let near = nearest(name, earlier.iter().flatten().copied());
-        let problem = Problem::new(format!("unknown step `{name}`")).maybe(near);
+        let problem = Problem::unknown(format!("step `{name}`")).maybe(near);
         world.problem(problem.at(
             fields.place_of("after"),
             "expected the name of an earlier step",

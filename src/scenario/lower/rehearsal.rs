@@ -182,7 +182,7 @@ fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, Str
             format!("warning {name} is active"),
         ));
     }
-    let problem = Problem::new(format!("unknown warning `{name}`"));
+    let problem = Problem::unknown(format!("warning `{name}`"));
     let problem = problem.at(fields.place_of("warning"), "");
     world.problem(match nearest(name, names.iter().copied()) {
         None => problem.hint(format!("warnings: {}", names.join(", "))),
@@ -240,7 +240,7 @@ fn alert(
         return Some((Predicate::Alert(place), format!("alert {name} fires")));
     }
     let near = nearest(name, alerts.iter().copied());
-    let problem = Problem::new(format!("unknown alert `{name}`")).maybe(near);
+    let problem = Problem::unknown(format!("alert `{name}`")).maybe(near);
     world.problem(problem.at(
         fields.place_of("alert"),
         "expected the name of an [[alert]]",

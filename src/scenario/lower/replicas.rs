@@ -46,7 +46,7 @@ fn broker(world: &World<'_>, node: &Node) -> Result<BrokerIndex, Problem> {
         .position(|broker| Some(broker.id) == id);
     index
         .map(|index| BrokerIndex(index as u16))
-        .ok_or_else(|| Problem::new(format!("unknown broker {text}")).at(node.place, ""))
+        .ok_or_else(|| Problem::unknown(format!("broker {text}")).at(node.place, ""))
 }
 
 fn place(

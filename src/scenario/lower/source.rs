@@ -74,7 +74,7 @@ pub(super) fn topic(
     let Some(topic) = world.topics.iter().position(exists) else {
         let known = world.topics.iter().map(|it| it.name.as_str());
         let near = crate::text::strings::nearest(name, known.filter(|it| *it != name));
-        let problem = Problem::new(format!("unknown `source` topic `{name}`"));
+        let problem = Problem::unknown(format!("`source` topic `{name}`"));
         let problem = problem.at(place, "expected a [[topic]]").maybe(near);
         world.problem(problem);
         return None;

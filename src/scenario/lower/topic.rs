@@ -107,7 +107,7 @@ fn leaders(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Vec<u
             .iter()
             .position(|broker| broker.id.to_string() == id);
         if at.is_none() {
-            let problem = Problem::new(format!("unknown broker {id}"));
+            let problem = Problem::unknown(format!("broker {id}"));
             world.problem(problem.at(item.place, "expected a broker id"));
         }
         named.push(at.unwrap_or(0));
@@ -141,7 +141,7 @@ fn start_offsets(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) ->
             continue;
         };
         let Some(slot) = offsets.get_mut(partition as usize) else {
-            let problem = Problem::new(format!("unknown partition {partition}"));
+            let problem = Problem::unknown(format!("partition {partition}"));
             let last = partitions.saturating_sub(1);
             world.problem(problem.at(entry.key_place, format!("expected 0 to {last}")));
             continue;

@@ -13,10 +13,8 @@ impl Run {
     /// Opens the pane to follow a log.
     pub(super) fn logs_command(&mut self, command: LogsCommand) -> String {
         // Following a log counts as reading it.
-        let config = self.session.simulation().config();
-        let name = logs::source_name(config, command.source.unwrap_or(Peer::Any));
-        let line = format!("logs {} --tail 1", shell_words::quote(&name));
-        let _shown_in_the_pane = self.session.execute(&line);
+        self.session
+            .record_logs_read(command.source.unwrap_or(Peer::Any));
         self.open_logs();
         self.model.view_mut().logs = LogsView {
             source: command.source,
