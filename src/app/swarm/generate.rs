@@ -29,6 +29,10 @@ struct World {
     producers: Vec<Producer>,
     /// Names, with their numbers of members.
     groups: Vec<(String, u64)>,
+    /// The consume-transform-produce application, which is the plan's last producer.
+    pipeline: Option<Producer>,
+    /// Whether a fault adds partitions.
+    grows: bool,
 }
 
 /// How quickly failed brokers and slow followers are detected.
@@ -60,6 +64,9 @@ struct Producer {
     name: String,
     client: Client,
     transactional_id: Option<String>,
+    loads: u32,
+    /// Whether it has one load, with one thread, no source and no transactions.
+    is_simple: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,6 +103,13 @@ enum Batches {
     Deep,
 }
 
+impl World {
+    /// In the order of the plan's producers.
+    fn all_producers(&self) -> impl Iterator<Item = &Producer> {
+        self.producers.iter().chain(&self.pipeline)
+    }
+}
+
 /// The plan of a seed.
 pub fn draw(seed: u64) -> Plan {
     let rng = |stream| Random::new(seed, stream);
@@ -111,12 +125,14 @@ pub fn draw(seed: u64) -> Plan {
         topics: Vec::new(),
         producers: Vec::new(),
         groups: Vec::new(),
+        pipeline: None,
+        grows: false,
     };
     let cluster = cluster::generate(&mut of_cluster, &mut world);
     let topics = topics::generate(&mut rng(Stream::Topics), &mut world);
     let producers = producers::generate(&mut rng(Stream::Producers), &mut world);
     let groups = groups::generate(&mut rng(Stream::Groups), &mut world);
-    let episodes = faults::generate(&mut rng(Stream::Faults), &world);
+    let episodes = faults::generate(&mut rng(Stream::Faults), &mut world);
     let mut plan = Plan {
         seed,
         seconds: match world.pace {
@@ -129,7 +145,7 @@ pub fn draw(seed: u64) -> Plan {
         groups,
         episodes,
     };
-    features::add(&mut rng(Stream::Features), &world, &mut plan);
+    features::add(&mut rng(Stream::Features), &mut world, &mut plan);
     environment::add(&mut rng(Stream::Environment), &world, &mut plan);
     plan.episodes
         .stable_sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));

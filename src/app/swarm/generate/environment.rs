@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::World;
 use super::faults::{any_broker, steps};
+use super::{Client, World};
 use crate::app::swarm::plan::{Episode, HEALED_MS, Plan, show_ms};
 use crate::app::swarm::rng::Random;
 
@@ -30,7 +30,7 @@ pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
         limits(rng, plan);
     }
     if rng.chance(30) {
-        applications(rng, plan);
+        applications(rng, world, plan);
     }
     let mut faults: Vec<Fault> = vec![
         late_request,
@@ -76,26 +76,20 @@ fn limits(rng: &mut Random, plan: &mut Plan) {
     }
 }
 
-fn applications(rng: &mut Random, plan: &mut Plan) {
-    for producer in &mut plan.producers {
-        let toml = &mut producer.toml;
+fn applications(rng: &mut Random, world: &World, plan: &mut Plan) {
+    for (producer, part) in world.all_producers().zip(&mut plan.producers) {
+        let toml = &mut part.toml;
         if rng.chance(30) {
             set(toml, "host-bandwidth = \"10Mbit/s\"");
         }
-        let is_java = toml.contains("client = \"java\"");
-        if is_java && rng.chance(30) {
+        if producer.client == Client::Java && rng.chance(30) {
             set(toml, "config.send.buffer.bytes = 16384");
         }
         // The rest of the text is the last load's table.
-        let has_one_load = toml.matches("[[producer.load]]").count() == 1;
-        if has_one_load && rng.chance(40) {
+        if producer.loads == 1 && rng.chance(40) {
             let _written = writeln!(toml, "\ncallback-time = \"{}\"", rng.pick(&["50us", "2ms"]));
         }
-        let is_simple = has_one_load
-            && !["transactional.id", "source.", "threads"]
-                .iter()
-                .any(|key| toml.contains(key));
-        if is_simple && rng.chance(30) {
+        if producer.is_simple && rng.chance(30) {
             let _written = writeln!(toml, "\nrecords-per-client = {}", rng.pick(&[40, 200]));
         }
     }

@@ -28,7 +28,7 @@ const ERRORS: [&str; 9] = [
 ];
 
 /// Faults in order of their beginning: none, a few at any time, or one after the other.
-pub(super) fn generate(rng: &mut Random, world: &World) -> Vec<Episode> {
+pub(super) fn generate(rng: &mut Random, world: &mut World) -> Vec<Episode> {
     if rng.chance(8) {
         return Vec::new();
     }
@@ -49,7 +49,7 @@ pub(super) fn generate(rng: &mut Random, world: &World) -> Vec<Episode> {
 }
 
 /// The cluster recovers from each fault before the next begins.
-fn one_at_a_time(rng: &mut Random, world: &World) -> Vec<Episode> {
+fn one_at_a_time(rng: &mut Random, world: &mut World) -> Vec<Episode> {
     let mut from = rng.between(FIRST_MS, 3_000);
     let mut episodes = Vec::new();
     while from + 1_000 < HEALED_MS {
@@ -61,7 +61,7 @@ fn one_at_a_time(rng: &mut Random, world: &World) -> Vec<Episode> {
 }
 
 /// One fault with its start and end times in ms.
-fn episode(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
+fn episode(rng: &mut Random, world: &mut World, (from, to): (u64, u64)) -> Episode {
     match rng.below(20) {
         0..=3 => kill(rng, world, (from, to)),
         4 | 5 => broker(rng, world, (from, to), ("stop", "start")),
@@ -73,7 +73,10 @@ fn episode(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
         15 => inject(rng, world, from),
         16 | 17 => of_producer(rng, world, (from, to)),
         18 => of_consumer(rng, world, (from, to)),
-        _ => grow(rng, world, from),
+        _ => {
+            world.grows = true;
+            grow(rng, world, from)
+        }
     }
 }
 

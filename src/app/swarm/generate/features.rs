@@ -1,32 +1,34 @@
 //! Adds static members, a consume-transform-produce application and older brokers to a plan.
 
 use super::faults::steps;
-use super::{Lines, World};
+use super::{Client, Lines, Producer, World};
 use crate::app::swarm::plan::{Episode, HEALED_MS, Plan};
 use crate::app::swarm::rng::Random;
 
 const PIPELINE: &str = "pipeline";
 
-pub(super) fn add(rng: &mut Random, world: &World, plan: &mut Plan) {
+pub(super) fn add(rng: &mut Random, world: &mut World, plan: &mut Plan) {
     // A static leader that restarts can miss new partitions for good, in Kafka too (KIP-814).
-    let grows = plan.steps().iter().any(|it| it.line.contains("--alter"));
+    let grows = world.grows;
     for group in &mut plan.groups {
         if rng.chance(35) && !grows {
             group.toml.push_str("config.group.instance.id = \"pod\"\n");
         }
     }
     if rng.chance(25) {
-        pipeline(rng, world, plan, grows);
+        world.pipeline = Some(pipeline(rng, world, plan));
     }
     if rng.chance(20) {
-        older_brokers(rng, plan);
+        older_brokers(rng, world, plan);
     }
 }
 
 /// Brokers before 3.6 get no transactions, because a late write would leave one hanging.
-fn older_brokers(rng: &mut Random, plan: &mut Plan) {
-    let mut producers = plan.producers.iter();
-    let oldest = if producers.any(|it| it.toml.contains("transactional.id")) {
+fn older_brokers(rng: &mut Random, world: &World, plan: &mut Plan) {
+    let oldest = if world
+        .all_producers()
+        .any(|it| it.transactional_id.is_some())
+    {
         6
     } else {
         3
@@ -40,7 +42,7 @@ fn older_brokers(rng: &mut Random, plan: &mut Plan) {
 }
 
 /// Copies the first topic to a topic that nobody else writes.
-fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan, grows: bool) {
+fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) -> Producer {
     let input = &mut plan.topics[0];
     input.toml = input.toml.replace("\"batches\"", "\"records\"");
     let mut output = Lines::default();
@@ -56,16 +58,18 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan, grows: bool) {
     lines.text("name", PIPELINE);
     lines.set("count", count);
     lines.set("config.request.timeout.ms", 2_000);
-    if rng.chance(50) {
+    let client = if rng.chance(50) {
         lines.text("client", "java");
         lines.set("config.max.block.ms", rng.pick(&[2_000, 5_000]));
+        Client::Java
     } else {
         lines.text("client", "librdkafka");
         // A lost log tail is fatal with idempotence, and only `on-fenced` replaces the client.
         lines.set("config.enable.idempotence", is_transactional);
         lines.set("config.reconnect.backoff.max.ms", 500);
         lines.set("config.socket.timeout.ms", 2_000);
-    }
+        Client::Librdkafka
+    };
     if is_transactional {
         lines.text("config.transactional.id", PIPELINE);
         lines.set("config.transaction.timeout.ms", rng.pick(&[4_000, 10_000]));
@@ -90,11 +94,18 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan, grows: bool) {
     lines.set("source.config.heartbeat.interval.ms", 500);
     lines.set("source.config.max.poll.interval.ms", 15_000);
     lines.set("source.config.metadata.max.age.ms", 2_000);
-    if rng.chance(40) && !grows {
+    if rng.chance(40) && !world.grows {
         lines.text("source.config.group.instance.id", "pod");
     }
     plan.producers.push(lines.part(PIPELINE));
     plan.episodes.push(interruption(rng, count));
+    Producer {
+        name: PIPELINE.to_owned(),
+        client,
+        transactional_id: is_transactional.then(|| PIPELINE.to_owned()),
+        loads: 1,
+        is_simple: false,
+    }
 }
 
 /// A crash or pause of one replica, shorter or longer than its session.

@@ -8,8 +8,13 @@ const SINGLY_MAX: u64 = 100;
 /// Transactions of a load at most: each takes several round trips.
 const TRANSACTIONS_MAX: u64 = 60;
 
-/// The lines of one `[[producer.load]]`: at most ten seconds of sending.
-pub(super) fn generate(rng: &mut Random, lines: &mut Lines, world: &World, traits: &ClientTraits) {
+/// The lines of one `[[producer.load]]`: at most ten seconds of sending. Returns its threads.
+pub(super) fn generate(
+    rng: &mut Random,
+    lines: &mut Lines,
+    world: &World,
+    traits: &ClientTraits,
+) -> u32 {
     lines.push("\n[[producer.load]]");
     let topic = rng.below(world.topics.len() as u64) as usize;
     lines.text("topic", &world.topics[topic].name);
@@ -22,8 +27,9 @@ pub(super) fn generate(rng: &mut Random, lines: &mut Lines, world: &World, trait
     if rng.chance(30) {
         lines.text("arrival", "poisson");
     }
-    if rng.chance(20) {
-        lines.set("threads", 2);
+    let threads = if rng.chance(20) { 2 } else { 1 };
+    if threads > 1 {
+        lines.set("threads", threads);
     }
     key(rng, lines);
     lines.set("value", value(rng));
@@ -46,6 +52,7 @@ pub(super) fn generate(rng: &mut Random, lines: &mut Lines, world: &World, trait
         rng.pick(&["count", "count", "resend", "spill"]),
     );
     end(rng, lines, (traits.client, traits.loads));
+    threads
 }
 
 fn key(rng: &mut Random, lines: &mut Lines) {

@@ -46,8 +46,9 @@ fn producer(rng: &mut Random, world: &mut World, number: u64) -> Part {
         loads: rng.pick(&[1, 1, 1, 2]),
         transaction_records,
     };
+    let mut threads = 0;
     for number in 0..traits.loads {
-        load::generate(rng, &mut lines, world, &traits);
+        threads += load::generate(rng, &mut lines, world, &traits);
         if number == 0 {
             for line in &of_loads {
                 lines.push(line);
@@ -58,6 +59,8 @@ fn producer(rng: &mut Random, world: &mut World, number: u64) -> Part {
     world.producers.push(Producer {
         name,
         client,
+        loads: traits.loads,
+        is_simple: threads == 1 && transactional_id.is_none(),
         transactional_id,
     });
     part
