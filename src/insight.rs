@@ -1,6 +1,6 @@
 //! Folds over facts, flows and samples: series, histograms, warnings, expectations, the ledger.
 //!
-//! [`Insight`] owns them all. The session hands it what the engine said ([`Insight::observe`]) and
+//! [`Insight`] owns them all. The session hands it what the engine said (`observe_batch`) and
 //! lets it look at every multiple of the sample time ([`Insight::sample`]).
 //!
 //! Invariants:
@@ -8,6 +8,7 @@
 //! - Memory is bounded for any run length, by named limits of each fold.
 //! - What is concluded depends on facts, flows and samples, not on how a run was sliced.
 
+mod compat;
 pub(crate) mod events;
 pub(crate) mod expect;
 pub(crate) mod exposition;
@@ -48,14 +49,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::kafka::metric_name::ProducerMetric;
+use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::extension::Occurrence;
+use crate::sim::event_batch::{Emitted, EventBatch};
 use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimTime;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
-use crate::sim::{Output, Simulation};
 
 /// Flows that all folds take before any goes on to the next: so few that they stay in the
 /// processor's cache meanwhile, where those between two samples are megabytes.
@@ -64,8 +65,6 @@ const FLOWS_AT_ONCE: usize = 128;
 pub use expect::judge::{Judgement, Outcome};
 
 use events::log::EventLog;
-use events::row::Event;
-use expect::expectation::Expectation;
 use expect::judge::Judge;
 use expect::spec::Spec;
 use ledger::{Account, Audit, Ledger};
@@ -94,6 +93,7 @@ pub struct Insight {
     /// What the logs themselves said, at the end of the run.
     audit: Audit,
     log: EventLog,
+    history: why::History,
     warnings: Warnings,
     evidence: Evidence,
     judge: Judge,
@@ -106,30 +106,7 @@ pub struct Insight {
 }
 
 impl Insight {
-    pub(crate) fn observe_occurrences(&mut self, simulation: &Simulation) {
-        for (&(producer, class), calls) in simulation.repeated_refusals() {
-            if let Some(errors) = self.errors.get_mut(producer.index()) {
-                *errors.entry(class).or_default() += calls;
-            }
-        }
-        self.observe_events(simulation.occurrences());
-    }
-
-    fn observe_events(&mut self, occurrences: &[(SimTime, Occurrence)]) {
-        for occurrence in occurrences {
-            self.log.push_occurrence(occurrence.clone());
-        }
-        let events = occurrences
-            .iter()
-            .map(|(at, it)| (*at, Event::Occurrence(it)));
-        self.judge.observe(&events, &self.config);
-    }
-
     /// Nothing concluded yet.
-    pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
-        Self::from_specs(config, &Spec::all(expectations))
-    }
-
     pub(crate) fn from_specs(config: &Arc<Config>, expectations: &Arc<[Spec]>) -> Self {
         let mut sampler = Sampler::new(config);
         let judge = Judge::new(expectations, &mut sampler, config);
@@ -144,6 +121,7 @@ impl Insight {
             diary: Diary::new(config),
             audit: Audit::NothingSeen,
             log: EventLog::default(),
+            history: why::History::default(),
             warnings: Warnings::default(),
             evidence: Evidence::new(producers),
             judge,
@@ -175,24 +153,38 @@ impl Insight {
     }
 
     /// Takes what the engine said since the last time.
-    pub fn observe(&mut self, output: &Output) {
-        self.ledger.hear(output);
-        self.diary.observe(output);
-        self.transaction_history.observe(output, &self.config);
-        self.evidence.observe(&output.facts);
-        for flows in output.flows.chunks(FLOWS_AT_ONCE) {
+    pub(crate) fn observe_batch(&mut self, batch: &EventBatch) {
+        self.ledger.begin_batch(batch);
+        self.diary.observe_batch(batch);
+        self.transaction_history.observe(batch, &self.config);
+        self.observe_events(&batch.events);
+        for flows in batch.flows.chunks(FLOWS_AT_ONCE) {
             self.ledger.take(flows);
             self.evidence.observe_flows(flows);
             self.latency.observe(flows);
         }
         self.ledger.count();
-        for stamped in &output.facts {
-            self.log.push(stamped);
-            self.transactions.observe(stamped);
-            self.count_error(&stamped.fact);
+        for (&(producer, class), calls) in &batch.repeated_refusals {
+            if let Some(errors) = self.errors.get_mut(producer.index()) {
+                *errors.entry(class).or_default() += calls;
+            }
         }
-        let events = output.facts.iter().map(|it| (it.at, Event::Fact(&it.fact)));
-        self.judge.observe(&events, &self.config);
+    }
+
+    fn observe_events(&mut self, events: &[Emitted]) {
+        for event in events {
+            self.history.observe(event);
+            match event {
+                Emitted::Fact(stamped) => {
+                    self.evidence.observe(stamped);
+                    self.log.push(stamped);
+                    self.transactions.observe(stamped);
+                    self.count_error(&stamped.fact);
+                }
+                Emitted::Occurrence(it) => self.log.push_occurrence((it.at, it.occurrence.clone())),
+            }
+        }
+        self.judge.observe(events, &self.config);
     }
 
     /// Looks at the engine. The session calls this at every multiple of the sample time, once.
@@ -239,13 +231,7 @@ impl Insight {
         self.audit = self.ledger.audit(simulation);
     }
 
-    /// Samples `metric` from `start` on, a multiple of the sample time. Panes ask for what they
-    /// show; the run does not notice.
-    pub fn ask(&mut self, metric: Metric, start: SimTime) -> Result<SeriesId, TooManySeries> {
-        self.sampler.ask(metric, start, &self.config)
-    }
-
-    /// [`Insight::ask`] for any metric.
+    /// Samples `metric` from `start` on, a multiple of the sample time. The run does not notice.
     pub(crate) fn track(
         &mut self,
         metric: MetricId,
@@ -281,12 +267,7 @@ impl Insight {
         self.sampler.find(metric)
     }
 
-    /// The last sample of a figure; of one that is not sampled, what can be read of it now.
-    pub fn latest(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
-        self.value(metric.into(), simulation)
-    }
-
-    /// [`Insight::latest`] for any metric.
+    /// The last sample of a metric, or its present value if it is not sampled.
     pub(crate) fn value(&self, metric: MetricId, simulation: &Simulation) -> Option<f64> {
         self.sampler.latest(metric, &self.reading(simulation))
     }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
-use crate::sim::fact::Stamped;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 use crate::sim::log_event::{LogEntry, Process};
 use crate::sim::time::SimTime;
@@ -49,11 +49,10 @@ pub(crate) struct Logs {
 }
 
 impl Logs {
-    /// Takes what belongs to the engine's last drain.
-    pub(crate) fn observe(&mut self, facts: &[Stamped], simulation: &Simulation) {
-        self.processes.observe(facts, simulation);
+    pub(crate) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
+        self.processes.observe(batch, simulation);
         let config = simulation.config();
-        for entry in self.fold.entries(facts, simulation) {
+        for entry in self.fold.entries(batch) {
             let sharing = match entry.process {
                 Process::Controller => 1,
                 Process::Broker(_) => config.brokers.len(),

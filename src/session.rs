@@ -34,7 +34,6 @@ use crate::command::{self, CommandProblem, Names, completed};
 use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
-use crate::insight::events::row::Event;
 use crate::insight::exposition::Naming;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
@@ -50,12 +49,12 @@ use crate::rehearsal::narration::Narrator;
 use crate::scenario::{Loaded, Scenario};
 use crate::secrets;
 use crate::sim::command::Command;
-use crate::sim::fact::Stamped;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::ids::TopicIndex;
 use crate::sim::operation::meaning::Meaning;
 use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::{Advance, Output, Progress, Simulation};
+use crate::sim::{Advance, Progress, Simulation};
 
 use journal::Views;
 use known::Known;
@@ -119,7 +118,7 @@ pub struct Session {
     tracked: Vec<MetricId>,
     is_finished: bool,
     /// Reused for what the engine says.
-    output: Output,
+    output: EventBatch,
 }
 
 impl Session {
@@ -151,7 +150,7 @@ impl Session {
 
             tracked: Vec::new(),
             is_finished: false,
-            output: Output::default(),
+            output: EventBatch::default(),
             scenario,
         };
         session.keep_snapshot();
@@ -239,22 +238,22 @@ impl Session {
     /// Lets time pass until `target` (at most to the end), or until about `events_max` things have
     /// happened.
     pub fn advance_to(&mut self, target: SimTime, events_max: u64) -> Advance {
-        self.advance_telling(target, events_max, &mut |_, _| {})
+        self.advance_observing(target, events_max, &mut |_, _| {})
     }
 
-    /// As [`Session::advance_to`], and `listener` hears every fact on the way, once and in order.
-    pub fn advance_telling(
+    /// As [`Session::advance_to`], and `listener` gets every batch on the way.
+    pub(crate) fn advance_observing(
         &mut self,
         target: SimTime,
         events_max: u64,
-        listener: &mut dyn FnMut(&Self, &[Stamped]),
+        listener: &mut dyn FnMut(&Self, &EventBatch),
     ) -> Advance {
         let target = target.min(self.end());
         let mut budget = events_max;
         loop {
             let advance = self.simulation.advance_to(self.next_stop(target), budget);
             let said = self.observe();
-            listener(self, &self.output.facts);
+            listener(self, &self.output);
             self.known.reach(self.now());
             // A moment is never left half done, so it can be sampled even if the budget is spent.
             self.sample_if_due();
@@ -480,27 +479,21 @@ impl Session {
 
     /// Takes what the engine said; how much that was.
     fn observe(&mut self) -> u64 {
-        self.simulation.drain(&mut self.output);
-        self.insight.observe(&self.output);
-        self.insight.observe_occurrences(&self.simulation);
-        self.logs.observe(&self.output.facts, &self.simulation);
+        self.simulation.drain_batch(&mut self.output);
+        self.insight.observe_batch(&self.output);
+        self.logs.observe(&self.output, &self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
-            rehearsal.observe(&self.output);
-            for (_, occurrence) in self.simulation.occurrences() {
-                rehearsal.observe_event(Event::Occurrence(occurrence));
-            }
+            rehearsal.observe_batch(&self.output);
         }
-        let facts = self.output.facts.iter().map(|it| Event::Fact(&it.fact));
-        let occurrences = self.simulation.occurrences().iter();
-        let events = facts.chain(occurrences.map(|(_, it)| Event::Occurrence(it)));
-        self.narrator.observe(&events, self.simulation.config());
+        self.narrator
+            .observe(&self.output, self.simulation.config());
         if self.reconfigurations != self.simulation.reconfigurations() {
             self.follow_config();
         }
         if self.names_version != self.simulation.metadata_version() {
             self.follow_topics();
         }
-        (self.output.facts.len() + self.output.flows.len()) as u64
+        (self.output.facts().count() + self.output.flows.len()) as u64
     }
 
     fn sample_if_due(&mut self) {

@@ -15,10 +15,12 @@
 
 mod cluster;
 pub mod command;
+mod compat;
 pub mod config;
 mod consumer;
 pub(crate) mod deploy;
 pub(crate) mod environment;
+pub(crate) mod event_batch;
 pub mod extension;
 pub mod fact;
 pub mod ids;
@@ -49,7 +51,8 @@ pub use tracking::read_order;
 pub use tracking::records;
 pub use workload::payload;
 
+pub use compat::Output;
 pub(crate) use runtime::cache;
-pub use runtime::output::{Cuts, Output};
+pub use runtime::output::Cuts;
 pub(crate) use runtime::sparse::Sparse;
 pub use simulation::{Advance, Progress, Simulation};

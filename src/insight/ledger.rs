@@ -27,11 +27,12 @@ mod tests;
 use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
 use crate::sim::config::{ClientConfig, Config};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
-use crate::sim::{Cuts, Output, Sparse, cache};
+use crate::sim::{Cuts, Sparse, cache};
 
 pub use audit::Audit;
 pub use cause::DuplicateCause;
@@ -118,17 +119,16 @@ impl Ledger {
         self.tallies.push(Tally::default());
     }
 
-    /// Takes what the engine said since the last time.
-    pub fn observe(&mut self, output: &Output) {
-        self.hear(output);
-        self.take(&output.flows);
+    /// Takes a whole batch.
+    pub(crate) fn observe_batch(&mut self, batch: &EventBatch) {
+        self.begin_batch(batch);
+        self.take(&batch.flows);
         self.count();
     }
 
-    /// Hears what the engine said since the last time, but for the flows: those are handed over to
-    /// [`Ledger::take`] afterwards, in one go or several, and counted by [`Ledger::count`].
-    pub fn hear(&mut self, output: &Output) {
-        for stamped in &output.facts {
+    /// Takes a batch without its flows, which [`Ledger::take`] and [`Ledger::count`] then handle.
+    pub(super) fn begin_batch(&mut self, batch: &EventBatch) {
+        for stamped in batch.facts() {
             if let Fact::ProducerIdAssigned {
                 producer, epoch, ..
             } = stamped.fact
@@ -137,11 +137,11 @@ impl Ledger {
                 self.identity(producer).bump(stamped.at);
             }
         }
-        for trace in &output.traces {
+        for trace in &batch.traces {
             self.fold_trace(trace);
         }
-        if output.cuts == Cuts::Some {
-            self.cut(&output.flows);
+        if batch.cuts == Cuts::Some {
+            self.cut(&batch.flows);
         }
     }
 

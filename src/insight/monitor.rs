@@ -14,6 +14,7 @@ use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::Rule;
 use crate::promql::{Evaluator, Labels, Query, State, Store, Transition};
 use crate::sim::Simulation;
+use crate::sim::event_batch::{Emitted, Occurred};
 use crate::sim::extension::Occurrence;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -48,7 +49,7 @@ pub(crate) struct Monitor {
     errors: SortedMap<RuleId, String>,
     has_reported_unmatched: bool,
     /// The events of the latest evaluation that had any.
-    latest_events: Vec<(SimTime, Occurrence)>,
+    latest_events: Vec<Emitted>,
 }
 
 /// A rule with at least one pending or firing alert.
@@ -138,7 +139,7 @@ impl Monitor {
         self.firings.iter().map(|it| &**it)
     }
 
-    pub(crate) fn latest_events(&self) -> &[(SimTime, Occurrence)] {
+    pub(crate) fn latest_events(&self) -> &[Emitted] {
         &self.latest_events
     }
 
@@ -331,7 +332,14 @@ impl Insight {
         }
         if !self.monitor.setup.groups.is_empty() {
             let events = self.monitor.evaluate(now, &self.ledger.total());
-            let events: Vec<_> = events.into_iter().map(|it| (now, it)).collect();
+            let emitted = |occurrence| {
+                Emitted::Occurrence(Box::new(Occurred {
+                    at: now,
+                    occurrence,
+                    operation: None,
+                }))
+            };
+            let events: Vec<_> = events.into_iter().map(emitted).collect();
             self.observe_events(&events);
             if !events.is_empty() {
                 self.monitor.latest_events = events;

@@ -13,8 +13,8 @@ use crate::compact::SortedMap;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
-use crate::sim::Output;
 use crate::sim::config::{Call, Config};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Appended, ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
@@ -140,12 +140,12 @@ pub(crate) struct TransactionHistory {
 }
 
 impl TransactionHistory {
-    pub(super) fn observe(&mut self, output: &Output, config: &Config) {
+    pub(super) fn observe(&mut self, output: &EventBatch, config: &Config) {
         if !config.is_transactional() {
             return;
         }
         // In time order, so that slicing does not decide which lanes fall under the limit.
-        let mut facts = output.facts.iter().peekable();
+        let mut facts = output.facts().peekable();
         for flow in &output.flows {
             if let Flow::Appended(batch) = flow {
                 while let Some(fact) = facts.next_if(|fact| fact.at <= batch.at) {

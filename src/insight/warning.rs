@@ -1,9 +1,10 @@
 //! Warnings: named checks that run once per simulated second.
 //!
-//! A [`Diagnosis`] checks one subject and raises its warning, clears it, or leaves it unchanged
+//! A check looks at one subject and raises its warning, clears it, or leaves it unchanged
 //! for lack of data. A healthy run raises none. A cleared warning keeps its first and last time.
 
 mod cluster;
+mod compat;
 mod compression;
 mod consumer;
 mod evidence;
@@ -17,8 +18,11 @@ pub(super) mod rebalances;
 mod replication;
 mod skew;
 mod source;
+mod table;
 mod transactions;
 mod waiting;
+
+use strum::VariantArray;
 
 use crate::compact::SortedMap;
 use crate::sim::Simulation;
@@ -32,11 +36,12 @@ use super::ledger::Ledger;
 use super::metrics::reading::of_topic;
 use super::names;
 
+pub use compat::{DIAGNOSES, Diagnosis};
 pub(super) use evidence::Evidence;
 use evidence::ProducerEvidence;
-use kind::WarningKind;
 #[cfg(test)]
 pub(crate) use kind::reference;
+pub(crate) use table::WarningKind;
 
 /// Warnings remembered at most.
 pub const WARNINGS_MAX: usize = 1_024;
@@ -84,6 +89,13 @@ pub struct Warning {
     pub standing: Standing,
 }
 
+impl Warning {
+    /// `None` only for a warning that a caller constructed with another name.
+    pub(crate) fn kind(&self) -> Option<WarningKind> {
+        self.name.parse().ok()
+    }
+}
+
 /// Which subjects a diagnosis looks at.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
@@ -109,29 +121,6 @@ pub enum Verdict {
     /// This is wrong: a sentence without a full stop.
     Raised(String),
 }
-
-/// One way in which things go wrong.
-pub trait Diagnosis: Sync {
-    /// Its name in kebab case.
-    fn name(&self) -> &'static str;
-    /// What fits behind a count: "producers are buffer-bound".
-    fn summary(&self) -> &'static str;
-    /// Which subjects it looks at.
-    fn scope(&self) -> Scope;
-    /// What it says of `subject`, which is in its scope.
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict;
-}
-
-/// All diagnoses, in the order in which they are shown.
-pub static DIAGNOSES: [&dyn Diagnosis; 26] = {
-    let mut all = [WarningKind::ALL[0].diagnosis(); 26];
-    let mut index = 1;
-    while index < all.len() {
-        all[index] = WarningKind::ALL[index].diagnosis();
-        index += 1;
-    }
-    all
-};
 
 /// Everything that diagnoses look at.
 pub struct Checkup<'a> {
@@ -210,14 +199,14 @@ impl Warnings {
     /// Lets every diagnosis look.
     pub(super) fn check(&mut self, checkup: &Checkup<'_>) {
         self.checked = Some(checkup.now().as_nanos() / NANOS_PER_SECOND);
-        for diagnosis in kind::diagnoses() {
+        for &kind in WarningKind::VARIANTS {
             let made = self.made.iter().enumerate();
-            let made = made.filter(|(_, it)| it.name == diagnosis.name());
+            let made = made.filter(|(_, it)| it.name == kind.name());
             let known: SortedMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
-            for subject in subjects(diagnosis.scope(), checkup.config()) {
-                let verdict = diagnosis.check(subject, checkup);
+            for subject in subjects(kind.scope(), checkup.config()) {
+                let verdict = kind.check(subject, checkup);
                 let index = known.get(&subject).copied();
-                self.take(diagnosis, (subject, index), verdict, checkup.now());
+                self.take(kind, (subject, index), verdict, checkup.now());
             }
         }
     }
@@ -225,7 +214,7 @@ impl Warnings {
     /// `index` is that of the warning about this subject, if there is one.
     fn take(
         &mut self,
-        diagnosis: &dyn Diagnosis,
+        kind: WarningKind,
         (subject, index): (Subject, Option<usize>),
         verdict: Verdict,
         now: SimTime,
@@ -241,8 +230,8 @@ impl Warnings {
             (Some(warning), Verdict::Quiet) => warning.standing = Standing::Past,
             (None, Verdict::Raised(text)) if has_room => {
                 self.made.push(Warning {
-                    name: diagnosis.name(),
-                    summary: diagnosis.summary(),
+                    name: kind.name(),
+                    summary: kind.definition().summary,
                     subject,
                     text,
                     first: now,
@@ -272,12 +261,10 @@ fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> 
 }
 
 impl Evidence {
-    /// Takes facts; the order between entities does not matter.
-    pub(super) fn observe(&mut self, facts: &[Stamped]) {
-        for stamped in facts {
-            self.observe_fact(&stamped.fact);
-            self.rebalances.observe(stamped);
-        }
+    /// Takes a fact; the order between entities does not matter.
+    pub(super) fn observe(&mut self, stamped: &Stamped) {
+        self.observe_fact(&stamped.fact);
+        self.rebalances.observe(stamped);
     }
 
     /// Takes flows; the order between entities does not matter.
@@ -290,5 +277,5 @@ impl Evidence {
 
 /// The names of all warnings.
 pub(crate) fn warning_names() -> Vec<&'static str> {
-    kind::diagnoses().map(Diagnosis::name).collect()
+    WarningKind::VARIANTS.iter().map(|it| it.name()).collect()
 }

@@ -11,17 +11,20 @@ mod cluster;
 mod consumers;
 mod findings;
 mod groups;
+mod history;
 mod producer;
 pub(crate) mod row;
+mod symptoms;
 
 use super::Insight;
-use super::finding::Finding;
-use super::warning::Subject;
+use super::warning::{Subject, Warning, WarningKind};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
+
+pub(super) use history::History;
 
 /// Links of a chain at most.
 pub const LINKS_MAX: usize = 12;
@@ -112,7 +115,7 @@ enum Effect {
     /// An application process is stopped, or gone.
     ProcessStopped(ProducerIndex),
     /// A problem with a socket, host, address, login, thread, disk or heap.
-    Finding(Finding, Subject),
+    Finding(WarningKind, Subject),
 }
 
 /// What an effect comes from.
@@ -123,6 +126,15 @@ enum Cause {
     Root(Link),
     /// Nothing that is known.
     Unknown,
+}
+
+impl Cause {
+    fn or_else(self, other: impl FnOnce() -> Self) -> Self {
+        match self {
+            Self::Unknown => other(),
+            cause => cause,
+        }
+    }
 }
 
 /// What is looked at.
@@ -175,7 +187,7 @@ impl<'a> Case<'a> {
                 let warnings = self.insight.warnings().active();
                 let mut effects: Vec<Effect> = Vec::new();
                 for warning in warnings {
-                    effects.extend(self.of_subject(warning.subject, warning.name));
+                    effects.extend(self.of_warning(warning));
                 }
                 effects.dedup();
                 effects
@@ -184,9 +196,11 @@ impl<'a> Case<'a> {
         }
     }
 
-    fn of_subject(self, subject: Subject, warning: &str) -> Vec<Effect> {
-        match (subject, warning) {
-            (Subject::Producer(producer), "metadata-blocked") => vec![Effect::NoMetadata(producer)],
+    fn of_warning(self, warning: &Warning) -> Vec<Effect> {
+        match (warning.subject, warning.kind()) {
+            (Subject::Producer(producer), Some(WarningKind::MetadataBlocked)) => {
+                vec![Effect::NoMetadata(producer)]
+            }
             (Subject::Producer(producer), _) => self.of_producer(producer),
             (Subject::Broker(broker), _) => self.of_broker(broker),
             (Subject::Topic(topic), _) => {
@@ -200,7 +214,7 @@ impl<'a> Case<'a> {
                 effects
             }
             (Subject::Group(group), _) => {
-                let mut effects = self.findings(subject);
+                let mut effects = self.findings(warning.subject);
                 effects.push(groups::of_warning(group, warning));
                 effects
             }

@@ -1,6 +1,7 @@
 //! Socket buffers and security protocols, read from client and broker configurations.
 
-use super::config::catalog::Component;
+use super::config::catalog::{Component, Pairs};
+use super::version::KafkaVersion;
 
 /// `net.core.wmem_max` and `rmem_max` of the recorded kernel: the largest size a process can set.
 const EXPLICIT_BUFFER_MAX: u32 = 4 << 20;
@@ -10,8 +11,6 @@ const EXPLICIT_BUFFER_MIN: u32 = 2_304;
 const SEND_OVERSHOOT: u32 = 64 << 10;
 /// Payload per round trip when Linux sizes a buffer itself. Calibrated with the `throughput` probe.
 const AUTOMATIC_WINDOW: u32 = 2_560_000;
-
-type Pairs = [(String, String)];
 
 /// How one end of a connection is configured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,24 +88,15 @@ impl ClientTransport {
     /// Reads a validated client configuration.
     pub(crate) fn of(client: Component, given: &Pairs) -> Self {
         let is_java = client != Component::Librdkafka;
-        let buffers = if is_java {
-            let receive = if client == Component::Consumer {
-                65_536
-            } else {
-                32_768
-            };
-            Buffers::new(
-                number(given, "send.buffer.bytes", 131_072),
-                number(given, "receive.buffer.bytes", receive),
-            )
+        // These defaults are the same in every version.
+        let integer = |key| client.integer(KafkaVersion::DEFAULT, given, key);
+        let text = |key| client.text(KafkaVersion::DEFAULT, given, key);
+        let (send, receive) = if is_java {
+            ("send.buffer.bytes", "receive.buffer.bytes")
         } else {
-            Buffers::new(
-                number(given, "socket.send.buffer.bytes", 0),
-                number(given, "socket.receive.buffer.bytes", 0),
-            )
+            ("socket.send.buffer.bytes", "socket.receive.buffer.bytes")
         };
-        let protocol = text(given, "security.protocol").unwrap_or_default();
-        let protocol = protocol.to_ascii_uppercase();
+        let protocol = text("security.protocol").to_ascii_uppercase();
         let is_identity = |(key, _): &(String, String)| {
             key.starts_with("ssl.keystore.") || key.starts_with("ssl.certificate.")
         };
@@ -115,15 +105,12 @@ impl ClientTransport {
         } else {
             Tls::OneWay
         };
-        let mechanism = text(given, "sasl.mechanism").or_else(|| text(given, "sasl.mechanisms"));
         // A custom mechanism takes one exchange, like PLAIN.
-        let mechanism = mechanism.map_or(Mechanism::Gssapi, |name| {
-            name.parse().unwrap_or(Mechanism::Plain)
-        });
+        let mechanism = || text("sasl.mechanism").parse().unwrap_or(Mechanism::Plain);
         Self {
-            buffers,
+            buffers: Buffers::new(integer(send), integer(receive)),
             tls: protocol.ends_with("SSL").then_some(tls),
-            sasl: protocol.starts_with("SASL").then_some(mechanism),
+            sasl: protocol.starts_with("SASL").then(mechanism),
             is_java,
         }
     }
@@ -159,16 +146,17 @@ impl ClientTransport {
 impl BrokerTransport {
     /// Reads a validated broker configuration.
     pub(crate) fn of(given: &Pairs) -> Self {
-        let fetcher_bytes = number(given, "replica.socket.receive.buffer.bytes", 65_536);
-        let millis = |key, default| u64::try_from(number(given, key, default)).unwrap_or(0);
+        let integer = |key| Component::Broker.integer(KafkaVersion::DEFAULT, given, key);
+        let fetcher_bytes = integer("replica.socket.receive.buffer.bytes");
+        let millis = |key| u64::try_from(integer(key)).unwrap_or(0);
         Self {
             listener: Buffers::new(
-                number(given, "socket.send.buffer.bytes", 102_400),
-                number(given, "socket.receive.buffer.bytes", 102_400),
+                integer("socket.send.buffer.bytes"),
+                integer("socket.receive.buffer.bytes"),
             ),
             fetcher_window: Buffers::new(0, fetcher_bytes).receive_window,
-            session_ms: Some(millis("connections.max.reauth.ms", 0)).filter(|&ms| ms > 0),
-            failure_delay_ms: millis("connection.failed.authentication.delay.ms", 100),
+            session_ms: Some(millis("connections.max.reauth.ms")).filter(|&ms| ms > 0),
+            failure_delay_ms: millis("connection.failed.authentication.delay.ms"),
         }
     }
 }
@@ -198,13 +186,4 @@ fn receive_window(size: u32) -> u32 {
 pub(crate) fn text<'a>(given: &'a Pairs, key: &str) -> Option<&'a str> {
     let found = given.iter().rev().find(|(name, _)| name == key);
     found.map(|(_, value)| value.trim())
-}
-
-pub(crate) fn number(given: &Pairs, key: &str, default: i64) -> i64 {
-    let parse = |text: &str| match text.strip_prefix("0x") {
-        // librdkafka reads numbers as C does.
-        Some(digits) => i64::from_str_radix(digits, 16).ok(),
-        None => text.parse().ok(),
-    };
-    text(given, key).and_then(parse).unwrap_or(default)
 }

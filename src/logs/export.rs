@@ -17,7 +17,7 @@ use crate::insight::names;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
-use crate::sim::fact::Stamped;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::log_event::Process;
 
 const BUFFER_BYTES: usize = 4 << 20;
@@ -70,13 +70,13 @@ impl Export {
         })
     }
 
-    /// Takes one step of `Session::advance_telling`. It must see every step from time zero.
-    pub(crate) fn push(
+    /// It must see every batch from time zero.
+    pub(crate) fn observe(
         &mut self,
-        facts: &[Stamped],
+        batch: &EventBatch,
         simulation: &Simulation,
     ) -> Result<(), WriteError> {
-        for entry in self.fold.entries(facts, simulation) {
+        for entry in self.fold.entries(batch) {
             let Some((_, text)) = self.files.get_mut(&entry.process) else {
                 continue;
             };

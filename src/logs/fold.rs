@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use crate::compact::{Sort, SortedSet};
-use crate::sim::Simulation;
-use crate::sim::extension::Occurrence;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::{BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process};
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::{Detail, Symptom};
 use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug, Default)]
@@ -18,8 +17,8 @@ pub(super) struct Fold {
 }
 
 impl Fold {
-    /// The entries of the engine's last drain, in time order.
-    pub(super) fn entries(&mut self, facts: &[Stamped], simulation: &Simulation) -> Vec<LogEntry> {
+    /// The entries of a batch, in time order.
+    pub(super) fn entries(&mut self, batch: &EventBatch) -> Vec<LogEntry> {
         let entry = |at: SimTime, (process, event)| LogEntry {
             at,
             process,
@@ -27,13 +26,13 @@ impl Fold {
             event,
         };
         // At equal times a symptom precedes the halt that it causes.
-        let symptoms = simulation.occurrences().iter();
-        let mut entries: Vec<_> = symptoms
-            .filter_map(|(at, it)| Some(entry(*at, of_symptom(it)?)))
-            .chain(simulation.log_entries().iter().cloned())
+        let mut entries: Vec<_> = batch
+            .symptoms()
+            .filter_map(|(at, it)| Some(entry(at, of_symptom(it)?)))
+            .chain(batch.log.iter().cloned())
             .chain(
-                facts
-                    .iter()
+                batch
+                    .facts()
                     .filter_map(|it| Some(entry(it.at, of_fact(it)?))),
             )
             .collect();
@@ -62,21 +61,13 @@ impl Fold {
     }
 }
 
-fn of_symptom(occurrence: &Occurrence) -> Option<(Process, LogEvent)> {
-    let Occurrence::Symptom(symptom) = occurrence else {
-        return None;
-    };
-    let event = match symptom.kind {
-        SymptomKind::LogDirectoryFailed if symptom.detail.starts_with("startup") => {
-            BrokerEvent::StartFailed
-        }
-        SymptomKind::LogDirectoryFailed => BrokerEvent::Halted,
-        SymptomKind::OutOfMemory => BrokerEvent::OutOfMemory,
-        SymptomKind::AuthenticationFailed => {
-            // The detail is in the client's words. Of those, the broker chose only the SASL reason.
-            let start = symptom.detail.find("Authentication failed");
-            let reason = start.map_or("SSL handshake failed", |it| &symptom.detail[it..]);
-            BrokerEvent::AuthenticationFailed(reason.into())
+fn of_symptom(symptom: &Symptom) -> Option<(Process, LogEvent)> {
+    let event = match &symptom.detail {
+        Detail::LogDirectoryFailed { is_starting: true } => BrokerEvent::StartFailed,
+        Detail::LogDirectoryFailed { is_starting: false } => BrokerEvent::Halted,
+        Detail::OutOfMemory { .. } => BrokerEvent::OutOfMemory,
+        Detail::AuthenticationFailed { reason, .. } => {
+            BrokerEvent::AuthenticationFailed(Arc::clone(reason))
         }
         _ => return None,
     };

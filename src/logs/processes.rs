@@ -6,11 +6,11 @@ use std::sync::Arc;
 use crate::compact::{Sort, SortedMap};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
-use crate::sim::extension::Occurrence;
+use crate::sim::event_batch::{Emitted, EventBatch};
 use crate::sim::fact::{BrokerState, Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::{BrokerEvent, LogEvent, Process};
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::{Symptom, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Disk counters are read at most this often, and so many readings are kept.
@@ -59,12 +59,11 @@ impl Processes {
         written.saturating_sub(bytes[broker.index()]) as f64 / now.since(*at).as_seconds()
     }
 
-    /// Takes what belongs to the engine's last drain.
-    pub(super) fn observe(&mut self, facts: &[Stamped], simulation: &Simulation) {
-        let mut changes: Vec<_> = facts
-            .iter()
-            .filter_map(|it| Some((it.at, of_client(it, facts)?)))
-            .chain(of_brokers(facts, simulation))
+    pub(super) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
+        let mut changes: Vec<_> = batch
+            .facts()
+            .filter_map(|it| Some((it.at, of_client(it, &batch.events)?)))
+            .chain(of_brokers(batch))
             .collect();
         // At one moment, a process ends before its successor starts.
         changes.stable_sort_by_key(|(at, (_, exit))| (*at, exit.is_none()));
@@ -108,10 +107,11 @@ impl Processes {
 /// A process, and how it ended; `None` if it started.
 type Change = (Process, Option<Exit>);
 
-fn of_client(stamped: &Stamped, facts: &[Stamped]) -> Option<Change> {
+fn of_client(stamped: &Stamped, events: &[Emitted]) -> Option<Change> {
     let was_killed = || {
-        let first = facts.partition_point(|it| it.at < stamped.at);
-        let mut together = facts[first..].iter().take_while(|it| it.at == stamped.at);
+        let first = events.partition_point(|it| it.at() < stamped.at);
+        let facts = events[first..].iter().filter_map(Emitted::fact);
+        let mut together = facts.take_while(|it| it.at == stamped.at);
         together.any(|it| matches!(&it.fact, Fact::CommandApplied(command) if kills(command)))
     };
     let exit = |otherwise| {
@@ -143,11 +143,8 @@ const fn kills(command: &Command) -> bool {
     )
 }
 
-fn of_brokers<'a>(
-    facts: &'a [Stamped],
-    simulation: &'a Simulation,
-) -> impl Iterator<Item = (SimTime, Change)> + 'a {
-    simulation.log_entries().iter().filter_map(move |entry| {
+fn of_brokers(batch: &EventBatch) -> impl Iterator<Item = (SimTime, Change)> {
+    batch.log.iter().filter_map(move |entry| {
         let (Process::Broker(index), LogEvent::Broker(event)) = (entry.process, &entry.event)
         else {
             return None;
@@ -157,18 +154,16 @@ fn of_brokers<'a>(
             matches!(it.fact, Fact::BrokerChanged { broker, state }
                 if (it.at, broker, state) == (entry.at, index, paused))
         };
-        let is_fatal = |(at, it): &(SimTime, Occurrence)| {
+        let is_fatal = |(at, symptom): (SimTime, &Symptom)| {
             use SymptomKind::{LogDirectoryFailed, OutOfMemory};
-            matches!(it, Occurrence::Symptom(it) if (*at, it.broker) == (entry.at, index)
-                && matches!(it.kind, LogDirectoryFailed | OutOfMemory))
+            (at, symptom.broker) == (entry.at, index)
+                && matches!(symptom.kind, LogDirectoryFailed | OutOfMemory)
         };
         let exit = match event {
             BrokerEvent::Starting { .. } => None,
             BrokerEvent::Stopped => Some(Exit::Stopped),
-            BrokerEvent::Silenced if facts.iter().any(is_pause) => return None,
-            BrokerEvent::Silenced if simulation.occurrences().iter().any(is_fatal) => {
-                Some(Exit::Failed)
-            }
+            BrokerEvent::Silenced if batch.facts().any(is_pause) => return None,
+            BrokerEvent::Silenced if batch.symptoms().any(is_fatal) => Some(Exit::Failed),
             BrokerEvent::Silenced => Some(Exit::Killed),
             _ => return None,
         };

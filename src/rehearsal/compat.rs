@@ -1,13 +1,13 @@
-//! The released methods that take a [`Plan`] or a list of [`Deed`]s.
+//! The released methods that take a [`Plan`], an [`Output`] or a list of [`Deed`]s.
 
 use std::sync::Arc;
 
 use crate::command::{self, Names};
 use crate::insight::Insight;
 use crate::insight::expect::spec::{Across, Options};
-use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
+use crate::sim::{Output, Simulation};
 
 use super::attempt::Attempt;
 use super::debrief::Debrief;
@@ -27,6 +27,11 @@ impl Rehearsal {
     /// What is rehearsed.
     pub fn plan(&self) -> &Plan {
         &self.summary
+    }
+
+    /// Takes the engine's output since the last call.
+    pub fn observe(&mut self, output: &Output) {
+        self.observe_batch(&output.to_batch());
     }
 
     /// Evaluates the present sample, and what was typed before it.

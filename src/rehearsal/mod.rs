@@ -32,10 +32,11 @@ use crate::compact::Sort;
 use crate::insight::Insight;
 use crate::insight::events::row::Event;
 use crate::insight::why::{Chain, Question, why};
+use crate::sim::Simulation;
 use crate::sim::config::Config;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::Flow;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::{Output, Simulation};
 
 use attempt::Attempt;
 use goals::Referee;
@@ -224,7 +225,7 @@ impl Rehearsal {
     }
 
     /// Takes what the engine said since the last time.
-    pub fn observe(&mut self, output: &Output) {
+    pub(crate) fn observe_batch(&mut self, output: &EventBatch) {
         if let Some(objective) = self.playbook.objective {
             let late = output.flows.iter().filter_map(|flow| match flow {
                 Flow::Acknowledged(batch) if objective.within < batch.at.since(batch.created) => {
@@ -234,12 +235,12 @@ impl Rehearsal {
             });
             self.late += late.sum::<u64>();
         }
-        for stamped in &output.facts {
-            self.observe_event(Event::Fact(&stamped.fact));
+        for event in &output.events {
+            self.observe_event(event.into());
         }
     }
 
-    pub(crate) fn observe_event(&mut self, event: Event<'_>) {
+    fn observe_event(&mut self, event: Event<'_>) {
         let alerts = self.alerts.iter_mut().map(|(watch, _)| watch);
         let steps = self
             .steps

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use crate::insight::Insight;
-use crate::insight::events::row::Event;
 use crate::sim::config::Config;
+use crate::sim::event_batch::EventBatch;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::Rehearsal;
@@ -69,16 +69,12 @@ impl Narrator {
         narrator
     }
 
-    pub(crate) fn observe<'a>(
-        &mut self,
-        events: &(impl Iterator<Item = Event<'a>> + Clone),
-        config: &Config,
-    ) {
+    pub(crate) fn observe(&mut self, batch: &EventBatch, config: &Config) {
         for state in &mut self.states {
             if let State::Watching(watch, _) = state {
-                events
-                    .clone()
-                    .for_each(|event| watch.observe(event, config));
+                for event in &batch.events {
+                    watch.observe(event.into(), config);
+                }
             }
         }
     }

@@ -26,6 +26,7 @@ use crate::insight::metrics::series::Bucket;
 use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
+use crate::sim::event_batch::Precedence;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;
@@ -303,8 +304,9 @@ fn happenings(session: &Session) -> Vec<Happening> {
         count: row.count,
         last_seconds: rounded(row.at.as_seconds()),
     };
-    let (causes, others): (Vec<_>, Vec<_>) =
-        log.occurrences(0).partition(|row| row.event.phase() == 0);
+    let (causes, others): (Vec<_>, Vec<_>) = log
+        .occurrences(0)
+        .partition(|row| row.order().1 == Precedence::Cause);
     let markers = log.markers().iter().map(|marker| Happening {
         seconds: rounded(marker.at.as_seconds()),
         kind: kind_name(&marker.fact).to_owned(),

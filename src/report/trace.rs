@@ -3,6 +3,7 @@
 //! Invariants: the run does not notice; memory is that of one line; a trace that its limit cut
 //! short says so in its last line.
 
+mod compat;
 pub mod entity;
 mod fields;
 mod line;
@@ -13,12 +14,12 @@ use std::ops::RangeInclusive;
 use serde_json::json;
 
 use crate::command::{Names, render};
-use crate::compact::Sort;
 use crate::insight::events::kind::FactKind;
 use crate::insight::events::row::Event;
 use crate::scenario::Scenario;
 use crate::session::Session;
-use crate::sim::fact::{Fact, Stamped};
+use crate::sim::event_batch::{Emitted, EventBatch};
+use crate::sim::fact::Fact;
 use crate::sim::time::SimTime;
 
 /// Facts in a trace at most, unless another limit is asked for.
@@ -59,41 +60,26 @@ impl<W: Write> Trace<W> {
         }
     }
 
-    /// Takes the next fact of a run.
-    pub fn push(
-        &mut self,
-        stamped: &Stamped,
-        scenario: &Scenario,
-        names: &Names,
-    ) -> io::Result<()> {
-        self.write(stamped.at, Event::Fact(&stamped.fact), scenario, names)
-    }
-
-    /// Takes the facts of one step and the occurrences that came with them.
-    pub(crate) fn push_step(&mut self, facts: &[Stamped], session: &Session) -> io::Result<()> {
+    /// Takes the events of one step.
+    pub(crate) fn observe(&mut self, batch: &EventBatch, session: &Session) -> io::Result<()> {
         self.push_rule_events(session)?;
-        let mut events: Vec<_> = facts
-            .iter()
-            .map(|it| (it.at, Event::Fact(&it.fact)))
-            .collect();
-        let occurrences = session.simulation().occurrences().iter();
-        events.extend(occurrences.map(|(at, it)| (*at, Event::Occurrence(it))));
-        events.stable_sort_by_key(|(at, event)| (*at, event.phase()));
-        events
-            .into_iter()
-            .try_for_each(|(at, event)| self.write(at, event, session.scenario(), session.names()))
+        self.write_all(&batch.events, session)
     }
 
     /// Takes the events of the latest rule evaluation, which follows a step, unless it has them.
     pub(crate) fn push_rule_events(&mut self, session: &Session) -> io::Result<()> {
         let events = session.insight().monitor().latest_events();
-        let latest = events.first().map(|(at, _)| *at);
+        let latest = events.first().map(Emitted::at);
         if std::mem::replace(&mut self.rules_taken, latest) == latest {
             return Ok(());
         }
+        self.write_all(events, session)
+    }
+
+    fn write_all(&mut self, events: &[Emitted], session: &Session) -> io::Result<()> {
         let (scenario, names) = (session.scenario(), session.names());
-        (events.iter())
-            .try_for_each(|(at, it)| self.write(*at, Event::Occurrence(it), scenario, names))
+        let mut events = events.iter();
+        events.try_for_each(|it| self.write(it.at(), it.into(), scenario, names))
     }
 
     fn write(

@@ -5,8 +5,11 @@ use std::sync::Arc;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::typed::{Deed, DeedKind};
 use crate::scenario::Scenario;
+use crate::sim::Advance;
 use crate::sim::command::{BrokerFault, Command};
+use crate::sim::fact::Stamped;
 use crate::sim::operation::Step;
+use crate::sim::time::SimTime;
 
 use super::{JournalEntry, Memory, Session};
 
@@ -19,6 +22,18 @@ impl Session {
     /// A run of `scenario` at time zero.
     pub fn with_memory(scenario: Arc<Scenario>, memory: Memory) -> Self {
         Self::open(scenario.into(), memory)
+    }
+
+    /// As [`Session::advance_to`], and `listener` hears every fact on the way, once and in order.
+    pub fn advance_telling(
+        &mut self,
+        target: SimTime,
+        events_max: u64,
+        listener: &mut dyn FnMut(&Self, &[Stamped]),
+    ) -> Advance {
+        self.advance_observing(target, events_max, &mut |session, batch| {
+            listener(session, &batch.facts().cloned().collect::<Vec<_>>());
+        })
     }
 
     /// The commands given so far; after going back, also those still to come again.

@@ -140,7 +140,7 @@ pub(crate) struct Shrink {
     pub(crate) laggards: Vec<(BrokerIndex, Option<u64>, SimTime)>,
 }
 
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Denial {
     pub(crate) principal: Arc<str>,
     pub(crate) operation: AclOperation,

@@ -1,7 +1,7 @@
 //! The engine's front: a pure function of configuration, seed and commands.
 //!
-//! Four kinds of methods: getters (`&self`), commands ([`Simulation::enqueue`]), time
-//! ([`Simulation::advance_to`], [`Simulation::step`]) and what happened ([`Simulation::drain`]).
+//! Four kinds of methods: getters (`&self`), commands (`submit`), time
+//! ([`Simulation::advance_to`], [`Simulation::step`]) and what happened (`drain_batch`).
 //! How a run is cut into calls of `advance_to` changes nothing.
 
 mod added;
@@ -15,7 +15,6 @@ pub mod files;
 mod group_views;
 pub(crate) mod health;
 mod links;
-mod log_events;
 pub(crate) mod monitoring;
 mod operations;
 mod partition_views;
@@ -31,14 +30,13 @@ mod weight;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::compact::SortedMap;
 use crate::sim::cluster::Cluster;
-use crate::sim::command::Command;
 use crate::sim::config::Config;
 use crate::sim::consumer::Consumer;
 use crate::sim::environment::{ClientIndex, Environment};
-use crate::sim::extension::{Occurrence, Operation, Setup};
-use crate::sim::fact::{ErrorClass, Fact};
+use crate::sim::event_batch::EventBatch;
+use crate::sim::extension::{Operation, Setup};
+use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::operation::RequestDelay;
 use crate::sim::producer::Producer;
@@ -48,7 +46,7 @@ use crate::sim::runtime::access::Access;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
-use crate::sim::runtime::output::{Outbox, Output};
+use crate::sim::runtime::output::Outbox;
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tool::StoredQuotas;
@@ -130,12 +128,7 @@ pub enum Progress {
 }
 
 impl Simulation {
-    /// The configured world at time zero.
-    pub fn new(config: Arc<Config>) -> Self {
-        Self::from_setup(&config.into())
-    }
-
-    /// Like [`Simulation::new`], with the inputs that [`Config`] cannot hold.
+    /// The world of a setup at time zero.
     pub fn from_setup(setup: &Setup) -> Self {
         let config = Arc::clone(&setup.config);
         let ranks = Rank::count(&config);
@@ -236,13 +229,7 @@ impl Simulation {
         self.handled
     }
 
-    /// Lets something happen at `at`, after everything else of that moment; what is past happens
-    /// now.
-    pub fn enqueue(&mut self, at: SimTime, command: Command) {
-        self.submit(at, command.into());
-    }
-
-    /// Like [`Simulation::enqueue`], for any operation.
+    /// Applies an operation at `at`, after everything else of that time; a past time means now.
     pub(crate) fn submit(&mut self, at: SimTime, action: Operation) {
         let at = at.max(self.now);
         if let Some(command) = action.command() {
@@ -330,18 +317,8 @@ impl Simulation {
     }
 
     /// What happened since the last call, up to `now`.
-    pub fn drain(&mut self, out: &mut Output) {
+    pub(crate) fn drain_batch(&mut self, out: &mut EventBatch) {
         self.outbox.drain(self.now, out);
-    }
-
-    /// The occurrences that belong to the last [`Simulation::drain`], in time order.
-    pub fn occurrences(&self) -> &[(SimTime, Occurrence)] {
-        self.outbox.drained_occurrences()
-    }
-
-    /// The refusals of the last [`Simulation::drain`] that have no fact of their own.
-    pub(crate) fn repeated_refusals(&self) -> &SortedMap<(ProducerIndex, ErrorClass), u64> {
-        self.outbox.drained_refusals()
     }
 
     /// Over everything that was said so far. Two runs with the same digest are the same run.

@@ -1,33 +1,55 @@
 //! What clients and brokers would log about connections, security, disks and memory, and how busy
 //! their threads and sockets are. None of it enters the digest or affects the run.
 
+use std::sync::Arc;
+
 use crate::compact::SortedMap;
+use crate::kafka::api::Api;
 use crate::sim::environment::ClientIndex;
+use crate::sim::fact::Exception;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::log_event::Denial;
+use crate::sim::operation::{Address, AddressFault, Credential, RequestDelay};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// How the detail of a failed bootstrap connection starts.
-pub(crate) const BOOTSTRAP_ADDRESS: &str = "the bootstrap address";
 /// A symptom that keeps recurring becomes an event at most this often.
 const REPEAT_INTERVAL: SimSpan = SimSpan::from_seconds(10);
 /// The time constant of [`Utilization`], in seconds.
 const SMOOTHING_SECONDS: f64 = 2.0;
 
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray,
+/// The particulars of a symptom.
+#[derive(Clone, Debug, PartialEq, Eq, strum::EnumDiscriminants)]
+#[strum_discriminants(
+    name(SymptomKind),
+    derive(PartialOrd, Ord, strum::IntoStaticStr, strum::VariantArray),
+    strum(serialize_all = "kebab-case")
 )]
-#[strum(serialize_all = "kebab-case")]
-pub(crate) enum SymptomKind {
-    RequestDelayed,
-    LateRequest,
-    ConnectionDropped,
-    IdleConnectionClosed,
-    ConnectFailed,
-    AuthenticationFailed,
-    AuthorizationFailed,
-    LogDirectoryFailed,
-    LogRecovery,
-    OutOfMemory,
+pub(crate) enum Detail {
+    RequestDelayed(RequestDelay),
+    LateRequest(Api),
+    /// For how long the connection was idle; `None` if it had been dropped before.
+    ConnectionDropped(Option<SimSpan>),
+    /// The broker's `connections.max.idle.ms`.
+    IdleConnectionClosed(SimSpan),
+    ConnectFailed(Address, AddressFault),
+    AuthenticationFailed {
+        credential: Credential,
+        /// What the client reports.
+        exception: Arc<Exception>,
+        /// What the broker logs.
+        reason: Arc<str>,
+    },
+    AuthorizationFailed(Arc<Denial>),
+    LogDirectoryFailed {
+        is_starting: bool,
+    },
+    LogRecovery {
+        logs: usize,
+        took: SimSpan,
+    },
+    OutOfMemory {
+        producer_ids: u64,
+    },
 }
 
 /// Something that went wrong at a broker, or between it and a client.
@@ -37,8 +59,18 @@ pub struct Symptom {
     pub(crate) kind: SymptomKind,
     pub(crate) client: Option<ClientIndex>,
     pub(crate) broker: BrokerIndex,
-    /// The particulars, in Kafka's wording where it has one.
-    pub(crate) detail: String,
+    pub(crate) detail: Detail,
+}
+
+impl Symptom {
+    pub(crate) fn new(client: Option<ClientIndex>, broker: BrokerIndex, detail: Detail) -> Self {
+        Self {
+            kind: SymptomKind::from(&detail),
+            client,
+            broker,
+            detail,
+        }
+    }
 }
 
 /// The latest symptom of one kind, client and broker.
@@ -74,15 +106,15 @@ impl Symptoms {
         is_news
     }
 
-    /// Marks a symptom whose detail starts with `about` as resolved.
+    /// Marks a symptom as resolved, if `is_over` accepts its detail.
     pub(crate) fn resolve(
         &mut self,
         kind: SymptomKind,
         (client, broker): (ClientIndex, BrokerIndex),
-        about: &str,
+        is_over: impl FnOnce(&Detail) -> bool,
     ) {
         if let Some(seen) = self.0.get_mut(&(kind, Some(client), broker)) {
-            seen.is_resolved |= seen.symptom.detail.starts_with(about);
+            seen.is_resolved |= is_over(&seen.symptom.detail);
         }
     }
 

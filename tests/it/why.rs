@@ -1,5 +1,7 @@
 //! Chains of causes in scenarios of the library: the last line is where it came from.
 
+mod root_causes;
+
 use std::fmt::Write as _;
 use std::sync::Arc;
 

@@ -73,12 +73,12 @@ impl<'a> Outputs<'a> {
     ) -> Result<Advance, Exit> {
         let (mut written, mut logged) = (Ok(()), Ok(()));
         let target = (self.backfill.as_ref()).map_or(target, |it| target.min(it.next_scrape()));
-        let advance = session.advance_telling(target, events_max, &mut |session, facts| {
+        let advance = session.advance_observing(target, events_max, &mut |session, batch| {
             if let (Some((_, trace)), Ok(())) = (&mut self.trace, &written) {
-                written = trace.push_step(facts, session);
+                written = trace.observe(batch, session);
             }
             if let (Some(logs), Ok(())) = (&mut self.logs, &logged) {
-                logged = logs.push(facts, session.simulation());
+                logged = logs.observe(batch, session.simulation());
             }
         });
         logged.map_err(unwritten)?;

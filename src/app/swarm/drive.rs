@@ -9,11 +9,12 @@ use super::watch::Watch;
 use crate::compact::SortedMap;
 use crate::insight::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::extension::Setup;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{Content, GroupView, LogBatch, PartitionView, ProducerView};
-use crate::sim::{Output, Progress, Simulation};
+use crate::sim::{Progress, Simulation};
 
 /// A finished run. Checks read the copied views and logs, which tests can corrupt.
 #[derive(Clone, Debug)]
@@ -68,7 +69,7 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
     let mut audit = RecordAudit::new(config.producers.len());
     let mut watch = Watch::new(&simulation);
     let mut ledger = Ledger::new(config);
-    let mut output = Output::default();
+    let mut batch = EventBatch::default();
     loop {
         let digits = rng.between(0, 30);
         let slice = SimSpan::from_nanos(rng.between(1, 1 << digits).saturating_add(1 << digits));
@@ -84,10 +85,10 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
             slice
         };
         let advance = simulation.advance_to(simulation.now() + slice, budget);
-        simulation.drain(&mut output);
-        audit.observe(&output.flows);
-        ledger.observe(&output);
-        watch.observe(&output, &simulation);
+        simulation.drain_batch(&mut batch);
+        audit.observe(&batch.flows);
+        ledger.observe_batch(&batch);
+        watch.observe(&batch, &simulation);
         if advance.progress == Progress::Ended {
             break;
         }

@@ -4,12 +4,13 @@ use super::drive::Observed;
 use super::exemption::{Coverage, Exemption};
 use super::invariant::{Broken, Invariant, violation};
 use super::transactions;
+use crate::kafka::api::Api;
 use crate::kafka::settings::{IsolationLevel, OffsetReset};
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::config::ClientConfig;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::{Detail, SymptomKind};
 
 pub(super) fn has_source(run: &Observed, producer: ProducerIndex) -> bool {
     let groups = run.groups.iter();
@@ -77,5 +78,5 @@ fn has_late_end(run: &Observed, producer: ProducerIndex) -> bool {
     };
     let client = Some(ClientIndex::Producer(producer));
     let mut late = run.simulation.symptoms(SymptomKind::LateRequest, client);
-    is_version_1 && late.any(|it| it.symptom.detail.contains("EndTxn"))
+    is_version_1 && late.any(|it| it.symptom.detail == Detail::LateRequest(Api::EndTxn))
 }

@@ -165,7 +165,7 @@ fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
         }
     }
     run.ledger.observe(&output);
-    run.watch.observe(&output, &run.simulation);
+    run.watch.observe(&output.to_batch(), &run.simulation);
     run.watch.check_offsets(&run.partitions, &run.simulation);
     judge_observed(setup, run, Ending::Healed).0
 }

@@ -8,11 +8,12 @@ use super::transactions::TransactionWatch;
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
+use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{BrokerState, Fact, Flow, Limit, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::view::PartitionView;
-use crate::sim::{Output, Simulation};
 
 /// Observations of one partition.
 #[derive(Clone, Debug)]
@@ -92,13 +93,13 @@ impl Watch {
     }
 
     /// Processes the engine's output in order, then checks the leaders' offsets.
-    pub(super) fn observe(&mut self, output: &Output, simulation: &Simulation) {
+    pub(super) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
         self.add_partitions(simulation);
-        for stamped in &output.facts {
+        for stamped in batch.facts() {
             self.observe_fact(stamped, simulation);
             self.transactions.observe_fact(stamped);
         }
-        for flow in &output.flows {
+        for flow in &batch.flows {
             match flow {
                 Flow::Consumed(consumed) => {
                     let GroupIndex(group) = consumed.group;

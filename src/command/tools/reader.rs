@@ -6,11 +6,12 @@
 use crate::compact::SortedSet;
 use crate::os::interrupt::{self, Status};
 use crate::sim::config::{Config, LoadConfig};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::operation::Address;
 use crate::sim::simulation::reading::{LogRecord, Visibility};
 use crate::sim::time::SimSpan;
-use crate::sim::{Output, Progress, Simulation};
+use crate::sim::{Progress, Simulation};
 use crate::text::strings::escaped;
 
 /// Records that one invocation prints at most.
@@ -86,11 +87,11 @@ impl Request {
         if !read.records.is_empty() || self.wait == SimSpan::ZERO || positions.is_empty() {
             return read;
         }
-        let (mut ahead, mut output) = (simulation.clone(), Output::default());
+        let (mut ahead, mut output) = (simulation.clone(), EventBatch::default());
         let until = simulation.now() + self.wait.min(WAIT_MAX);
         while ahead.now() < until && self.room(&read) > 0 {
             let advance = ahead.advance_to(until.min(ahead.now() + POLL_INTERVAL), POLL_EVENTS_MAX);
-            ahead.drain(&mut output);
+            ahead.drain_batch(&mut output);
             positions.retain(|(it, _)| ahead.find_partition(it.name()).is_some());
             self.poll(&ahead, &mut positions, &mut read);
             let status = Status {

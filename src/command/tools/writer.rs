@@ -20,12 +20,13 @@ use crate::os::interrupt::{self, Status};
 use crate::sim::config::{
     Call, ClientConfig, LoadConfig, PRODUCERS_MAX, ScriptRecord, ScriptStep, TOPICS_MAX,
 };
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Acknowledged, ErrorClass, Exception, Fact, Flow};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::operation::{Operation, Step};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tool::{Report, ToolProducer};
-use crate::sim::{Output, Progress, Simulation};
+use crate::sim::{Progress, Simulation};
 use crate::text::strings::escaped;
 
 /// Events that a trial run handles at most.
@@ -186,7 +187,7 @@ impl Trial {
         tool: &ToolProducer,
         simulation: &Simulation,
     ) -> Result<Self, String> {
-        let (mut ahead, mut output) = (simulation.clone(), Output::default());
+        let (mut ahead, mut output) = (simulation.clone(), EventBatch::default());
         let started = ahead.now();
         ahead.submit(started, operation.clone());
         ahead.config().check_buffer_limit([])?;
@@ -201,7 +202,7 @@ impl Trial {
         let limit = ahead.events_handled() + EVENTS_MAX;
         while !trial.has_exited && ahead.events_handled() < limit {
             let advance = ahead.advance_to(ahead.now() + SLICE, EVENTS_MAX);
-            ahead.drain(&mut output);
+            ahead.drain_batch(&mut output);
             trial.ended = ahead.now();
             trial.observe(&output, tool.index, &ahead);
             let is_working = tool.load.is_some() && !trial.acknowledged.is_empty();
@@ -224,7 +225,7 @@ impl Trial {
         Ok(trial)
     }
 
-    fn observe(&mut self, output: &Output, me: ProducerIndex, ahead: &Simulation) {
+    fn observe(&mut self, output: &EventBatch, me: ProducerIndex, ahead: &Simulation) {
         let mut failed_batches = Vec::new();
         for flow in &output.flows {
             match *flow {
@@ -239,7 +240,7 @@ impl Trial {
             }
         }
         let mut failed_batches = failed_batches.into_iter();
-        for stamped in &output.facts {
+        for stamped in output.facts() {
             let (records, exception, batch) = match &stamped.fact {
                 Fact::ApplicationExited { producer, .. } if *producer == me => {
                     (self.has_exited, self.ended) = (true, stamped.at);

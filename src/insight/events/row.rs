@@ -3,6 +3,7 @@
 use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
+use crate::sim::event_batch::{Emitted, Precedence};
 use crate::sim::extension::Occurrence;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
@@ -75,19 +76,6 @@ impl Event<'_> {
         }
     }
 
-    /// Orders simultaneous events: causes, then facts, then other occurrences.
-    pub(crate) const fn phase(self) -> u8 {
-        match self {
-            Self::Occurrence(
-                Occurrence::OperationApplied(_)
-                | Occurrence::OperationReverted(_)
-                | Occurrence::Symptom(_),
-            ) => 0,
-            Self::Fact(_) => 1,
-            Self::Occurrence(_) => 2,
-        }
-    }
-
     /// The producer that it is about.
     pub(crate) fn producer(self) -> Option<ProducerIndex> {
         match self {
@@ -131,8 +119,21 @@ impl Event<'_> {
     }
 }
 
+impl<'a> From<&'a Emitted> for Event<'a> {
+    fn from(event: &'a Emitted) -> Self {
+        match event {
+            Emitted::Fact(stamped) => Self::Fact(&stamped.fact),
+            Emitted::Occurrence(occurred) => Self::Occurrence(&occurred.occurrence),
+        }
+    }
+}
+
 impl Row<'_> {
-    pub(crate) const fn order(&self) -> (SimTime, u8) {
-        (self.at, self.event.phase())
+    /// The engine's order, for rows from the log's separately folded lists.
+    pub(crate) const fn order(&self) -> (SimTime, Precedence) {
+        match self.event {
+            Event::Fact(_) => (self.at, Precedence::Fact),
+            Event::Occurrence(occurrence) => (self.at, occurrence.precedence()),
+        }
     }
 }

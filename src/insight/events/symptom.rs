@@ -1,11 +1,16 @@
 //! The text, severity and description of each symptom.
 
+use std::fmt;
+
 use super::kind::Severity;
 use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
-use crate::sim::symptom::{BOOTSTRAP_ADDRESS, Symptom, SymptomKind};
+use crate::sim::operation::{Address, AddressFault};
+use crate::sim::symptom::{Detail, Symptom, SymptomKind};
 use crate::text::strings::escaped;
+
+const NO_SPACE: &str = "java.io.IOException: No space left on device";
 
 impl SymptomKind {
     /// Severity and meaning.
@@ -69,24 +74,84 @@ pub(crate) fn client_name(client: ClientIndex, config: &Config) -> String {
 
 impl Symptom {
     pub(crate) fn text(&self, config: &Config) -> String {
-        let (broker, detail) = (names::broker(config, self.broker), escaped(&self.detail));
+        let broker = names::broker(config, self.broker);
+        let detail = escaped(&self.detail.to_string());
         let Some(client) = self.client.map(|client| client_name(client, config)) else {
             return format!("broker {broker}: {detail}");
         };
-        match self.kind {
-            SymptomKind::IdleConnectionClosed => {
+        match self.detail {
+            Detail::IdleConnectionClosed(_) => {
                 format!("broker {broker} closed an idle connection of {client} ({detail})")
             }
-            SymptomKind::ConnectFailed if detail.starts_with(BOOTSTRAP_ADDRESS) => {
+            Detail::ConnectFailed(Address::Bootstrap, _) => {
                 format!("{client} cannot connect: {detail}")
             }
-            SymptomKind::ConnectFailed => {
+            Detail::ConnectFailed(..) => {
                 format!("{client} cannot connect to broker {broker}: {detail}")
             }
-            SymptomKind::AuthenticationFailed => {
+            Detail::AuthenticationFailed { .. } => {
                 format!("{client} cannot authenticate with broker {broker}: {detail}")
             }
             _ => format!("{client} to broker {broker}: {detail}"),
+        }
+    }
+}
+
+/// In Kafka's wording, where it has one.
+impl fmt::Display for Detail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RequestDelayed(delay) => {
+                let (api, millis) = (delay.api, delay.by.as_millis());
+                write!(f, "the network holds its {api} request for {millis} ms")
+            }
+            Self::LateRequest(api) => write!(
+                f,
+                "its {api} request arrived on a connection that the client has replaced"
+            ),
+            Self::ConnectionDropped(idle) => {
+                f.write_str("a middlebox drops requests on a connection that was idle")?;
+                idle.map_or(Ok(()), |it| write!(f, " for {} s", it.as_millis() / 1_000))
+            }
+            Self::IdleConnectionClosed(timeout) => {
+                write!(f, "connections.max.idle.ms={}", timeout.as_millis())
+            }
+            Self::ConnectFailed(address, fault) => {
+                let which = match address {
+                    Address::Bootstrap => "bootstrap",
+                    Address::Advertised(_) => "advertised",
+                };
+                let what = match fault {
+                    AddressFault::Refused => "refuses connections",
+                    AddressFault::Dropped => "does not respond",
+                    AddressFault::Unresolvable => "does not resolve",
+                };
+                write!(f, "the {which} address {what}")
+            }
+            Self::AuthenticationFailed { exception, .. } => {
+                write!(f, "{}: {}", exception.name(), exception.text)
+            }
+            Self::AuthorizationFailed(denial) => {
+                let (principal, operation) = (&denial.principal, denial.operation);
+                let (kind, name) = &denial.resource;
+                write!(f, "{principal} is denied {operation} on {kind} {name}")
+            }
+            Self::LogDirectoryFailed { is_starting: true } => {
+                write!(f, "startup failed ({NO_SPACE})")
+            }
+            Self::LogDirectoryFailed { is_starting: false } => write!(
+                f,
+                "Shutdown broker because all log dirs have failed ({NO_SPACE})"
+            ),
+            Self::LogRecovery { logs, took } => write!(
+                f,
+                "recovering {logs} logs after an unclean shutdown takes {} ms",
+                took.as_millis()
+            ),
+            Self::OutOfMemory { producer_ids } => write!(
+                f,
+                "java.lang.OutOfMemoryError: Java heap space ({producer_ids} producer ids)"
+            ),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! An outcome is decided as early as possible and never changes, but the observed value keeps being
 //! updated. Both depend only on samples and events, not on how a run was sliced.
 
+mod compat;
 mod event;
 mod log;
 mod metric;
@@ -12,15 +13,15 @@ use std::sync::Arc;
 use super::expectation::{Check, Harm};
 use super::spec::Spec;
 use crate::compact::SortedMap;
-use crate::insight::events::row::Event;
 use crate::insight::ledger::Tally;
 use crate::insight::metrics::sampler::Sampler;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
+use crate::sim::event_batch::Emitted;
 use crate::sim::time::SimTime;
 
+pub use compat::is_event;
 use event::EventState;
-pub use event::is_event;
 pub(crate) use event::matches;
 use metric::MetricState;
 
@@ -168,20 +169,16 @@ impl Judge {
     }
 
     /// Counts events, which are in time order.
-    pub(crate) fn observe<'a>(
-        &mut self,
-        events: &(impl Iterator<Item = (SimTime, Event<'a>)> + Clone),
-        config: &Config,
-    ) {
+    pub(crate) fn observe(&mut self, events: &[Emitted], config: &Config) {
         for ((spec, state), judgement) in self.each() {
             let (State::Event(state), Check::Event(check)) = (state, &spec.expectation.check)
             else {
                 continue;
             };
             let mut is_changed = false;
-            for (at, event) in events.clone() {
-                if matches(check, &spec.options, event, config) {
-                    judgement.decide(state.record(check, at), at);
+            for event in events {
+                if matches(check, &spec.options, event.into(), config) {
+                    judgement.decide(state.record(check, event.at()), event.at());
                     is_changed = true;
                 }
             }

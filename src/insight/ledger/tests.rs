@@ -5,6 +5,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::insight::testing::config;
 use crate::kafka::error::ErrorCode;
+use crate::sim::Output;
 use crate::sim::fact::Acknowledged;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;

@@ -1,9 +1,9 @@
 //! Lists the metrics of a run. The lists are lazy: producers times partitions can be millions.
 
+mod compat;
+
 use strum::VariantArray;
 
-use super::metric::Metric;
-use super::pattern::matches;
 use super::registry::{Definition, MetricId, Scope};
 use super::subject::{Statistics, Subject, transactional_id};
 use crate::compact::SortedSet;
@@ -14,15 +14,7 @@ use crate::sim::ids::{
 };
 use crate::sim::simulation::monitoring::Voter;
 
-/// Every [`Metric`] whose path matches `pattern`, in which `*` stands for any text.
-pub fn matching(pattern: &str, config: &Config) -> impl Iterator<Item = Metric> {
-    all(config).filter(move |&metric| matches(pattern, &MetricId::from(metric).path(config)))
-}
-
-/// Every [`Metric`]; kinds with few subjects come first.
-pub fn all(config: &Config) -> impl Iterator<Item = Metric> {
-    select(config, |_| true).filter_map(MetricId::released)
-}
+pub use compat::{all, matching};
 
 /// The partitions that exist at the start or that the timeline adds.
 pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {

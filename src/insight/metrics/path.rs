@@ -2,9 +2,10 @@
 //!
 //! Names may contain dots. If a path is ambiguous, the longest name wins.
 
+mod compat;
+
 use std::fmt;
 
-use super::metric::Metric;
 use super::registry::{MetricId, Scope};
 use super::subject::{Statistics, Subject};
 use crate::compact::Sort;
@@ -16,6 +17,8 @@ use crate::sim::ids::{
 };
 use crate::sim::simulation::monitoring::Voter;
 use crate::text::strings;
+
+pub use compat::{parse, show};
 
 const ROOTS: [&str; 8] = [
     "producer",
@@ -74,17 +77,6 @@ impl std::error::Error for PathProblem {}
 /// Checks that a run of this configuration has the metric.
 pub fn check(path: &str, config: &Config) -> Result<(), PathProblem> {
     resolve(path, config).map(drop)
-}
-
-/// The metric that `path` names. Fails for metrics that [`Metric`] has no variant for.
-pub fn parse(path: &str, config: &Config) -> Result<Metric, PathProblem> {
-    let metric = resolve(path, config)?.released();
-    metric.ok_or_else(|| PathProblem::plain(format!("`Metric` has no variant for `{path}`")))
-}
-
-/// The path of a metric.
-pub fn show(metric: Metric, config: &Config) -> String {
-    MetricId::from(metric).path(config)
 }
 
 /// The known word that equals `written` or is a likely correction of it.
@@ -337,6 +329,7 @@ fn numbered(path: &str) -> Option<(u32, &str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::insight::metrics::metric::Metric;
     use crate::insight::metrics::metric::PartitionFigure;
     use crate::insight::testing::config;
     use crate::sim::tests::support::{rdkafka, world};

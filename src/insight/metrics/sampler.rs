@@ -11,6 +11,7 @@
 //!   coarser each may become.
 //! - Beyond the shown ones, at most [`ASKED_MAX`] released and as many added metrics have series.
 
+mod compat;
 pub(crate) mod pressure;
 pub(crate) mod traffic;
 
@@ -31,6 +32,8 @@ use super::series::{Bucket, Series};
 use super::subject::{Statistics, Subject};
 use pressure::Pressure;
 use traffic::Traffic;
+
+pub use compat::client_metrics;
 
 /// Producers whose shown metrics are always sampled at most.
 pub const PRODUCERS_SHOWN_MAX: usize = 1_024;
@@ -152,16 +155,6 @@ impl Sampler {
         sampler
     }
 
-    /// Samples `metric` from `start` (a multiple of the sample time) on, if it is not yet.
-    pub fn ask(
-        &mut self,
-        metric: Metric,
-        start: SimTime,
-        config: &Config,
-    ) -> Result<SeriesId, TooManySeries> {
-        self.track(metric.into(), start, config)
-    }
-
     /// Samples the metrics of a condition from the start. Only a single metric gets a series, so
     /// wildcards do not count towards [`ASKED_MAX`].
     pub(crate) fn watch(&mut self, metrics: &[MetricId], config: &Config) -> Vec<Watched> {
@@ -192,7 +185,7 @@ impl Sampler {
         }
     }
 
-    /// [`Sampler::ask`] for any metric.
+    /// Samples `metric` from `start`, a multiple of the sample time, unless it is sampled already.
     pub(crate) fn track(
         &mut self,
         metric: MetricId,
@@ -277,12 +270,6 @@ impl Sampler {
     }
 
     /// All sampled metrics, in the order of their paths' parts.
-    pub fn all(&self) -> impl Iterator<Item = (Metric, &Series)> {
-        self.tracked()
-            .filter_map(|(metric, series)| Some((metric.released()?, series)))
-    }
-
-    /// [`Sampler::all`], including the metrics that [`Metric`] lacks.
     pub(crate) fn tracked(&self) -> impl Iterator<Item = (MetricId, &Series)> {
         self.by_metric
             .iter()
@@ -299,11 +286,6 @@ impl Sampler {
     }
 
     /// All samples of a client metric together, where they are summed up or kept as a series.
-    pub fn summed(&self, metric: Metric) -> Option<&Bucket> {
-        self.total(metric.into())
-    }
-
-    /// [`Sampler::summed`] for any metric.
     pub(crate) fn total(&self, metric: MetricId) -> Option<&Bucket> {
         let series = self.series_of(metric).map(Series::total);
         series.or_else(|| {
@@ -448,14 +430,6 @@ fn shown_of(partition: TopicPartition) -> [Metric; 2] {
 
 /// Every metric of a producer's client, as far as a report lists them: of librdkafka's statistics
 /// those of the client, of the first brokers and of the topics that its loads produce to.
-pub fn client_metrics(config: &Config, producer: ProducerIndex) -> Vec<Metric> {
-    reported(config, producer)
-        .into_iter()
-        .filter_map(MetricId::released)
-        .collect()
-}
-
-/// [`client_metrics`], including the metrics that [`Metric`] lacks.
 pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId> {
     let Some(configured) = config.producers.get(producer.index()) else {
         return Vec::new();

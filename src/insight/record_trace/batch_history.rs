@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
-use crate::sim::Output;
 use crate::sim::config::{Config, HistoryDetail};
+use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Acknowledged, Consumed, ErrorClass, Flow};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
@@ -149,7 +149,7 @@ impl Diary {
     }
 
     /// Takes what the engine said since the last time.
-    pub fn observe(&mut self, output: &Output) {
+    pub(crate) fn observe_batch(&mut self, output: &EventBatch) {
         if !self.is_followed.contains(&true) {
             return;
         }

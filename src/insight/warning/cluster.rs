@@ -1,6 +1,6 @@
 //! Diagnoses about brokers, topics and the run as a whole.
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::fact::BrokerState;
@@ -15,128 +15,80 @@ const PINNED_SHARE: f64 = 0.25;
 const DISK_BEHIND: SimSpan = SimSpan::from_millis(1_000);
 
 /// Acknowledged records are in no log.
-pub(super) struct AcknowledgedLoss;
-
-impl Diagnosis for AcknowledgedLoss {
-    fn name(&self) -> &'static str {
-        "acknowledged-loss"
+pub(super) fn acknowledged_loss(_: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let lost = checkup.ledger.total().acknowledged_lost;
+    if lost == 0 {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "losses of acknowledged records"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Run
-    }
-
-    fn check(&self, _: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let lost = checkup.ledger.total().acknowledged_lost;
-        if lost == 0 {
-            return Verdict::Quiet;
-        }
-        let (is, are) = if lost == 1 {
-            ("was", "is")
-        } else {
-            ("were", "are")
-        };
-        Verdict::Raised(format!(
-            "{} {is} acknowledged but {are} missing from the log",
-            count(lost, "record")
-        ))
-    }
+    let (is, are) = if lost == 1 {
+        ("was", "is")
+    } else {
+        ("were", "are")
+    };
+    Verdict::Raised(format!(
+        "{} {is} acknowledged but {are} missing from the log",
+        count(lost, "record")
+    ))
 }
 
 /// Batches for partitions without a live leader hold the memory that all others need.
-pub(super) struct DeadLeaderPinsPool;
-
-impl Diagnosis for DeadLeaderPinsPool {
-    fn name(&self) -> &'static str {
-        "dead-leader-pins-pool"
+pub(super) fn dead_leader_pins_pool(_: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let simulation = checkup.simulation;
+    let brokers = 0..checkup.config().brokers.len();
+    let dead: Vec<bool> = brokers
+        .map(|broker| simulation.broker(BrokerIndex(broker as u16)))
+        .map(|broker| broker.state != BrokerState::Running)
+        .collect();
+    let is_live = |partition: &PartitionView| {
+        partition
+            .leader
+            .is_some_and(|leader| !dead.get(leader.index()).copied().unwrap_or(false))
+    };
+    let pinning: Vec<&PartitionView> = checkup
+        .partitions
+        .iter()
+        .filter(|partition| 0 < partition.queued_batches && !is_live(partition))
+        .collect();
+    let pinned: u64 = pinning.iter().map(|partition| partition.queued_bytes).sum();
+    let pools: u64 = checkup
+        .producers
+        .iter()
+        .map(|view| view.buffer.total_bytes)
+        .sum();
+    let Some(first) = pinning.first() else {
+        return Verdict::Quiet;
+    };
+    if (pinned as f64) < PINNED_SHARE * pools as f64 {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "unavailable leaders pin buffer memory"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Run
-    }
-
-    fn check(&self, _: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let simulation = checkup.simulation;
-        let brokers = 0..checkup.config().brokers.len();
-        let dead: Vec<bool> = brokers
-            .map(|broker| simulation.broker(BrokerIndex(broker as u16)))
-            .map(|broker| broker.state != BrokerState::Running)
-            .collect();
-        let is_live = |partition: &PartitionView| {
-            partition
-                .leader
-                .is_some_and(|leader| !dead.get(leader.index()).copied().unwrap_or(false))
-        };
-        let pinning: Vec<&PartitionView> = checkup
-            .partitions
-            .iter()
-            .filter(|partition| 0 < partition.queued_batches && !is_live(partition))
-            .collect();
-        let pinned: u64 = pinning.iter().map(|partition| partition.queued_bytes).sum();
-        let pools: u64 = checkup
-            .producers
-            .iter()
-            .map(|view| view.buffer.total_bytes)
-            .sum();
-        let Some(first) = pinning.first() else {
-            return Verdict::Quiet;
-        };
-        if (pinned as f64) < PINNED_SHARE * pools as f64 {
-            return Verdict::Quiet;
-        }
-        let name = names::partition(checkup.config(), first.index);
-        let who = match pinning.len() {
-            1 => format!("{name} has no live leader, and its batches hold"),
-            more => format!(
-                "{name} and {} more have no live leader, and their batches hold",
-                more - 1
-            ),
-        };
-        Verdict::Raised(format!(
-            "{who} {} of buffer.memory ({}) until delivery.timeout.ms; this can block sends to \
-             healthy partitions",
-            bytes(pinned),
-            bytes(pools),
-        ))
-    }
+    let name = names::partition(checkup.config(), first.index);
+    let who = match pinning.len() {
+        1 => format!("{name} has no live leader, and its batches hold"),
+        more => format!(
+            "{name} and {} more have no live leader, and their batches hold",
+            more - 1
+        ),
+    };
+    Verdict::Raised(format!(
+        "{who} {} of buffer.memory ({}) until delivery.timeout.ms; this can block sends to \
+         healthy partitions",
+        bytes(pinned),
+        bytes(pools),
+    ))
 }
 
 /// A disk takes less than what comes.
-pub(super) struct DiskBound;
-
-impl Diagnosis for DiskBound {
-    fn name(&self) -> &'static str {
-        "disk-bound"
+pub(super) fn disk_bound(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Subject::Broker(broker) = subject else {
+        return Verdict::Quiet;
+    };
+    let view = checkup.simulation.broker(broker);
+    if view.disk_backlog < DISK_BEHIND {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "brokers are disk-bound"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Brokers
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Subject::Broker(broker) = subject else {
-            return Verdict::Quiet;
-        };
-        let view = checkup.simulation.broker(broker);
-        if view.disk_backlog < DISK_BEHIND {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "broker {} is disk-bound: its write backlog is {:.1} s",
-            names::broker(checkup.config(), broker),
-            view.disk_backlog.as_seconds(),
-        ))
-    }
+    Verdict::Raised(format!(
+        "broker {} is disk-bound: its write backlog is {:.1} s",
+        names::broker(checkup.config(), broker),
+        view.disk_backlog.as_seconds(),
+    ))
 }

@@ -1,7 +1,7 @@
 //! Diagnoses about consumer groups.
 
 use super::group_evidence::GroupEvidence;
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::insight::names;
 use crate::sim::view::{GroupState, GroupView};
 
@@ -28,113 +28,65 @@ fn group<'a>(
 }
 
 /// The group reads less than is written.
-pub(super) struct LagGrows;
-
-impl Diagnosis for LagGrows {
-    fn name(&self) -> &'static str {
-        "lag-grows"
+pub(super) fn lag_grows(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((_, evidence, name)) = group(subject, checkup) else {
+        return Verdict::Quiet;
+    };
+    let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
+        return Verdict::Unsure;
+    };
+    let grown = last.unread.saturating_sub(first.unread);
+    let arrived = last.written.saturating_sub(first.written);
+    let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
+    if grown == 0 || grown < enough || !evidence.grew_every_second(GROWS_SECONDS) {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "consumer groups have growing lag"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Groups
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((_, evidence, name)) = group(subject, checkup) else {
-            return Verdict::Quiet;
-        };
-        let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
-            return Verdict::Unsure;
-        };
-        let grown = last.unread.saturating_sub(first.unread);
-        let arrived = last.written.saturating_sub(first.written);
-        let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
-        if grown == 0 || grown < enough || !evidence.grew_every_second(GROWS_SECONDS) {
-            return Verdict::Quiet;
-        }
-        let seconds = GROWS_SECONDS as u64;
-        Verdict::Raised(format!(
-            "group {name} has growing lag: {} records/s produced, {} consumed, lag {}",
-            arrived / seconds,
-            arrived.saturating_sub(grown) / seconds,
-            last.unread,
-        ))
-    }
+    let seconds = GROWS_SECONDS as u64;
+    Verdict::Raised(format!(
+        "group {name} has growing lag: {} records/s produced, {} consumed, lag {}",
+        arrived / seconds,
+        arrived.saturating_sub(grown) / seconds,
+        last.unread,
+    ))
 }
 
 /// Some members have nothing to do, whatever happens.
-pub(super) struct MoreMembersThanPartitions;
-
-impl Diagnosis for MoreMembersThanPartitions {
-    fn name(&self) -> &'static str {
-        "more-members-than-partitions"
+pub(super) fn more_members_than_partitions(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((view, _, name)) = group(subject, checkup) else {
+        return Verdict::Quiet;
+    };
+    if view.state != GroupState::Stable {
+        return Verdict::Unsure;
     }
-
-    fn summary(&self) -> &'static str {
-        "consumer groups have idle members"
+    if view.idle == 0 {
+        return Verdict::Quiet;
     }
-
-    fn scope(&self) -> Scope {
-        Scope::Groups
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((view, _, name)) = group(subject, checkup) else {
-            return Verdict::Quiet;
-        };
-        if view.state != GroupState::Stable {
-            return Verdict::Unsure;
-        }
-        if view.idle == 0 {
-            return Verdict::Quiet;
-        }
-        let (are, they) = if view.idle == 1 {
-            ("is", "it takes")
-        } else {
-            ("are", "they take")
-        };
-        Verdict::Raised(format!(
-            "group {name} has {} members for {} partitions: {} {are} idle, and {they} over only \
-             when another leaves",
-            view.members,
-            view.partitions.len(),
-            view.idle,
-        ))
-    }
+    let (are, they) = if view.idle == 1 {
+        ("is", "it takes")
+    } else {
+        ("are", "they take")
+    };
+    Verdict::Raised(format!(
+        "group {name} has {} members for {} partitions: {} {are} idle, and {they} over only \
+         when another leaves",
+        view.members,
+        view.partitions.len(),
+        view.idle,
+    ))
 }
 
 /// A rebalance waits for somebody who does not come, and meanwhile nobody reads.
-pub(super) struct RebalanceStalls;
-
-impl Diagnosis for RebalanceStalls {
-    fn name(&self) -> &'static str {
-        "rebalance-stalls"
+pub(super) fn rebalance_stalls(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((view, evidence, name)) = group(subject, checkup) else {
+        return Verdict::Quiet;
+    };
+    if evidence.unstable_seconds < STALLED_SECONDS {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "consumer groups have a stalled rebalance"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Groups
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((view, evidence, name)) = group(subject, checkup) else {
-            return Verdict::Quiet;
-        };
-        if evidence.unstable_seconds < STALLED_SECONDS {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "group {name} has been rebalancing for {} s ({}): consumption is paused until all \
-             members rejoin or time out",
-            evidence.unstable_seconds,
-            view.state.name(),
-        ))
-    }
+    Verdict::Raised(format!(
+        "group {name} has been rebalancing for {} s ({}): consumption is paused until all \
+         members rejoin or time out",
+        evidence.unstable_seconds,
+        view.state.name(),
+    ))
 }

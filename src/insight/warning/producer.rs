@@ -1,7 +1,7 @@
 //! Diagnoses about what a producer does with its batches.
 
 use super::evidence::SECONDS;
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::insight::events::message::count;
 use crate::sim::config::ClientConfig;
 
@@ -13,177 +13,111 @@ const TINY_BATCHES_PER_SECOND: f64 = 1_000.0;
 const ACK_BOUND_SHARE: f64 = 0.5;
 
 /// Batches reach `delivery.timeout.ms`.
-pub(super) struct BatchesExpiring;
-
-impl Diagnosis for BatchesExpiring {
-    fn name(&self) -> &'static str {
-        "batches-expiring"
+pub(super) fn batches_expiring(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((view, evidence, name)) = checkup.producer(subject) else {
+        return Verdict::Quiet;
+    };
+    let before = evidence
+        .last(SECONDS)
+        .next()
+        .map_or(0, |counts| counts.records_expired);
+    let expired = evidence.counts.records_expired - before;
+    if expired == 0 {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "producers have expiring batches"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Producers
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((view, evidence, name)) = checkup.producer(subject) else {
-            return Verdict::Quiet;
-        };
-        let before = evidence
-            .last(SECONDS)
-            .next()
-            .map_or(0, |counts| counts.records_expired);
-        let expired = evidence.counts.records_expired - before;
-        if expired == 0 {
-            return Verdict::Quiet;
-        }
-        let (key, timeout_ms) = match &checkup.config().producers[view.index.index()].client {
-            ClientConfig::Java(settings) => ("delivery.timeout.ms", settings.delivery_timeout_ms),
-            ClientConfig::Rdkafka(settings) => (
-                "message.timeout.ms",
-                settings.message_timeout_ms.unwrap_or(0),
-            ),
-        };
-        Verdict::Raised(format!(
-            "producer {name} expired {} in the last {SECONDS} s: no acknowledgement within {key} \
-             ({timeout_ms} ms)",
-            count(expired, "record"),
-        ))
-    }
+    let (key, timeout_ms) = match &checkup.config().producers[view.index.index()].client {
+        ClientConfig::Java(settings) => ("delivery.timeout.ms", settings.delivery_timeout_ms),
+        ClientConfig::Rdkafka(settings) => (
+            "message.timeout.ms",
+            settings.message_timeout_ms.unwrap_or(0),
+        ),
+    };
+    Verdict::Raised(format!(
+        "producer {name} expired {} in the last {SECONDS} s: no acknowledgement within {key} \
+         ({timeout_ms} ms)",
+        count(expired, "record"),
+    ))
 }
 
 /// Retries may overtake each other.
-pub(super) struct ReorderingRisk;
-
-impl Diagnosis for ReorderingRisk {
-    fn name(&self) -> &'static str {
-        "reordering-risk"
+pub(super) fn reordering_risk(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((view, evidence, name)) = checkup.producer(subject) else {
+        return Verdict::Quiet;
+    };
+    let (idempotence, max_in_flight) = match &checkup.config().producers[view.index.index()].client
+    {
+        ClientConfig::Java(settings) => (settings.idempotence, settings.max_in_flight),
+        ClientConfig::Rdkafka(settings) => (settings.idempotence.is_on(), settings.max_in_flight),
+    };
+    let before = evidence
+        .last(SECONDS)
+        .next()
+        .map_or(0, |counts| counts.batches_retried);
+    let retried = evidence.counts.batches_retried - before;
+    if idempotence || max_in_flight <= 1 || retried == 0 {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "producers may reorder records"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Producers
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((view, evidence, name)) = checkup.producer(subject) else {
-            return Verdict::Quiet;
-        };
-        let (idempotence, max_in_flight) =
-            match &checkup.config().producers[view.index.index()].client {
-                ClientConfig::Java(settings) => (settings.idempotence, settings.max_in_flight),
-                ClientConfig::Rdkafka(settings) => {
-                    (settings.idempotence.is_on(), settings.max_in_flight)
-                }
-            };
-        let before = evidence
-            .last(SECONDS)
-            .next()
-            .map_or(0, |counts| counts.batches_retried);
-        let retried = evidence.counts.batches_retried - before;
-        if idempotence || max_in_flight <= 1 || retried == 0 {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "producer {name} retried {} in the last {SECONDS} s without idempotence and with up \
-             to {} requests in flight: records may be reordered or duplicated",
-            batches(retried),
-            max_in_flight,
-        ))
-    }
+    Verdict::Raised(format!(
+        "producer {name} retried {} in the last {SECONDS} s without idempotence and with up \
+         to {} requests in flight: records may be reordered or duplicated",
+        batches(retried),
+        max_in_flight,
+    ))
 }
 
 /// Batches hold hardly more than one record, and that is what limits the producer.
-pub(super) struct TinyBatches;
-
-impl Diagnosis for TinyBatches {
-    fn name(&self) -> &'static str {
-        "tiny-batches"
+pub(super) fn tiny_batches(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((view, evidence, name)) = checkup.producer(subject) else {
+        return Verdict::Quiet;
+    };
+    let Some((before, latest)) = evidence.over(SECONDS) else {
+        return Verdict::Quiet;
+    };
+    let batches = latest.batches_acked - before.batches_acked;
+    let records = latest.records_acked - before.records_acked;
+    if batches == 0 {
+        return Verdict::Unsure;
     }
-
-    fn summary(&self) -> &'static str {
-        "producers send tiny batches"
+    let per_batch = records as f64 / batches as f64;
+    let batch_rate = batches as f64 / latest.at.since(before.at).as_seconds();
+    let samples = (latest.samples - before.samples).max(1);
+    let in_acks = (latest.samples_in_acks - before.samples_in_acks) as f64 / samples as f64;
+    if TINY_RECORDS <= per_batch {
+        return Verdict::Quiet;
     }
-
-    fn scope(&self) -> Scope {
-        Scope::Producers
+    if ACK_BOUND_SHARE <= in_acks {
+        return Verdict::Raised(format!(
+            "producer {name} sends {per_batch:.1} records per batch because it waits for \
+             every acknowledgement: round trips limit it to {batch_rate:.0} records/s"
+        ));
     }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((view, evidence, name)) = checkup.producer(subject) else {
-            return Verdict::Quiet;
+    if TINY_BATCHES_PER_SECOND <= batch_rate {
+        let linger_us = match &checkup.config().producers[view.index.index()].client {
+            ClientConfig::Java(settings) => settings.linger_ms.saturating_mul(1_000),
+            ClientConfig::Rdkafka(settings) => settings.linger_us,
         };
-        let Some((before, latest)) = evidence.over(SECONDS) else {
-            return Verdict::Quiet;
-        };
-        let batches = latest.batches_acked - before.batches_acked;
-        let records = latest.records_acked - before.records_acked;
-        if batches == 0 {
-            return Verdict::Unsure;
-        }
-        let per_batch = records as f64 / batches as f64;
-        let batch_rate = batches as f64 / latest.at.since(before.at).as_seconds();
-        let samples = (latest.samples - before.samples).max(1);
-        let in_acks = (latest.samples_in_acks - before.samples_in_acks) as f64 / samples as f64;
-        if TINY_RECORDS <= per_batch {
-            return Verdict::Quiet;
-        }
-        if ACK_BOUND_SHARE <= in_acks {
-            return Verdict::Raised(format!(
-                "producer {name} sends {per_batch:.1} records per batch because it waits for \
-                 every acknowledgement: round trips limit it to {batch_rate:.0} records/s"
-            ));
-        }
-        if TINY_BATCHES_PER_SECOND <= batch_rate {
-            let linger_us = match &checkup.config().producers[view.index.index()].client {
-                ClientConfig::Java(settings) => settings.linger_ms.saturating_mul(1_000),
-                ClientConfig::Rdkafka(settings) => settings.linger_us,
-            };
-            return Verdict::Raised(format!(
-                "producer {name} sends {batch_rate:.0} batches/s of {per_batch:.1} records with \
-                 linger.ms={}: raise linger.ms to reduce broker load",
-                linger_us as f64 / 1_000.0,
-            ));
-        }
-        Verdict::Quiet
+        return Verdict::Raised(format!(
+            "producer {name} sends {batch_rate:.0} batches/s of {per_batch:.1} records with \
+             linger.ms={}: raise linger.ms to reduce broker load",
+            linger_us as f64 / 1_000.0,
+        ));
     }
+    Verdict::Quiet
 }
 
 /// A process ended while its client held records.
-pub(super) struct LostAtExit;
-
-impl Diagnosis for LostAtExit {
-    fn name(&self) -> &'static str {
-        "lost-at-exit"
+pub(super) fn lost_at_exit(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((_, evidence, name)) = checkup.producer(subject) else {
+        return Verdict::Quiet;
+    };
+    let lost = evidence.counts.records_lost_at_exit;
+    if lost == 0 {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "producers lost records at exit"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Producers
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((_, evidence, name)) = checkup.producer(subject) else {
-            return Verdict::Quiet;
-        };
-        let lost = evidence.counts.records_lost_at_exit;
-        if lost == 0 {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "producer {name} exited without flush() or close() and lost {} in its buffer",
-            count(lost, "record"),
-        ))
-    }
+    Verdict::Raised(format!(
+        "producer {name} exited without flush() or close() and lost {} in its buffer",
+        count(lost, "record"),
+    ))
 }
 
 fn batches(number: u64) -> String {

@@ -1,43 +1,27 @@
 //! Producers over their quotas.
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::RdkafkaFigure;
 
 /// Brokers answer with throttle times.
-pub(super) struct Throttled;
-
-impl Diagnosis for Throttled {
-    fn name(&self) -> &'static str {
-        "throttled"
+pub(super) fn throttled(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    if checkup.simulation.quotas().is_empty() {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "producers are throttled by quotas"
+    let Some((view, _, name)) = checkup.producer(subject) else {
+        return Verdict::Quiet;
+    };
+    let throttle_ms = longest_ms(view.index, checkup);
+    if throttle_ms <= 0.0 {
+        return Verdict::Quiet;
     }
-
-    fn scope(&self) -> Scope {
-        Scope::Producers
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        if checkup.simulation.quotas().is_empty() {
-            return Verdict::Quiet;
-        }
-        let Some((view, _, name)) = checkup.producer(subject) else {
-            return Verdict::Quiet;
-        };
-        let throttle_ms = longest_ms(view.index, checkup);
-        if throttle_ms <= 0.0 {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "producer {name} exceeds its producer_byte_rate quota: brokers throttle it for up to \
-             {throttle_ms} ms"
-        ))
-    }
+    Verdict::Raised(format!(
+        "producer {name} exceeds its producer_byte_rate quota: brokers throttle it for up to \
+         {throttle_ms} ms"
+    ))
 }
 
 /// The longest throttle time that the client's own windows hold.

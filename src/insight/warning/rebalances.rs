@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::compact::SortedSet;
 use crate::insight::names;
 use crate::sim::Simulation;
@@ -68,40 +68,24 @@ pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> 
     )
 }
 
-pub(super) struct RepeatedRebalances;
-
-impl Diagnosis for RepeatedRebalances {
-    fn name(&self) -> &'static str {
-        "repeated-rebalances"
+pub(super) fn repeated_rebalances(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Subject::Group(group) = subject else {
+        return Verdict::Quiet;
+    };
+    let (evidence, config) = (&checkup.evidence.rebalances, checkup.config());
+    let restarts = within(&evidence.restarts, checkup.now())
+        .filter(|it| config.consumers[it.index()].group == group)
+        .count();
+    let rebalances = within(&evidence.rebalances, checkup.now())
+        .filter(|it| *it == group)
+        .count();
+    if restarts < RESTARTS_MIN || rebalances < REBALANCES_MIN {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "consumer groups rebalance repeatedly"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Groups
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Subject::Group(group) = subject else {
-            return Verdict::Quiet;
-        };
-        let (evidence, config) = (&checkup.evidence.rebalances, checkup.config());
-        let restarts = within(&evidence.restarts, checkup.now())
-            .filter(|it| config.consumers[it.index()].group == group)
-            .count();
-        let rebalances = within(&evidence.rebalances, checkup.now())
-            .filter(|it| *it == group)
-            .count();
-        if restarts < RESTARTS_MIN || rebalances < REBALANCES_MIN {
-            return Verdict::Quiet;
-        }
-        Verdict::Raised(format!(
-            "group {} rebalanced {rebalances} times for {restarts} restarts within {} s: {}",
-            names::group(config, group),
-            WINDOW.as_seconds(),
-            reason(checkup.simulation, group),
-        ))
-    }
+    Verdict::Raised(format!(
+        "group {} rebalanced {rebalances} times for {restarts} restarts within {} s: {}",
+        names::group(config, group),
+        WINDOW.as_seconds(),
+        reason(checkup.simulation, group),
+    ))
 }

@@ -1,78 +1,46 @@
 //! Diagnoses about partitions that too few replicas hold up.
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::insight::names;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::view::PartitionView;
 
 /// Nobody leads a partition (Kafka's `OfflinePartitionsCount`).
-pub(super) struct PartitionsOffline;
-
-impl Diagnosis for PartitionsOffline {
-    fn name(&self) -> &'static str {
-        "partitions-offline"
-    }
-
-    fn summary(&self) -> &'static str {
-        "topics have offline partitions"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Topics
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Some((first, more)) = concerned(subject, checkup, |p| p.leader.is_none()) else {
-            return Verdict::Quiet;
-        };
-        let heirs = heirs(first).into_iter();
-        let heirs: Vec<String> = heirs
-            .map(|broker| names::broker(checkup.config(), broker))
-            .collect();
-        let until = match &heirs[..] {
-            [] => String::new(),
-            heirs => format!(" until broker {} returns", heirs.join(" or ")),
-        };
-        let name = names::partition(checkup.config(), first.index);
-        Verdict::Raised(match more {
-            0 => format!("{name} is offline: it has no leader{until}"),
-            more => format!("{name} and {more} more are offline: {name} has no leader{until}"),
-        })
-    }
+pub(super) fn partitions_offline(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Some((first, more)) = concerned(subject, checkup, |p| p.leader.is_none()) else {
+        return Verdict::Quiet;
+    };
+    let heirs = heirs(first).into_iter();
+    let heirs: Vec<String> = heirs
+        .map(|broker| names::broker(checkup.config(), broker))
+        .collect();
+    let until = match &heirs[..] {
+        [] => String::new(),
+        heirs => format!(" until broker {} returns", heirs.join(" or ")),
+    };
+    let name = names::partition(checkup.config(), first.index);
+    Verdict::Raised(match more {
+        0 => format!("{name} is offline: it has no leader{until}"),
+        more => format!("{name} and {more} more are offline: {name} has no leader{until}"),
+    })
 }
 
 /// Fewer replicas are in sync than acks=all asks for (Kafka's `UnderMinIsrPartitionCount`).
-pub(super) struct UnderMinIsr;
-
-impl Diagnosis for UnderMinIsr {
-    fn name(&self) -> &'static str {
-        "under-min-isr"
-    }
-
-    fn summary(&self) -> &'static str {
-        "topics are under min ISR"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Topics
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
-        let Some((first, more)) = concerned(subject, checkup, is_under) else {
-            return Verdict::Quiet;
-        };
-        let (in_sync, needed) = (first.isr.len(), first.min_isr);
-        let name = names::partition(checkup.config(), first.index);
-        let who = match more {
-            0 => name,
-            more => format!("{name} (and {more} more)"),
-        };
-        Verdict::Raised(format!(
-            "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
-             writes are rejected"
-        ))
-    }
+pub(super) fn under_min_isr(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
+    let Some((first, more)) = concerned(subject, checkup, is_under) else {
+        return Verdict::Quiet;
+    };
+    let (in_sync, needed) = (first.isr.len(), first.min_isr);
+    let name = names::partition(checkup.config(), first.index);
+    let who = match more {
+        0 => name,
+        more => format!("{name} (and {more} more)"),
+    };
+    Verdict::Raised(format!(
+        "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
+         writes are rejected"
+    ))
 }
 
 /// The first partition of a topic that this holds for, and how many more there are.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Checkup, Diagnosis, Scope, Subject, Verdict};
+use super::{Checkup, Subject, Verdict};
 use crate::compact::SortedSet;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
@@ -15,88 +15,56 @@ use crate::sim::ids::TopicIndex;
 const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
-pub(super) struct SkewedPartitions;
-
-impl Diagnosis for SkewedPartitions {
-    fn name(&self) -> &'static str {
-        "skewed-partitions"
-    }
-
-    fn summary(&self) -> &'static str {
-        "topics have partition skew"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Topics
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Subject::Topic(topic) = subject else {
-            return Verdict::Quiet;
-        };
-        let config = checkup.config();
-        let partitions = of_topic(checkup.partitions, topic);
-        match skew::find(checkup.simulation, topic, partitions) {
-            Finding::TooFew if partitions.iter().all(|partition| partition.records_in == 0) => {
-                Verdict::Quiet
-            }
-            Finding::TooFew => Verdict::Unsure,
-            Finding::Even => Verdict::Quiet,
-            Finding::Skewed(skew) => Verdict::Raised(format!(
-                "{} is a hot partition: it receives {:.1} times the mean of topic {} because {}",
-                names::partition(config, skew.spread.fullest),
-                skew.spread.max_over_mean,
-                names::topic(config, topic),
-                skew.cause.words(config),
-            )),
+pub(super) fn skewed_partitions(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Subject::Topic(topic) = subject else {
+        return Verdict::Quiet;
+    };
+    let config = checkup.config();
+    let partitions = of_topic(checkup.partitions, topic);
+    match skew::find(checkup.simulation, topic, partitions) {
+        Finding::TooFew if partitions.iter().all(|partition| partition.records_in == 0) => {
+            Verdict::Quiet
         }
+        Finding::TooFew => Verdict::Unsure,
+        Finding::Even => Verdict::Quiet,
+        Finding::Skewed(skew) => Verdict::Raised(format!(
+            "{} is a hot partition: it receives {:.1} times the mean of topic {} because {}",
+            names::partition(config, skew.spread.fullest),
+            skew.spread.max_over_mean,
+            names::topic(config, topic),
+            skew.cause.words(config),
+        )),
     }
 }
 
 /// Two producers put the same key on different partitions.
-pub(super) struct MixedHashing;
-
-impl Diagnosis for MixedHashing {
-    fn name(&self) -> &'static str {
-        "mixed-hashing"
+pub(super) fn mixed_hashing(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+    let Subject::Topic(topic) = subject else {
+        return Verdict::Quiet;
+    };
+    let partitions = of_topic(checkup.partitions, topic);
+    if partitions.iter().all(|partition| partition.records_in == 0) {
+        return Verdict::Quiet;
     }
-
-    fn summary(&self) -> &'static str {
-        "topics have producers with different partitioners"
-    }
-
-    fn scope(&self) -> Scope {
-        Scope::Topics
-    }
-
-    fn check(&self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        let Subject::Topic(topic) = subject else {
-            return Verdict::Quiet;
-        };
-        let partitions = of_topic(checkup.partitions, topic);
-        if partitions.iter().all(|partition| partition.records_in == 0) {
-            return Verdict::Quiet;
-        }
-        let config = checkup.config();
-        let (placers, count) = (distinct(config, topic), partitions.len() as u32);
-        for (at, one) in placers.iter().enumerate() {
-            for other in &placers[at + 1..] {
-                if let Some(key) = apart(one, other, count) {
-                    return Verdict::Raised(format!(
-                        "key {} of topic {} is on several partitions: producer {} {}, producer \
-                         {} {}; per-key ordering is lost",
-                        skew::shown(key),
-                        names::topic(config, topic),
-                        names::producer(config, one.producer),
-                        one.placing.words(key, count),
-                        names::producer(config, other.producer),
-                        other.placing.words(key, count),
-                    ));
-                }
+    let config = checkup.config();
+    let (placers, count) = (distinct(config, topic), partitions.len() as u32);
+    for (at, one) in placers.iter().enumerate() {
+        for other in &placers[at + 1..] {
+            if let Some(key) = apart(one, other, count) {
+                return Verdict::Raised(format!(
+                    "key {} of topic {} is on several partitions: producer {} {}, producer \
+                     {} {}; per-key ordering is lost",
+                    skew::shown(key),
+                    names::topic(config, topic),
+                    names::producer(config, one.producer),
+                    one.placing.words(key, count),
+                    names::producer(config, other.producer),
+                    other.placing.words(key, count),
+                ));
             }
         }
-        Verdict::Quiet
     }
+    Verdict::Quiet
 }
 
 /// The ways in which keys of a topic are placed, each once.

@@ -1,88 +1,187 @@
 //! What the outside did, and when things changed.
 
-use super::{Case, Cause, Link};
-use crate::insight::events::action;
-use crate::sim::command::{BrokerFault, Command, LinkFault};
-use crate::sim::config::Peer;
-use crate::sim::fact::Fact;
-use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::time::SimTime;
+use std::mem::discriminant;
 
-impl Case<'_> {
+use super::history::Applied;
+use super::{Case, Cause, Link};
+use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
+use crate::sim::config::Peer;
+use crate::sim::fact::{BrokerState, Fact, LinkState};
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::operation::Step;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// The latest step that changed one condition of a subject.
+#[derive(Clone, Copy)]
+pub(super) struct Change<'a> {
+    pub(super) applied: &'a Applied,
+    /// False if it healed the condition, or reverted a fault.
+    pub(super) is_fault: bool,
+}
+
+/// Whether a command about the link between `named` affects the link between `ends`.
+pub(super) fn joins(named: (Peer, Peer), ends: (Peer, Peer)) -> bool {
+    let (a, b) = named;
+    (a.includes(ends.0) && b.includes(ends.1)) || (a.includes(ends.1) && b.includes(ends.0))
+}
+
+/// The end of a chain whose symptom has outlasted its fault.
+pub(super) fn ended(change: Change<'_>) -> Cause {
+    Cause::Root(Link::since(
+        change.applied.at,
+        "the fault has since ended".to_owned(),
+    ))
+}
+
+impl<'a> Case<'a> {
+    /// The latest step for which `is_fault` is not `None`.
+    pub(super) fn last_change(
+        self,
+        is_fault: impl Fn(&Applied) -> Option<bool>,
+    ) -> Option<Change<'a>> {
+        self.insight.history.steps().rev().find_map(|applied| {
+            let is_fault = is_fault(applied)?;
+            Some(Change { applied, is_fault })
+        })
+    }
+
+    /// The command behind a change, if that is a fault.
+    pub(super) fn blame(self, change: Option<Change<'_>>) -> Cause {
+        let fault = change.filter(|it| it.is_fault);
+        fault.map_or(Cause::Unknown, |it| {
+            Cause::Root(it.applied.link(self.config()))
+        })
+    }
+
     /// The latest command that did this, as the end of a chain.
     pub(super) fn caused_by(self, is_it: impl Fn(&Command) -> bool) -> Cause {
-        let markers = self.insight.log().markers().iter().rev();
-        let found = markers.into_iter().find_map(|marker| match &marker.fact {
-            Fact::CommandApplied(command) if is_it(command) => Some((marker.last_at, command)),
-            _ => None,
-        });
-        found.map_or(Cause::Unknown, |(at, command)| {
-            Cause::Root(Link::since(at, action::words(command, self.config())))
-        })
+        self.blame(self.last_change(|it| {
+            matches!(&it.step, Step::Command(command) if is_it(command)).then_some(true)
+        }))
     }
 
-    /// What took a broker away.
+    /// What took a broker away, unless it has been running again since.
     pub(super) fn deed_against(self, broker: BrokerIndex) -> Cause {
-        self.caused_by(|command| match command {
-            Command::Broker(
-                other,
-                BrokerFault::Kill { .. }
-                | BrokerFault::Stop
-                | BrokerFault::Pause
-                | BrokerFault::Fence,
-            ) => *other == broker,
+        use BrokerFault::{Fence, Kill, Pause, Stop};
+        let cause = self.caused_by(|command| match command {
+            Command::Broker(other, Kill { .. } | Stop | Pause | Fence) => *other == broker,
             Command::KillCoordinator(kill) => kill.found == Some(broker),
             _ => false,
+        });
+        let state = BrokerState::Running;
+        let back = self.last(|fact| *fact == Fact::BrokerChanged { broker, state });
+        match cause {
+            Cause::Root(link) if link.at < back && self.is_away(broker) => Cause::Unknown,
+            cause => cause,
+        }
+    }
+
+    /// What last limited or restored a broker's disk throughput.
+    pub(super) fn disk_rate_change(self, broker: BrokerIndex) -> Option<Change<'a>> {
+        self.last_change(|it| match it.step {
+            Step::Command(Command::Broker(other, fault)) if other == broker => match fault {
+                BrokerFault::DiskRate(rate) => Some(rate.is_some()),
+                BrokerFault::DiskHeal => Some(false),
+                _ => None,
+            },
+            Step::RevertDiskRate(other) if other == broker => Some(false),
+            _ => None,
         })
     }
 
-    /// What slowed a broker's disk down.
-    pub(super) fn deed_against_disk(self, broker: BrokerIndex) -> Cause {
-        self.caused_by(|command| {
-            matches!(
-                command,
-                Command::Broker(other, BrokerFault::DiskRate(Some(_)) | BrokerFault::DiskFull)
-                    if *other == broker
-            )
-        })
-    }
-
-    /// The `disk full` command that filled a broker's disk.
+    /// What filled or shrank a broker's disk.
     pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
-        self.caused_by(|command| *command == Command::Broker(broker, BrokerFault::DiskFull))
+        let configured = self.simulation.environment().broker(broker).disk.size;
+        let resize = self.last_resize(configured, |step| match *step {
+            Step::ResizeDisk(other, size) if other == broker => Some(size),
+            _ => None,
+        });
+        // A resize also ends `disk full`, but `disk heal` does not restore the size.
+        let fill = self.last_change(|it| match it.step {
+            Step::Command(Command::Broker(other, BrokerFault::DiskFull)) if other == broker => {
+                Some(true)
+            }
+            Step::Command(Command::Broker(other, BrokerFault::DiskHeal))
+            | Step::ResizeDisk(other, _)
+                if other == broker =>
+            {
+                Some(false)
+            }
+            _ => None,
+        });
+        self.blame(fill.filter(|it| it.is_fault).or(resize))
     }
 
-    /// Whether a broker's disk was healed after this fault.
-    pub(super) fn is_disk_healed(self, broker: BrokerIndex, fault: &Link) -> bool {
-        let heals = [BrokerFault::DiskHeal, BrokerFault::DiskRate(None)]
-            .map(|it| Command::Broker(broker, it));
-        let heal = self.caused_by(|command| heals.contains(command));
-        matches!(heal, Cause::Root(link) if link.at > fault.at)
+    /// What shrank a broker's heap.
+    pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
+        let configured = self.simulation.environment().broker(broker).heap.size;
+        self.blame(self.last_resize(configured, |step| match *step {
+            Step::ResizeHeap(other, size) if other == broker => Some(size),
+            _ => None,
+        }))
     }
 
-    /// What a broker's requests became slow by.
+    /// The latest step that set a size. It is a fault if it lowered the size.
+    fn last_resize(
+        self,
+        configured: Option<u64>,
+        size_of: impl Fn(&Step) -> Option<u64>,
+    ) -> Option<Change<'a>> {
+        let steps = self.insight.history.steps().rev();
+        let mut resizes = steps.filter_map(|it| Some((it, size_of(&it.step)?)));
+        let (applied, size) = resizes.next()?;
+        let before = resizes.next().map(|(_, size)| size).or(configured);
+        let is_fault = before.is_none_or(|before| size < before);
+        Some(Change { applied, is_fault })
+    }
+
+    /// What made a broker's requests slow.
     pub(super) fn deed_against_requests(self, broker: BrokerIndex) -> Cause {
-        self.caused_by(|command| {
-            matches!(command, Command::Broker(other, BrokerFault::Slow(_)) if *other == broker)
-        })
+        self.blame(self.last_change(|it| match it.step {
+            Step::Command(Command::Broker(other, BrokerFault::Slow(by))) if other == broker => {
+                Some(by > SimSpan::ZERO)
+            }
+            _ => None,
+        }))
     }
 
-    /// What broke, or narrowed, the way between two ends.
+    /// The latest fault that is still in force on a link and accounts for its state.
     pub(super) fn deed_between(self, one: Peer, two: Peer) -> Cause {
-        self.caused_by(|command| {
-            let Command::Link(a, b, fault) = command else {
-                return false;
-            };
-            let joins = |a: Peer, b: Peer| a.includes(one) && b.includes(two);
-            !matches!(fault, LinkFault::Heal) && (joins(*a, *b) || joins(*b, *a))
-        })
+        use LinkFault::{Cut, Delay, Heal, Limit, Loss, Refuse};
+        // The value that turns each degradation off stands for its kind.
+        const DEGRADATIONS: [LinkFault; 3] = [Delay(SimSpan::ZERO), Limit(None), Loss(0)];
+        let kinds: &[LinkFault] = match self.simulation.link_state(one, two) {
+            LinkState::Cut => &[Cut],
+            LinkState::Refusing => &[Refuse],
+            LinkState::Degraded | LinkState::Up => &DEGRADATIONS,
+        };
+        let changes = kinds.iter().filter_map(|kind| {
+            self.last_change(|it| {
+                let (named, fault, is_fault) = match it.step {
+                    Step::Command(Command::Link(a, b, fault)) => (
+                        (a, b),
+                        fault,
+                        fault != Heal && !DEGRADATIONS.contains(&fault),
+                    ),
+                    Step::RevertLink(a, b, fault) => ((a, b), fault, false),
+                    _ => return None,
+                };
+                let is_kind = fault == Heal || discriminant(&fault) == discriminant(kind);
+                (is_kind && joins(named, (one, two))).then_some(is_fault)
+            })
+        });
+        let faults = changes.filter(|it| it.is_fault);
+        self.blame(faults.max_by_key(|it| it.applied.at))
     }
 
-    /// What befell a producer's process.
+    /// What stopped a producer's process.
     pub(super) fn deed_to_process(self, producer: ProducerIndex) -> Cause {
-        self.caused_by(
-            |command| matches!(command, Command::Producer(other, _) if *other == producer),
-        )
+        self.blame(self.last_change(|it| match it.step {
+            Step::Command(Command::Producer(other, fault)) if other == producer => {
+                Some(matches!(fault, ProducerFault::Pause | ProducerFault::Crash))
+            }
+            _ => None,
+        }))
     }
 
     /// What changed how much a producer sends, or how.

@@ -1,5 +1,6 @@
 //! What is wrong with brokers, their partitions and the ways between them.
 
+use super::actions::ended;
 use super::producer::DISK_BEHIND;
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::action;
@@ -160,7 +161,7 @@ impl Case<'_> {
         missing.max_by_key(|broker| (self.is_away(*broker), self.changed(*broker)))
     }
 
-    fn is_away(self, broker: BrokerIndex) -> bool {
+    pub(super) fn is_away(self, broker: BrokerIndex) -> bool {
         self.simulation.broker(broker).state != BrokerState::Running
     }
 
@@ -209,9 +210,11 @@ impl Case<'_> {
             names::broker(self.config(), broker),
             backlog.as_millis(),
         );
-        let cause = match self.deed_against_disk(broker) {
-            Cause::Unknown => self.heaviest_load(),
-            cause => cause,
+        // Without a configured limit, a backlog can only be left over from a fault.
+        let is_limited = self.config().brokers[broker.index()].append_rate.is_some();
+        let cause = match self.disk_rate_change(broker) {
+            Some(cure) if !cure.is_fault && !is_limited => ended(cure),
+            change => self.blame(change).or_else(|| self.heaviest_load()),
         };
         (Link::now(text), cause)
     }

@@ -42,7 +42,7 @@ impl Case<'_> {
         let warnings = self.insight.warnings().active();
         warnings
             .filter_map(|warning| match warning.subject {
-                Subject::Group(group) => Some(super::groups::of_warning(group, warning.name)),
+                Subject::Group(group) => Some(super::groups::of_warning(group, warning)),
                 _ => None,
             })
             .collect()

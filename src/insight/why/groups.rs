@@ -1,20 +1,20 @@
 //! Why a group rebalances repeatedly, and why a `source` load lags or duplicates records.
 
 use super::{Case, Cause, Effect, Link};
-use crate::insight::events::action;
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::warning::rebalances;
+use crate::insight::warning::{Warning, WarningKind, rebalances};
 use crate::sim::command::{Command, ConsumerFault, ProducerFault};
 use crate::sim::fact::Fact;
 use crate::sim::ids::GroupIndex;
+use crate::sim::operation::Step;
 use crate::sim::simulation::source::{Interruption, InterruptionKind};
 
 /// Where the chain of a warning about a group begins.
-pub(super) fn of_warning(group: GroupIndex, warning: &str) -> Effect {
-    match warning {
-        "repeated-rebalances" => Effect::Rebalances(group),
-        "source-duplicates" => Effect::SourceDuplicates(group),
+pub(super) fn of_warning(group: GroupIndex, warning: &Warning) -> Effect {
+    match warning.kind() {
+        Some(WarningKind::RepeatedRebalances) => Effect::Rebalances(group),
+        Some(WarningKind::SourceDuplicates) => Effect::SourceDuplicates(group),
         _ => Effect::GroupBehind(group),
     }
 }
@@ -101,18 +101,12 @@ impl Case<'_> {
 
     /// The last command that stopped the producer before the interruption.
     fn stopped_at(self, interruption: Interruption) -> Cause {
-        let mut markers = self.insight.log().markers().iter().rev();
-        let found = markers.find_map(|marker| {
-            let Fact::CommandApplied(command) = &marker.fact else {
-                return None;
-            };
-            let is_it =
-                matches!(**command, Command::Producer(it, _) if it == interruption.producer);
-            (is_it && marker.at <= interruption.at).then(|| {
-                let at = marker.last_at.min(interruption.at);
-                Link::since(at, action::words(command, self.config()))
-            })
-        });
-        found.map_or(Cause::Unknown, Cause::Root)
+        self.blame(self.last_change(|it| match it.step {
+            Step::Command(Command::Producer(producer, fault)) => {
+                let stops = producer == interruption.producer && fault != ProducerFault::Resume;
+                (stops && it.at <= interruption.at).then_some(true)
+            }
+            _ => None,
+        }))
     }
 }

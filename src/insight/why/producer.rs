@@ -11,7 +11,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
-use crate::sim::config::Peer;
+use crate::sim::config::{Call, Peer};
 use crate::sim::fact::{BlockedOn, BrokerState, Fact, LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -236,8 +236,7 @@ impl Case<'_> {
         }
         // One connection queues one request at a time, so a slowed disk may show little backlog.
         if view.disk_backlog > SimSpan::ZERO
-            && let Cause::Root(link) = self.deed_against_disk(broker)
-            && !self.is_disk_healed(broker, &link)
+            && let Cause::Root(link) = self.blame(self.disk_rate_change(broker))
         {
             return Cause::Root(link);
         }
@@ -299,8 +298,9 @@ impl Case<'_> {
         });
         let no_topic = || {
             let mut topics = (0..).map(TopicIndex).zip(self.config().first_topics());
-            let (topic, unknown) =
-                topics.find(|(it, _)| self.simulation.partitions_of(*it) == 0)?;
+            let (topic, unknown) = topics.find(|&(it, _)| {
+                self.simulation.partitions_of(it) == 0 && self.writes_to(producer, it)
+            })?;
             if self.simulation.deletions_of(topic) > 0 {
                 return Some(self.caused_by(
                     |it| matches!(it, Command::DeleteTopic(name, _) if *name == unknown.name),
@@ -316,6 +316,14 @@ impl Case<'_> {
             .or_else(no_topic)
             .unwrap_or(Cause::Unknown);
         (Link { at, text }, cause)
+    }
+
+    fn writes_to(self, producer: ProducerIndex, topic: TopicIndex) -> bool {
+        let config = &self.config().producers[producer.index()];
+        let mut script = config.script.iter();
+        config.loads.iter().any(|load| load.topic == topic)
+            || script
+                .any(|step| matches!(&step.call, Call::Produce(record) if record.topic == topic))
     }
 
     pub(super) fn load(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -354,13 +362,11 @@ impl Case<'_> {
         } else {
             self.deed_to_process(producer)
         };
-        let cause = match command {
-            Cause::Unknown => self
-                .first_finding(Subject::Producer(producer))
-                .unwrap_or(Cause::Unknown),
-            cause => cause,
-        };
-        (link, cause)
+        let finding = || self.first_finding(Subject::Producer(producer));
+        (
+            link,
+            command.or_else(|| finding().unwrap_or(Cause::Unknown)),
+        )
     }
 
     pub(super) fn nanos_now(self) -> u64 {

@@ -34,7 +34,7 @@ pub(crate) fn explain(about: About<'_>, simulation: &Simulation, insight: &Insig
         About::Topic(topic, only) => case.topic_chains(topic, only),
         About::Broker(broker) => case.chains(case.of_broker(broker)),
         About::Group(group) => case.chains(vec![Effect::GroupBehind(group)]),
-        About::Warning(it) => case.chains(case.of_subject(it.subject, it.name)),
+        About::Warning(it) => case.chains(case.of_warning(it)),
         About::Event(fact) => case.chains(case.of_fact(fact)),
     };
     chains.truncate(CHAINS_MAX);

@@ -5,7 +5,12 @@
 
 use std::sync::LazyLock;
 
-use super::{ConfigKey, Modelling, Valid, ValueKind, broker, consumer, java, rdkafka, topic};
+use super::grammar::{self, Value};
+use super::{ConfigKey, DefaultValue, Modelling, Valid, ValueKind};
+use super::{broker, consumer, java, rdkafka, topic};
+use crate::kafka::version::KafkaVersion;
+
+pub(crate) type Pairs = [(String, String)];
 
 /// What a configuration is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,6 +123,36 @@ impl Component {
     pub(crate) fn find(self, name: &str) -> Option<&'static ConfigKey> {
         self.keys()
             .find_map(|(known, key)| (known == name).then_some(key))
+    }
+
+    /// A numeric key of a validated configuration, or its default; 0 if it has neither.
+    pub(crate) fn integer(self, version: KafkaVersion, given: &Pairs, name: &str) -> i64 {
+        match self.value(version, given, name) {
+            Some(Value::Integer(number)) => number,
+            _ => 0,
+        }
+    }
+
+    /// A text key of a validated configuration, or its default; empty if it has neither.
+    pub(crate) fn text(self, version: KafkaVersion, given: &Pairs, name: &str) -> String {
+        match self.value(version, given, name) {
+            Some(Value::Text(text)) => text,
+            _ => String::new(),
+        }
+    }
+
+    /// Of several values for a key, the last one counts.
+    fn value(self, version: KafkaVersion, given: &Pairs, name: &str) -> Option<Value> {
+        if self == Self::Librdkafka {
+            return rdkafka::value(given, name);
+        }
+        let key = self.find(name)?;
+        let raw = match (given.iter().rfind(|it| it.0 == name), key.default(version)) {
+            (Some((_, raw)), _) => raw,
+            (None, DefaultValue::Text(default)) => default,
+            (None, DefaultValue::Null | DefaultValue::Required) => return None,
+        };
+        grammar::read(key, version, raw).ok()
     }
 
     /// Whether the real component reads this key.

@@ -6,6 +6,7 @@ use super::server::{CLOSED, POLL_TIMEOUT};
 use super::{PORT, Writer, ip, list};
 use crate::insight::names;
 use crate::kafka::error::ErrorCode;
+use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::kafka::transport::ClientTransport;
 use crate::logs::templates::{self as t, Template};
@@ -341,7 +342,8 @@ impl Writer<'_> {
                 );
             }
             _ => {
-                if text.contains("No resolvable bootstrap urls") {
+                // Only a failed constructor ends a process with a plain `KafkaException`.
+                if error.class == ExceptionClass::Kafka.into() {
                     self.write(t::UNRESOLVABLE, &[&BOOTSTRAP, &BOOTSTRAP]);
                 }
                 self.write(t::EXITING, &[&class, text]);

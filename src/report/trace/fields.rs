@@ -23,7 +23,7 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
         Event::Occurrence(Occurrence::Symptom(symptom)) => {
             let line = line
                 .broker("broker", Some(symptom.broker))
-                .with("message", symptom.detail.as_str());
+                .with("message", symptom.detail.to_string());
             line.maybe(symptom.client, |line, client| match client {
                 ClientIndex::Producer(producer) => line.producer(producer),
                 ClientIndex::Consumer(consumer) => line.consumer(consumer),

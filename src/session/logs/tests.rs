@@ -37,8 +37,8 @@ fn open(names: &[&str]) -> Session {
 
 fn export(session: &mut Session, directory: &Path) {
     let mut export = Export::create(directory, session.simulation().config(), &[]).unwrap();
-    let _ = session.advance_telling(session.end(), u64::MAX, &mut |session, facts| {
-        export.push(facts, session.simulation()).unwrap();
+    let _ = session.advance_observing(session.end(), u64::MAX, &mut |session, batch| {
+        export.observe(batch, session.simulation()).unwrap();
     });
     export.commit().unwrap();
 }

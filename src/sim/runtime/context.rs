@@ -17,7 +17,7 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::Network;
 use crate::sim::runtime::output::Outbox;
 use crate::sim::runtime::queue::{EventQueue, Rank};
-use crate::sim::symptom::{Symptom, SymptomKind};
+use crate::sim::symptom::{Detail, Symptom};
 use crate::sim::time::SimTime;
 use crate::sim::trace::Trace;
 use crate::sim::tracking::coverage::Coverage;
@@ -72,42 +72,18 @@ impl Context<'_> {
     }
 
     /// Something failed between a client and a broker.
-    pub(crate) fn symptom(
-        &mut self,
-        kind: SymptomKind,
-        (client, broker): (ClientIndex, BrokerIndex),
-        detail: String,
-    ) {
+    pub(crate) fn symptom(&mut self, (client, broker): (ClientIndex, BrokerIndex), detail: Detail) {
         let rank = match client {
             ClientIndex::Producer(producer) => Rank::producer(self.config, producer),
             ClientIndex::Consumer(consumer) => Rank::consumer(self.config, consumer),
         };
-        let client = Some(client);
-        self.outbox.symptom(
-            self.now,
-            rank,
-            Symptom {
-                kind,
-                client,
-                broker,
-                detail,
-            },
-        );
+        let symptom = Symptom::new(Some(client), broker, detail);
+        self.outbox.symptom(self.now, rank, symptom);
     }
 
     /// Something failed at a broker.
-    pub(crate) fn broker_symptom(
-        &mut self,
-        kind: SymptomKind,
-        broker: BrokerIndex,
-        detail: String,
-    ) {
-        let symptom = Symptom {
-            kind,
-            client: None,
-            broker,
-            detail,
-        };
+    pub(crate) fn broker_symptom(&mut self, broker: BrokerIndex, detail: Detail) {
+        let symptom = Symptom::new(None, broker, detail);
         self.outbox.symptom(self.now, Rank::broker(broker), symptom);
     }
 

@@ -1,13 +1,15 @@
-//! Buffers facts and flows, and computes their digest.
+//! Buffers the engine's output, and computes the digest of its facts and flows.
 //!
 //! Every entity chains a digest over its own facts and flows in its own order; the run's digest
 //! chains the entities' digests by rank. So it proves the order that matters and does not depend
 //! on who ran ahead of whom. Looking at the engine never enters it.
 
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
-use crate::compact::{Sort, SortedMap};
-use crate::sim::extension::Occurrence;
+use crate::compact::Sort;
+use crate::sim::event_batch::{Emitted, EventBatch, Occurred, Precedence};
+use crate::sim::extension::{Occurrence, Operation};
 use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::log_event::LogEntry;
@@ -18,19 +20,6 @@ use crate::sim::trace::Trace;
 
 /// Room for so many flows is never given back.
 const FLOWS_KEPT: usize = 8_192;
-
-/// Facts and flows since the last drain.
-#[derive(Clone, Debug, Default)]
-pub struct Output {
-    /// In order of (time, rank, number).
-    pub facts: Vec<Stamped>,
-    /// In each entity's own order only; appends in order of time.
-    pub flows: Vec<Flow>,
-    /// Whether logs were cut.
-    pub cuts: Cuts,
-    /// In each entity's own order only.
-    pub traces: Vec<Trace>,
-}
 
 /// Whether there is a [`Flow::Truncated`] among flows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,13 +34,12 @@ pub enum Cuts {
 /// Collects what happens.
 #[derive(Clone, Debug)]
 pub struct Outbox {
-    pending: Output,
-    occurrences: Vec<(SimTime, Rank, Occurrence)>,
-    drained_occurrences: Vec<(SimTime, Occurrence)>,
-    /// Log entries: those to be drained, and those of the last drain.
-    log: [Vec<LogEntry>; 2],
-    /// Refusals that have no fact of their own: those to be drained, and those of the last drain.
-    repeated_refusals: [SortedMap<(ProducerIndex, ErrorClass), u64>; 2],
+    facts: Vec<Stamped>,
+    occurrences: Vec<(Rank, Occurred)>,
+    /// The other lists of the next batch.
+    pending: EventBatch,
+    /// What the released `Simulation::occurrences` returns.
+    pub(crate) last_occurrences: Vec<(SimTime, Occurrence)>,
     pub(crate) symptoms: Symptoms,
     entities: Vec<Entity>,
     /// Entities from this rank on are in the digest only once they have said something.
@@ -68,11 +56,10 @@ impl Outbox {
     /// An empty box for entities with ranks below `ranks`.
     pub fn new(ranks: usize) -> Self {
         Self {
-            pending: Output::default(),
+            facts: Vec::new(),
             occurrences: Vec::new(),
-            drained_occurrences: Vec::new(),
-            log: Default::default(),
-            repeated_refusals: Default::default(),
+            pending: EventBatch::default(),
+            last_occurrences: Vec::new(),
             symptoms: Symptoms::default(),
             entities: vec![Entity::default(); ranks],
             first_added: ranks,
@@ -90,7 +77,7 @@ impl Outbox {
         (at, &fact).hash(&mut entity.digest);
         let number = entity.facts;
         entity.facts += 1;
-        self.pending.facts.push(Stamped {
+        self.facts.push(Stamped {
             at,
             rank: rank.0,
             number,
@@ -102,7 +89,7 @@ impl Outbox {
     /// enter the digest.
     pub fn note(&mut self, at: SimTime, rank: Rank, fact: Fact) {
         let number = self.entities[rank.0 as usize].facts;
-        self.pending.facts.push(Stamped {
+        self.facts.push(Stamped {
             at,
             rank: rank.0,
             number,
@@ -112,7 +99,23 @@ impl Outbox {
 
     /// Reports an event that [`Fact`] has no variant for.
     pub fn occurrence(&mut self, at: SimTime, rank: Rank, occurrence: Occurrence) {
-        self.occurrences.push((at, rank, occurrence));
+        let occurred = Occurred {
+            at,
+            occurrence,
+            operation: None,
+        };
+        self.occurrences.push((rank, occurred));
+    }
+
+    /// Reports that an operation was applied, refused or reverted.
+    pub fn operation(&mut self, at: SimTime, occurrence: Occurrence, operation: Operation) {
+        let operation = Some(Arc::new(operation));
+        let occurred = Occurred {
+            at,
+            occurrence,
+            operation,
+        };
+        self.occurrences.push((Rank::CONTROLLER, occurred));
     }
 
     /// Records a symptom, and reports it unless it repeats a recent one.
@@ -123,26 +126,12 @@ impl Outbox {
     }
 
     pub(crate) fn log(&mut self, entry: LogEntry) {
-        self.log[0].push(entry);
-    }
-
-    pub(crate) fn drained_log(&self) -> &[LogEntry] {
-        &self.log[1]
+        self.pending.log.push(entry);
     }
 
     pub fn repeated_refusals(&mut self, producer: ProducerIndex, class: ErrorClass, calls: u64) {
-        *self.repeated_refusals[0]
-            .entry((producer, class))
-            .or_default() += calls;
-    }
-
-    pub fn drained_refusals(&self) -> &SortedMap<(ProducerIndex, ErrorClass), u64> {
-        &self.repeated_refusals[1]
-    }
-
-    /// The occurrences that the last [`Outbox::drain`] released.
-    pub fn drained_occurrences(&self) -> &[(SimTime, Occurrence)] {
-        &self.drained_occurrences
+        let refusals = &mut self.pending.repeated_refusals;
+        *refusals.entry((producer, class)).or_default() += calls;
     }
 
     /// A batch passed through the entity `rank`.
@@ -164,38 +153,45 @@ impl Outbox {
     }
 
     /// Moves everything up to `now` into `out`; what somebody who ran ahead said stays.
-    pub fn drain(&mut self, now: SimTime, out: &mut Output) {
-        out.facts.clear();
+    pub(crate) fn drain(&mut self, now: SimTime, out: &mut EventBatch) {
         // The end of a stall brings a burst, whose memory is needed elsewhere afterwards.
         let usual = (4 * out.flows.len()).max(FLOWS_KEPT);
         out.flows.clear();
         out.flows.shrink_to(usual);
         out.traces.clear();
-        self.repeated_refusals[1] = std::mem::take(&mut self.repeated_refusals[0]);
+        out.repeated_refusals = std::mem::take(&mut self.pending.repeated_refusals);
         out.cuts = std::mem::take(&mut self.pending.cuts);
         std::mem::swap(&mut self.pending.flows, &mut out.flows);
         std::mem::swap(&mut self.pending.traces, &mut out.traces);
-        self.pending
-            .facts
-            .stable_sort_by_key(|stamped| (stamped.at, stamped.rank, stamped.number));
-        let ready = self
-            .pending
-            .facts
-            .partition_point(|stamped| stamped.at <= now);
-        out.facts.extend(self.pending.facts.drain(..ready));
-        self.log[1] = self.log[0].extract_if(.., |it| it.at <= now).collect();
+        out.log = self.pending.log.extract_if(.., |it| it.at <= now).collect();
+        self.drain_events(now, &mut out.events);
+    }
+
+    fn drain_events(&mut self, now: SimTime, events: &mut Vec<Emitted>) {
+        events.clear();
+        self.facts
+            .stable_sort_by_key(|it| (it.at, it.rank, it.number));
+        let ready = self.facts.partition_point(|it| it.at <= now);
+        events.extend(self.facts.drain(..ready).map(Emitted::Fact));
         // A client and its broker both report symptoms under the client's rank.
         self.occurrences
-            .stable_sort_by_key(|(at, rank, occurrence)| match occurrence {
-                Occurrence::Symptom(symptom) => (*at, rank.0, Some(symptom.kind)),
-                _ => (*at, rank.0, None),
+            .stable_sort_by_key(|(rank, it)| match &it.occurrence {
+                Occurrence::Symptom(symptom) => (it.at, rank.0, Some(symptom.kind)),
+                _ => (it.at, rank.0, None),
             });
-        let ready = self.occurrences.partition_point(|(at, ..)| *at <= now);
-        self.drained_occurrences = self
-            .occurrences
-            .drain(..ready)
-            .map(|(at, _, occurrence)| (at, occurrence))
-            .collect();
+        let ready = self.occurrences.partition_point(|(_, it)| it.at <= now);
+        self.last_occurrences.clear();
+        for (_, occurred) in self.occurrences.drain(..ready) {
+            self.last_occurrences
+                .push((occurred.at, occurred.occurrence.clone()));
+            events.push(Emitted::Occurrence(Box::new(occurred)));
+        }
+        if ready > 0 {
+            events.stable_sort_by_key(|event| match event {
+                Emitted::Fact(it) => (it.at, Precedence::Fact),
+                Emitted::Occurrence(it) => (it.at, it.occurrence.precedence()),
+            });
+        }
     }
 
     /// The digest over everything said so far.
@@ -291,9 +287,9 @@ mod tests {
         looked_at.fact(SimTime::ZERO, Rank(0), Fact::Ended);
         alone.fact(SimTime::ZERO, Rank(0), Fact::Ended);
         assert_eq!(looked_at.digest(), alone.digest());
-        let mut out = Output::default();
+        let mut out = EventBatch::default();
         looked_at.drain(SimTime::ZERO, &mut out);
-        assert_eq!(out.facts.len(), 2);
+        assert_eq!(out.events.len(), 2);
     }
 
     #[test]
@@ -306,18 +302,38 @@ mod tests {
     }
 
     #[test]
+    fn simultaneous_events_come_out_as_causes_facts_and_notices() {
+        let (early, late) = (SimTime::from_millis(1), SimTime::from_millis(2));
+        let notice = Occurrence::ConfigNotSimulated("key".to_owned());
+        let mut outbox = Outbox::new(2);
+        outbox.occurrence(late, Rank(0), notice.clone());
+        outbox.fact(late, Rank(0), Fact::Ended);
+        outbox.occurrence(late, Rank(1), Occurrence::OperationApplied(String::new()));
+        outbox.occurrence(early, Rank(1), notice);
+        let mut out = EventBatch::default();
+        outbox.drain(late, &mut out);
+        let order = out.events.iter().map(|event| match event {
+            Emitted::Fact(it) => (it.at, Precedence::Fact),
+            Emitted::Occurrence(it) => (it.at, it.occurrence.precedence()),
+        });
+        assert!(order.eq([
+            (early, Precedence::Notice),
+            (late, Precedence::Cause),
+            (late, Precedence::Fact),
+            (late, Precedence::Notice),
+        ]));
+        assert_eq!(size_of::<Emitted>(), size_of::<Stamped>());
+    }
+
+    #[test]
     fn facts_come_out_in_order_and_not_before_their_time() {
         let mut outbox = Outbox::new(2);
         outbox.fact(SimTime::from_millis(9), Rank(1), Fact::Ended);
         outbox.fact(SimTime::from_millis(3), Rank(1), Fact::Ended);
         outbox.fact(SimTime::from_millis(3), Rank(0), Fact::Ended);
-        let mut out = Output::default();
+        let mut out = EventBatch::default();
         outbox.drain(SimTime::from_millis(5), &mut out);
-        let order: Vec<_> = out
-            .facts
-            .iter()
-            .map(|s| (s.at.as_millis(), s.rank))
-            .collect();
+        let order: Vec<_> = out.facts().map(|s| (s.at.as_millis(), s.rank)).collect();
         assert_eq!(order, [(3, 0), (3, 1)]);
     }
 }

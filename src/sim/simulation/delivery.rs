@@ -9,7 +9,7 @@ use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::{Arrival, LinkIndex, Socket, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,22 +119,17 @@ impl Simulation {
         }) else {
             return false;
         };
-        let by = self.request_delays.remove(index).by;
+        let delay = self.request_delays.remove(index);
+        let until = at + delay.by;
         self.network
-            .stall((route.socket, route.way), (at, at + by), message);
-        self.queue.push(
-            at + by,
-            Rank::CONTROLLER,
-            Event::StallOver(route.socket.link),
-        );
-        let detail = format!(
-            "the network holds its {api} request for {} ms",
-            by.as_millis()
-        );
+            .stall((route.socket, route.way), (at, until), message);
+        self.queue
+            .push(until, Rank::CONTROLLER, Event::StallOver(route.socket.link));
+        let detail = Detail::RequestDelayed(delay);
         let (mut ctx, ..) = self.split(at);
         match route.client {
-            Some(ends) => ctx.symptom(SymptomKind::RequestDelayed, ends, detail),
-            None => ctx.broker_symptom(SymptomKind::RequestDelayed, broker, detail),
+            Some(ends) => ctx.symptom(ends, detail),
+            None => ctx.broker_symptom(broker, detail),
         }
         true
     }
@@ -173,13 +168,8 @@ impl Simulation {
         self.discard(at, message);
         let is_request = matches!(message, Message::Request(_) | Message::Call(_));
         if let (Some(ends), true) = (route.client, is_request) {
-            let idle = idle.map_or(String::new(), |it| {
-                format!(" for {} s", it.as_millis() / 1_000)
-            });
-            let detail = format!("a middlebox drops requests on a connection that was idle{idle}");
-            self.split(at)
-                .0
-                .symptom(SymptomKind::ConnectionDropped, ends, detail);
+            let (mut ctx, ..) = self.split(at);
+            ctx.symptom(ends, Detail::ConnectionDropped(idle));
         }
     }
 

@@ -50,6 +50,11 @@ impl Simulation {
         self.outbox.symptoms.of(kind, client)
     }
 
+    /// Hosts and ACLs as configured; faults do not change them.
+    pub(crate) fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
     pub(crate) fn authorizer(&self) -> Option<&Authorizer> {
         self.access.authorizer.as_ref()
     }

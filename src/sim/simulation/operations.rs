@@ -9,7 +9,6 @@ use crate::sim::extension::Occurrence;
 use crate::sim::operation::{Operation, Step};
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::network::LinkChange;
-use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
@@ -24,7 +23,7 @@ impl Simulation {
             line,
             steps,
             duration,
-        } = operation;
+        } = operation.clone();
         let (mut reverse, mut occurrence) = (Vec::new(), None);
         for step in steps {
             // Released commands report themselves.
@@ -49,7 +48,7 @@ impl Simulation {
             }
         }
         if let Some(occurrence) = occurrence {
-            self.outbox.occurrence(at, Rank::CONTROLLER, occurrence);
+            self.outbox.operation(at, occurrence, operation);
         }
         if let Some(duration) = duration.filter(|_| !reverse.is_empty()) {
             let reverse = Operation {
@@ -68,11 +67,8 @@ impl Simulation {
             // It fails only if another command has already ended the fault.
             let _ended = self.apply_step(at, step);
         }
-        self.outbox.occurrence(
-            at,
-            Rank::CONTROLLER,
-            Occurrence::OperationReverted(operation.line),
-        );
+        let occurrence = Occurrence::OperationReverted(operation.line.clone());
+        self.outbox.operation(at, occurrence, operation);
     }
 
     fn apply_step(&mut self, at: SimTime, step: &Step) -> Outcome {

@@ -7,6 +7,7 @@ use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::settings::{BrokerSettings, RdkafkaProducerSettings, TopicSettings};
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::Output;
 use crate::sim::command::Command;
 use crate::sim::config::{
     Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
@@ -16,7 +17,6 @@ use crate::sim::config::{
 };
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::runtime::output::Output;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
 

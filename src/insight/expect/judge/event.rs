@@ -60,11 +60,6 @@ impl EventState {
     }
 }
 
-/// Whether `fact` is what `check` counts.
-pub fn is_event(check: &EventCheck, fact: &Fact, config: &Config) -> bool {
-    matches(check, &Options::default(), Event::Fact(fact), config)
-}
-
 /// Whether an event has the expected kind, producer and message.
 pub(crate) fn matches(
     check: &EventCheck,

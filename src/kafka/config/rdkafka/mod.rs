@@ -23,6 +23,7 @@ mod table;
 use super::super::rdkafka_version::RdkafkaVersion;
 use super::super::settings::{DeliveryReports, RdkafkaProducerSettings};
 use super::definition::{ConfigKey, Modelling, Valid};
+use super::grammar::Value;
 use super::values::Values;
 use super::{ConfigError, ConfigProblem, Note, NoteKind, RdkafkaCall, nearest_name};
 use crate::compact::SortedMap;
@@ -52,6 +53,15 @@ pub fn names() -> impl Iterator<Item = (&'static str, &'static Property)> {
 /// The property that somebody may call so.
 pub fn find(name: &str) -> Option<&'static Property> {
     table().find(|property| property.is_called(name))
+}
+
+/// The last value given under any name of a property, or its default.
+pub(super) fn value(given: &[(String, String)], name: &str) -> Option<Value> {
+    let property = find(name)?;
+    match given.iter().rfind(|it| property.is_called(&it.0)) {
+        Some((_, raw)) => Some(grammar::read(&property.key, raw).ok()?.value),
+        None => Some(grammar::default(&property.key)),
+    }
 }
 
 /// Checks a configuration as a producer of this release does.

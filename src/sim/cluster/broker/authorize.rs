@@ -15,7 +15,7 @@ use crate::sim::protocol::consumer::{CallId, ConsumerRequest};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAsk};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 
 use AclOperation::{Describe, Read, Write};
 
@@ -62,23 +62,17 @@ impl Check<'_, '_> {
         if authorizer.is_none_or(|it| it.allows(principal, operation, (kind, name))) {
             return Ok(());
         }
-        let denial = Denial {
+        let denial = Arc::new(Denial {
             principal: Arc::clone(principal),
             operation,
             resource: (kind, name.to_owned()),
             rule: authorizer.and_then(|it| it.denying(principal, operation, (kind, name)).cloned()),
-        };
+        });
         self.ctx
-            .log_broker(self.ends.1, BrokerEvent::Denied(Arc::new(denial)));
-        self.report(operation, (kind, name));
+            .log_broker(self.ends.1, BrokerEvent::Denied(Arc::clone(&denial)));
+        self.ctx
+            .symptom(self.ends, Detail::AuthorizationFailed(denial));
         Err(error)
-    }
-
-    fn report(&mut self, operation: AclOperation, (kind, name): (ResourceType, &str)) {
-        let principal = self.ctx.access.principal(self.ends.0);
-        let detail = format!("{principal} is denied {operation} on {kind} {name}");
-        self.ctx
-            .symptom(SymptomKind::AuthorizationFailed, self.ends, detail);
     }
 
     fn idempotence(&mut self) -> Result<(), ErrorCode> {
@@ -91,10 +85,14 @@ impl Check<'_, '_> {
         {
             return Ok(());
         }
-        self.report(
-            AclOperation::IdempotentWrite,
-            (ResourceType::Cluster, CLUSTER),
-        );
+        let denial = Arc::new(Denial {
+            principal: Arc::clone(principal),
+            operation: AclOperation::IdempotentWrite,
+            resource: (ResourceType::Cluster, CLUSTER.to_owned()),
+            rule: None,
+        });
+        self.ctx
+            .symptom(self.ends, Detail::AuthorizationFailed(denial));
         Err(ErrorCode::ClusterAuthorizationFailed)
     }
 

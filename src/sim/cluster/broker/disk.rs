@@ -3,7 +3,7 @@
 //! One queue takes leader and follower writes in order. Source: `LogDirFailureChannel`,
 //! `LogManager.handleLogDirFailure`, `LogLoader.recoverLog`.
 
-use crate::kafka::transport::number;
+use crate::kafka::config::catalog::Component;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::config::{BrokerConfig, Config};
@@ -13,7 +13,7 @@ use crate::sim::log_event::BrokerEvent;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 
 /// From the first failed write to the end of the process. Calibrated with the `disks` probe.
@@ -22,7 +22,6 @@ const HALT_DELAY: SimSpan = SimSpan::from_millis(600);
 const RECOVERY_RATE: u64 = 300_000_000;
 /// Shorter recoveries are not reported.
 const RECOVERY_WORTH_REPORTING: SimSpan = SimSpan::from_millis(100);
-const NO_SPACE: &str = "java.io.IOException: No space left on device";
 
 #[derive(Clone, Debug)]
 pub struct Disk {
@@ -133,8 +132,7 @@ impl Cluster {
         incarnation: u32,
     ) {
         if self.brokers[at.index()].incarnation == incarnation {
-            let detail = format!("Shutdown broker because all log dirs have failed ({NO_SPACE})");
-            ctx.broker_symptom(SymptomKind::LogDirectoryFailed, at, detail);
+            ctx.broker_symptom(at, Detail::LogDirectoryFailed { is_starting: false });
             self.kill(ctx, at, 0);
         }
     }
@@ -143,11 +141,7 @@ impl Cluster {
     pub(super) fn fails_to_start(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) -> bool {
         let is_full = self.brokers[at.index()].is_full();
         if is_full {
-            ctx.broker_symptom(
-                SymptomKind::LogDirectoryFailed,
-                at,
-                format!("startup failed ({NO_SPACE})"),
-            );
+            ctx.broker_symptom(at, Detail::LogDirectoryFailed { is_starting: true });
             self.kill(ctx, at, 0);
         }
         is_full
@@ -185,19 +179,15 @@ impl Cluster {
                 + earlier.min(half);
             (total, largest) = (total + bytes, largest.max(bytes));
         }
-        let default = if ctx.config.kafka.at_least(4, 0) {
-            2
-        } else {
-            1
-        };
         let given = &ctx.config.brokers[at.index()].given;
-        let threads = number(given, "num.recovery.threads.per.data.dir", default).max(1) as u64;
+        let key = "num.recovery.threads.per.data.dir";
+        let threads = Component::Broker
+            .integer(ctx.config.kafka, given, key)
+            .max(1) as u64;
         let took = transfer_time(largest.max(total / threads), broker.disk.recovery_rate);
         if took >= RECOVERY_WORTH_REPORTING {
-            let (logs, millis) = (broker.replica_of.len(), took.as_millis());
-            let detail =
-                format!("recovering {logs} logs after an unclean shutdown takes {millis} ms");
-            ctx.broker_symptom(SymptomKind::LogRecovery, at, detail);
+            let logs = broker.replica_of.len();
+            ctx.broker_symptom(at, Detail::LogRecovery { logs, took });
         }
         took
     }

@@ -24,7 +24,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Channel, Event, Message};
 use crate::sim::runtime::network::Way;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 use crate::sim::time::SimSpan;
 
 /// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.
@@ -65,13 +65,8 @@ impl Cluster {
         broker.requests += 1;
         if broker.producers.is_replaced(channel) {
             let api = ctx.requests.get(id).protocol_api();
-            let detail =
-                format!("its {api} request arrived on a connection that the client has replaced");
-            ctx.symptom(
-                SymptomKind::LateRequest,
-                (ClientIndex::Producer(channel.producer), at),
-                detail,
-            );
+            let client = ClientIndex::Producer(channel.producer);
+            ctx.symptom((client, at), Detail::LateRequest(api));
         }
         if let Some(id) = next {
             self.start_request(ctx, at, id);

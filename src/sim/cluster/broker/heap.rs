@@ -9,7 +9,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 use crate::sim::time::SimSpan;
 
 /// Heap that one `ProducerStateEntry` retains. Calibrated with the `threads` probe.
@@ -50,10 +50,8 @@ impl Cluster {
                 .filter(|_| self.brokers[at.index()].is_serving());
             match share {
                 Some(share) if share >= 1.0 => {
-                    let ids = self.producer_id_count(at);
-                    let detail =
-                        format!("java.lang.OutOfMemoryError: Java heap space ({ids} producer ids)");
-                    ctx.broker_symptom(SymptomKind::OutOfMemory, at, detail);
+                    let producer_ids = self.producer_id_count(at);
+                    ctx.broker_symptom(at, Detail::OutOfMemory { producer_ids });
                     self.kill(ctx, at, 0);
                 }
                 Some(share) if share > PRESSURE_FROM => {

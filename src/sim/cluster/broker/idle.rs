@@ -10,7 +10,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::{EventQueue, Rank};
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::Detail;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The poll timeout of an idle network thread, which notices expiry no more often.
@@ -49,8 +49,7 @@ impl Cluster {
             let (timeout, now) = (broker.idle_timeout(), ctx.now);
             let is_expired = |since: Option<SimTime>| since.is_some_and(|it| it + timeout <= now);
             let report = |ctx: &mut Context<'_>, client| {
-                let detail = format!("connections.max.idle.ms={}", timeout.as_millis());
-                ctx.symptom(SymptomKind::IdleConnectionClosed, (client, at), detail);
+                ctx.symptom((client, at), Detail::IdleConnectionClosed(timeout));
             };
             for socket in broker.producers.close_all(|it| is_expired(it.idle_since())) {
                 send_reset(ctx, at, socket.key);

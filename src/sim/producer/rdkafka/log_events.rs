@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Node};
 use crate::sim::log_event::{LogEvent, Lost, Process, RdkafkaEvent, ThreadEvent};
@@ -70,8 +71,10 @@ impl Rdkafka {
     pub(super) fn log_failure(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Lost) {
         let broker = self.connections.broker_of(slot);
         let state = match (&why, self.connections.get(slot).state) {
-            (Lost::Rejected(it), _) if it.text.starts_with("SASL") => "AUTH_REQ",
-            (Lost::Rejected(it), _) if it.text.starts_with("SSL") => "SSL_HANDSHAKE",
+            (Lost::Rejected(it), _) if it.class == RdkafkaError::Authentication.into() => {
+                "AUTH_REQ"
+            }
+            (Lost::Rejected(it), _) if it.class == RdkafkaError::Ssl.into() => "SSL_HANDSHAKE",
             (_, ConnectionState::Ready) => "UP",
             (_, ConnectionState::CheckingApiVersions) => "APIVERSION_QUERY",
             _ => "CONNECT",

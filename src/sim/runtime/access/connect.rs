@@ -6,7 +6,7 @@ use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Address, AddressFault};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::{BOOTSTRAP_ADDRESS, SymptomKind};
+use crate::sim::symptom::{Detail, SymptomKind};
 use std::sync::Arc;
 
 impl Context<'_> {
@@ -24,21 +24,16 @@ impl Context<'_> {
         ends: (ClientIndex, BrokerIndex),
         address: Address,
     ) -> Option<AddressFault> {
-        let which = match address {
-            Address::Bootstrap => BOOTSTRAP_ADDRESS,
-            Address::Advertised(_) => "the advertised address",
-        };
         let Some(fault) = self.address_fault(ends.0, address) else {
             let symptoms = &mut self.outbox.symptoms;
-            symptoms.resolve(SymptomKind::ConnectFailed, ends, which);
+            symptoms.resolve(
+                SymptomKind::ConnectFailed,
+                ends,
+                |detail| matches!(detail, Detail::ConnectFailed(failed, _) if *failed == address),
+            );
             return None;
         };
-        let what = match fault {
-            AddressFault::Refused => "refuses connections",
-            AddressFault::Dropped => "does not respond",
-            AddressFault::Unresolvable => "does not resolve",
-        };
-        self.symptom(SymptomKind::ConnectFailed, ends, format!("{which} {what}"));
+        self.symptom(ends, Detail::ConnectFailed(address, fault));
         Some(fault)
     }
 

@@ -11,9 +11,9 @@ use crate::sim::environment::ClientIndex;
 use crate::sim::fact::exception::{SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED};
 use crate::sim::fact::{ErrorClass, Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::Validity;
+use crate::sim::operation::{Credential, Validity};
 use crate::sim::runtime::context::Context;
-use crate::sim::symptom::SymptomKind;
+use crate::sim::symptom::{Detail, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The share of a session's lifetime after which a client re-authenticates, in percent. librdkafka
@@ -79,8 +79,22 @@ impl Handshake {
     ) -> Progress {
         if let Some(rejection) = self.rejection {
             let exception = self.exception(rejection, transport);
-            let detail = format!("{}: {}", exception.name(), exception.text);
-            ctx.symptom(SymptomKind::AuthenticationFailed, (client, broker), detail);
+            let principal = Some(ctx.access.principal(client).to_string());
+            let credential = match rejection {
+                Rejection::BrokerCertificate => Credential::BrokerCertificate(broker),
+                Rejection::ClientCertificate => Credential::ClientCertificate(principal),
+                Rejection::Credentials => Credential::Sasl(principal),
+            };
+            let reason = match rejection {
+                Rejection::Credentials => self.invalid_credentials(transport).into(),
+                _ => SSL_HANDSHAKE_FAILED.into(),
+            };
+            let detail = Detail::AuthenticationFailed {
+                credential,
+                exception: Arc::clone(&exception),
+                reason,
+            };
+            ctx.symptom((client, broker), detail);
             return Progress::Failed(exception);
         }
         let (access, listener, now) = (&*ctx.access, ctx.network.transport(broker), ctx.now);
@@ -96,7 +110,9 @@ impl Handshake {
                 |ms: u64| SimSpan::from_millis(ms.saturating_mul(RENEWAL_PERCENT).div_ceil(100));
             self.renew_at = session.map(|ms| now + lifetime(ms));
             let symptoms = &mut ctx.outbox.symptoms;
-            symptoms.resolve(SymptomKind::AuthenticationFailed, (client, broker), "");
+            symptoms.resolve(SymptomKind::AuthenticationFailed, (client, broker), |_| {
+                true
+            });
             return Progress::Ready;
         };
         self.steps_done += 1;

@@ -1,0 +1,57 @@
+//! The methods that take a released [`Output`], [`Expectation`] or [`Metric`].
+
+use std::sync::Arc;
+
+use super::Insight;
+use super::expect::expectation::Expectation;
+use super::expect::spec::Spec;
+use super::ledger::Ledger;
+use super::metrics::metric::Metric;
+use super::metrics::sampler::{SeriesId, TooManySeries};
+use super::record_trace::batch_history::Diary;
+use crate::sim::config::Config;
+use crate::sim::time::SimTime;
+use crate::sim::{Output, Simulation};
+
+impl Insight {
+    /// Nothing concluded yet.
+    pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
+        Self::from_specs(config, &Spec::all(expectations))
+    }
+
+    /// Takes the engine's output since the last call.
+    pub fn observe(&mut self, output: &Output) {
+        self.observe_batch(&output.to_batch());
+    }
+
+    /// Samples `metric` from `start` on, a multiple of the sample time. Panes ask for what they
+    /// show; the run does not notice.
+    pub fn ask(&mut self, metric: Metric, start: SimTime) -> Result<SeriesId, TooManySeries> {
+        self.sampler.ask(metric, start, &self.config)
+    }
+
+    /// The last sample of a figure; of one that is not sampled, what can be read of it now.
+    pub fn latest(&self, metric: Metric, simulation: &Simulation) -> Option<f64> {
+        self.value(metric.into(), simulation)
+    }
+}
+
+impl Ledger {
+    /// Takes the engine's output since the last call.
+    pub fn observe(&mut self, output: &Output) {
+        self.observe_batch(&output.to_batch());
+    }
+
+    /// Like [`Ledger::observe`], without the flows. Pass those to [`Ledger::take`] afterwards, in
+    /// one call or several, and then call [`Ledger::count`].
+    pub fn hear(&mut self, output: &Output) {
+        self.begin_batch(&output.to_batch());
+    }
+}
+
+impl Diary {
+    /// Takes the engine's output since the last call.
+    pub fn observe(&mut self, output: &Output) {
+        self.observe_batch(&output.to_batch());
+    }
+}

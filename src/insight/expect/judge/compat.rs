@@ -1,0 +1,13 @@
+//! The released test of one fact against an event check.
+
+use super::matches;
+use crate::insight::events::row::Event;
+use crate::insight::expect::expectation::EventCheck;
+use crate::insight::expect::spec::Options;
+use crate::sim::config::Config;
+use crate::sim::fact::Fact;
+
+/// Whether `fact` is what `check` counts.
+pub fn is_event(check: &EventCheck, fact: &Fact, config: &Config) -> bool {
+    matches(check, &Options::default(), Event::Fact(fact), config)
+}

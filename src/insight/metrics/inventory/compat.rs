@@ -1,0 +1,17 @@
+//! The metrics of a run as released [`Metric`]s.
+
+use super::select;
+use crate::insight::metrics::MetricId;
+use crate::insight::metrics::metric::Metric;
+use crate::insight::metrics::pattern::matches;
+use crate::sim::config::Config;
+
+/// Every [`Metric`] whose path matches `pattern`, in which `*` stands for any text.
+pub fn matching(pattern: &str, config: &Config) -> impl Iterator<Item = Metric> {
+    all(config).filter(move |&metric| matches(pattern, &MetricId::from(metric).path(config)))
+}
+
+/// Every [`Metric`]; kinds with few subjects come first.
+pub fn all(config: &Config) -> impl Iterator<Item = Metric> {
+    select(config, |_| true).filter_map(MetricId::released)
+}

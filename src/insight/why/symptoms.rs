@@ -1,0 +1,105 @@
+//! The command behind a client's symptom.
+
+use super::actions::{Change, ended, joins};
+use super::{Case, Cause};
+use crate::insight::finding::RECENT;
+use crate::kafka::acl::{AclOperation, Authorizer};
+use crate::sim::config::Peer;
+use crate::sim::log_event::Denial;
+use crate::sim::operation::{Credential, Step, Validity};
+use crate::sim::symptom::{Detail, Seen, SymptomKind};
+
+impl<'a> Case<'a> {
+    /// The fault that affects this client and broker, came first, and is still in force.
+    pub(super) fn symptom_cause(self, seen: &Seen) -> Cause {
+        let change = match &seen.symptom.detail {
+            Detail::AuthorizationFailed(denial) => self.acl_change(denial),
+            Detail::LateRequest(_) => self.request_delay(seen),
+            _ => self.last_change(|it| {
+                let is_fault = self.is_fault_for(&it.step, seen)?;
+                (!is_fault || it.at <= seen.last).then_some(is_fault)
+            }),
+        };
+        match change {
+            Some(cure) if !cure.is_fault && seen.last <= cure.applied.at => ended(cure),
+            change => self.blame(change),
+        }
+    }
+
+    /// Whether a step causes this symptom or ends it; `None` if it is about something else.
+    fn is_fault_for(self, step: &Step, seen: &Seen) -> Option<bool> {
+        let client = seen.symptom.client?.peer(self.config());
+        let ends = (client, Peer::Broker(seen.symptom.broker));
+        match (&seen.symptom.detail, step) {
+            (
+                Detail::AuthenticationFailed { credential, .. },
+                Step::Credential(named, validity),
+            ) => covers(named, credential).then_some(*validity == Validity::Expired),
+            (Detail::ConnectFailed(address, _), Step::Address(named, clients, fault)) => {
+                (named == address && clients.includes(client)).then_some(fault.is_some())
+            }
+            (Detail::ConnectionDropped(_), &Step::IdleTimeout(a, b, timeout)) => {
+                joins((a, b), ends).then_some(timeout.is_some())
+            }
+            (Detail::ConnectionDropped(_), &Step::RevertIdleTimeout(a, b)) => {
+                joins((a, b), ends).then_some(false)
+            }
+            (Detail::RequestDelayed(delay), Step::DelayRequest(named)) => {
+                (named == delay).then_some(true)
+            }
+            _ => None,
+        }
+    }
+
+    /// The `request delay` that held this client's connection until shortly before a late request.
+    fn request_delay(self, late: &Seen) -> Option<Change<'a>> {
+        let mut holds = self
+            .simulation
+            .symptoms(SymptomKind::RequestDelayed, late.symptom.client);
+        let hold = holds.find(|it| it.symptom.broker == late.symptom.broker)?;
+        let Detail::RequestDelayed(delay) = hold.symptom.detail else {
+            return None;
+        };
+        if late.last.since(hold.last + delay.by) > RECENT {
+            return None;
+        }
+        self.last_change(|it| {
+            self.is_fault_for(&it.step, hold)
+                .filter(|_| it.at <= hold.last)
+        })
+    }
+
+    /// The latest step that changed the authorizer's decision, found by replaying the ACL steps.
+    fn acl_change(self, denial: &Denial) -> Option<Change<'a>> {
+        let (principal, (kind, name)) = (&denial.principal, &denial.resource);
+        let is_denied = |authorizer: &Authorizer| match denial.operation {
+            AclOperation::IdempotentWrite => !authorizer.allows_idempotence(principal),
+            operation => !authorizer.allows(principal, operation, (*kind, name)),
+        };
+        let mut authorizer = self.simulation.authorizer()?.clone();
+        let initial = self.simulation.environment().acls.iter().flatten();
+        authorizer.acls = initial.cloned().collect();
+        let (mut was_denied, mut change) = (is_denied(&authorizer), None);
+        for applied in self.insight.history.steps() {
+            match &applied.step {
+                Step::AddAcls(acls) => authorizer.acls.extend(acls.iter().cloned()),
+                Step::RemoveAcls(filter) => authorizer.acls.retain(|acl| !filter.selects(acl)),
+                _ => continue,
+            }
+            let is_fault = is_denied(&authorizer);
+            if std::mem::replace(&mut was_denied, is_fault) != is_fault {
+                change = Some(Change { applied, is_fault });
+            }
+        }
+        change
+    }
+}
+
+/// Whether a command's credential is, or includes, the one that was rejected.
+fn covers(named: &Credential, rejected: &Credential) -> bool {
+    match (named, rejected) {
+        (Credential::Sasl(None), Credential::Sasl(_))
+        | (Credential::ClientCertificate(None), Credential::ClientCertificate(_)) => true,
+        _ => named == rejected,
+    }
+}

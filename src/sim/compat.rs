@@ -1,0 +1,70 @@
+//! The released ways to build, command and drain a [`Simulation`].
+
+use std::sync::Arc;
+
+use super::command::Command;
+use super::config::Config;
+use super::event_batch::{Emitted, EventBatch};
+use super::extension::Occurrence;
+use super::fact::{Flow, Stamped};
+use super::time::SimTime;
+use super::trace::Trace;
+use super::{Cuts, Simulation};
+
+/// Facts and flows since the last drain.
+#[derive(Clone, Debug, Default)]
+pub struct Output {
+    /// In order of (time, rank, number).
+    pub facts: Vec<Stamped>,
+    /// In each entity's own order only; appends in order of time.
+    pub flows: Vec<Flow>,
+    /// Whether logs were cut.
+    pub cuts: Cuts,
+    /// In each entity's own order only.
+    pub traces: Vec<Trace>,
+}
+
+impl Output {
+    /// A copy, for consumers of the engine's own batch.
+    pub(crate) fn to_batch(&self) -> EventBatch {
+        EventBatch {
+            events: self.facts.iter().cloned().map(Emitted::Fact).collect(),
+            flows: self.flows.clone(),
+            cuts: self.cuts,
+            traces: self.traces.clone(),
+            ..EventBatch::default()
+        }
+    }
+}
+
+impl Simulation {
+    /// The configured world at time zero.
+    pub fn new(config: Arc<Config>) -> Self {
+        Self::from_setup(&config.into())
+    }
+
+    /// Applies a command at `at`, after everything else of that time; a past time means now.
+    pub fn enqueue(&mut self, at: SimTime, command: Command) {
+        self.submit(at, command.into());
+    }
+
+    /// What happened since the last call, up to `now`.
+    pub fn drain(&mut self, out: &mut Output) {
+        let mut batch = EventBatch {
+            flows: std::mem::take(&mut out.flows),
+            ..EventBatch::default()
+        };
+        self.drain_batch(&mut batch);
+        *out = Output {
+            facts: batch.facts().cloned().collect(),
+            flows: batch.flows,
+            cuts: batch.cuts,
+            traces: batch.traces,
+        };
+    }
+
+    /// The occurrences that belong to the last [`Simulation::drain`], in time order.
+    pub fn occurrences(&self) -> &[(SimTime, Occurrence)] {
+        &self.outbox.last_occurrences
+    }
+}
