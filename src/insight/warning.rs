@@ -146,14 +146,11 @@ impl<'a> Checkup<'a> {
         of_topic(self.partitions, topic).iter()
     }
 
-    /// View, evidence and name of the producer that `subject` is.
+    /// View, evidence and name of a producer.
     fn producer(
         &self,
-        subject: Subject,
+        producer: ProducerIndex,
     ) -> Option<(&'a ProducerView, &'a ProducerEvidence, &'a str)> {
-        let Subject::Producer(producer) = subject else {
-            return None;
-        };
         let view = self.producers.get(producer.index())?;
         Some((
             view,

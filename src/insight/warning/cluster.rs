@@ -1,6 +1,6 @@
 //! Diagnoses about brokers, topics and the run as a whole.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::fact::BrokerState;
@@ -15,24 +15,24 @@ const PINNED_SHARE: f64 = 0.25;
 const DISK_BEHIND: SimSpan = SimSpan::from_millis(1_000);
 
 /// Acknowledged records are in no log.
-pub(super) fn acknowledged_loss(_: Subject, checkup: &Checkup<'_>) -> Verdict {
+pub(super) fn acknowledged_loss(checkup: &Checkup<'_>) -> Option<Verdict> {
     let lost = checkup.ledger.total().acknowledged_lost;
     if lost == 0 {
-        return Verdict::Quiet;
+        return None;
     }
     let (is, are) = if lost == 1 {
         ("was", "is")
     } else {
         ("were", "are")
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "{} {is} acknowledged but {are} missing from the log",
         count(lost, "record")
-    ))
+    )))
 }
 
 /// Batches for partitions without a live leader hold the memory that all others need.
-pub(super) fn dead_leader_pins_pool(_: Subject, checkup: &Checkup<'_>) -> Verdict {
+pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
     let simulation = checkup.simulation;
     let brokers = 0..checkup.config().brokers.len();
     let dead: Vec<bool> = brokers
@@ -55,11 +55,9 @@ pub(super) fn dead_leader_pins_pool(_: Subject, checkup: &Checkup<'_>) -> Verdic
         .iter()
         .map(|view| view.buffer.total_bytes)
         .sum();
-    let Some(first) = pinning.first() else {
-        return Verdict::Quiet;
-    };
+    let first = pinning.first()?;
     if (pinned as f64) < PINNED_SHARE * pools as f64 {
-        return Verdict::Quiet;
+        return None;
     }
     let name = names::partition(checkup.config(), first.index);
     let who = match pinning.len() {
@@ -69,26 +67,23 @@ pub(super) fn dead_leader_pins_pool(_: Subject, checkup: &Checkup<'_>) -> Verdic
             more - 1
         ),
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "{who} {} of buffer.memory ({}) until delivery.timeout.ms; this can block sends to \
          healthy partitions",
         bytes(pinned),
         bytes(pools),
-    ))
+    )))
 }
 
 /// A disk takes less than what comes.
-pub(super) fn disk_bound(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Broker(broker) = subject else {
-        return Verdict::Quiet;
-    };
+pub(super) fn disk_bound(broker: BrokerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let view = checkup.simulation.broker(broker);
     if view.disk_backlog < DISK_BEHIND {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "broker {} is disk-bound: its write backlog is {:.1} s",
         names::broker(checkup.config(), broker),
         view.disk_backlog.as_seconds(),
-    ))
+    )))
 }

@@ -1,8 +1,9 @@
 //! Diagnoses about consumer groups.
 
 use super::group_evidence::GroupEvidence;
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::names;
+use crate::sim::ids::GroupIndex;
 use crate::sim::view::{GroupState, GroupView};
 
 /// Seconds over which unread records must grow without a break.
@@ -14,79 +15,73 @@ const GROWS_RECORDS: u64 = 1_000;
 /// Seconds that a group may take to agree.
 const STALLED_SECONDS: u64 = 10;
 
-/// The group that `subject` is, with its name.
-fn group<'a>(
-    subject: Subject,
+/// The view, evidence and name of a group.
+fn view_of<'a>(
+    index: GroupIndex,
     checkup: &Checkup<'a>,
 ) -> Option<(&'a GroupView, &'a GroupEvidence, &'a str)> {
-    let Subject::Group(index) = subject else {
-        return None;
-    };
     let view = checkup.groups.get(index.index())?;
     let evidence = checkup.evidence.of_group(index)?;
     Some((view, evidence, names::group(checkup.config(), index)))
 }
 
 /// The group reads less than is written.
-pub(super) fn lag_grows(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((_, evidence, name)) = group(subject, checkup) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn lag_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (_, evidence, name) = view_of(group, checkup)?;
     let Some((first, last)) = evidence.over(GROWS_SECONDS) else {
-        return Verdict::Unsure;
+        return Some(Verdict::Unsure);
     };
     let grown = last.unread.saturating_sub(first.unread);
     let arrived = last.written.saturating_sub(first.written);
     let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
     if grown == 0 || grown < enough || !evidence.grew_every_second(GROWS_SECONDS) {
-        return Verdict::Quiet;
+        return None;
     }
     let seconds = GROWS_SECONDS as u64;
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "group {name} has growing lag: {} records/s produced, {} consumed, lag {}",
         arrived / seconds,
         arrived.saturating_sub(grown) / seconds,
         last.unread,
-    ))
+    )))
 }
 
 /// Some members have nothing to do, whatever happens.
-pub(super) fn more_members_than_partitions(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, _, name)) = group(subject, checkup) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn more_members_than_partitions(
+    group: GroupIndex,
+    checkup: &Checkup<'_>,
+) -> Option<Verdict> {
+    let (view, _, name) = view_of(group, checkup)?;
     if view.state != GroupState::Stable {
-        return Verdict::Unsure;
+        return Some(Verdict::Unsure);
     }
     if view.idle == 0 {
-        return Verdict::Quiet;
+        return None;
     }
     let (are, they) = if view.idle == 1 {
         ("is", "it takes")
     } else {
         ("are", "they take")
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "group {name} has {} members for {} partitions: {} {are} idle, and {they} over only \
          when another leaves",
         view.members,
         view.partitions.len(),
         view.idle,
-    ))
+    )))
 }
 
 /// A rebalance waits for somebody who does not come, and meanwhile nobody reads.
-pub(super) fn rebalance_stalls(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, evidence, name)) = group(subject, checkup) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn rebalance_stalls(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, evidence, name) = view_of(group, checkup)?;
     if evidence.unstable_seconds < STALLED_SECONDS {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "group {name} has been rebalancing for {} s ({}): consumption is paused until all \
          members rejoin or time out",
         evidence.unstable_seconds,
         view.state.name(),
-    ))
+    )))
 }

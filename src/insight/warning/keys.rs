@@ -1,17 +1,13 @@
 //! Diagnoses about single keys, in topics whose records are remembered one by one.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
+use crate::sim::ids::{GroupIndex, TopicIndex};
 
 /// Records of one key are on several partitions.
-pub(super) fn split_keys(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Topic(topic) = subject else {
-        return Verdict::Quiet;
-    };
-    let Some((key, history)) = checkup.simulation.first_split_key(topic) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn split_keys(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (key, history) = checkup.simulation.first_split_key(topic)?;
     let spans = history.spans.iter();
     let numbers: Vec<u32> = spans.map(|span| span.partition.name().number).collect();
     let others = match checkup.simulation.split_keys(topic).unwrap_or(1) {
@@ -19,27 +15,20 @@ pub(super) fn split_keys(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
         2 => ", and one more key is split".to_owned(),
         count => format!(", and {} more keys are split", count - 1),
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "key {} of topic {} has records on partitions {}{others}: per-key ordering is lost",
         names::key(key),
         names::topic(checkup.config(), topic),
         names::numbers(&numbers),
-    ))
+    )))
 }
 
 /// A group reads records after later ones of their keys.
-pub(super) fn out_of_order_reads(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Group(group) = subject else {
-        return Verdict::Quiet;
-    };
-    let Some(reads) = checkup.simulation.reads_out_of_order(group) else {
-        return Verdict::Quiet;
-    };
-    let Some(first) = reads.first else {
-        return Verdict::Quiet;
-    };
+pub(super) fn out_of_order_reads(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let reads = checkup.simulation.reads_out_of_order(group)?;
+    let first = reads.first?;
     let config = checkup.config();
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "group {} consumed {} of {} out of order, starting with key {}: its records on {} \
          arrived after newer ones on partition {}",
         names::group(config, group),
@@ -48,5 +37,5 @@ pub(super) fn out_of_order_reads(subject: Subject, checkup: &Checkup<'_>) -> Ver
         names::key(checkup.simulation.key_of(first.key)),
         names::partition(config, first.partition),
         first.overtaken_on.name().number,
-    ))
+    )))
 }

@@ -6,7 +6,7 @@ use super::table::{DEFINITIONS, WarningKind};
 use super::{Checkup, Scope, Subject, Verdict};
 use crate::insight::finding::Observed;
 use crate::sim::Simulation;
-use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
 pub(crate) struct Definition {
     pub(super) check: Check,
@@ -19,13 +19,18 @@ pub(crate) struct Definition {
     pub(crate) cause: &'static str,
 }
 
-/// A check that reads only the engine's present state is a finding: `why` uses it as a link.
+/// Returns `None` if nothing is wrong. A finding reads only the engine's present state, so `why`
+/// can use it as a link.
 #[derive(Clone, Copy)]
 pub(super) enum Check {
-    Sampled(Scope, fn(Subject, &Checkup<'_>) -> Verdict),
-    Producer(fn(ProducerIndex, &Simulation) -> Option<Observed>),
-    Group(fn(GroupIndex, &Simulation) -> Option<Observed>),
-    Broker(fn(BrokerIndex, &Simulation) -> Option<Observed>),
+    Run(fn(&Checkup<'_>) -> Option<Verdict>),
+    Producer(fn(ProducerIndex, &Checkup<'_>) -> Option<Verdict>),
+    Group(fn(GroupIndex, &Checkup<'_>) -> Option<Verdict>),
+    Broker(fn(BrokerIndex, &Checkup<'_>) -> Option<Verdict>),
+    Topic(fn(TopicIndex, &Checkup<'_>) -> Option<Verdict>),
+    ProducerFinding(fn(ProducerIndex, &Simulation) -> Option<Observed>),
+    GroupFinding(fn(GroupIndex, &Simulation) -> Option<Observed>),
+    BrokerFinding(fn(BrokerIndex, &Simulation) -> Option<Observed>),
 }
 
 impl WarningKind {
@@ -48,27 +53,34 @@ impl WarningKind {
 
     pub(super) fn scope(self) -> Scope {
         match self.definition().check {
-            Check::Sampled(scope, _) => scope,
-            Check::Producer(_) => Scope::Producers,
-            Check::Group(_) => Scope::Groups,
-            Check::Broker(_) => Scope::Brokers,
+            Check::Run(_) => Scope::Run,
+            Check::Producer(_) | Check::ProducerFinding(_) => Scope::Producers,
+            Check::Group(_) | Check::GroupFinding(_) => Scope::Groups,
+            Check::Broker(_) | Check::BrokerFinding(_) => Scope::Brokers,
+            Check::Topic(_) => Scope::Topics,
         }
     }
 
     pub(super) fn check(self, subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-        if let Check::Sampled(_, check) = self.definition().check {
-            return check(subject, checkup);
-        }
-        let observed = self.observe(subject, checkup.simulation);
-        observed.map_or(Verdict::Quiet, |it| Verdict::Raised(it.text))
+        let verdict = match (self.definition().check, subject) {
+            (Check::Run(check), _) => check(checkup),
+            (Check::Producer(check), Subject::Producer(it)) => check(it, checkup),
+            (Check::Group(check), Subject::Group(it)) => check(it, checkup),
+            (Check::Broker(check), Subject::Broker(it)) => check(it, checkup),
+            (Check::Topic(check), Subject::Topic(it)) => check(it, checkup),
+            _ => self
+                .observe(subject, checkup.simulation)
+                .map(|it| Verdict::Raised(it.text)),
+        };
+        verdict.unwrap_or(Verdict::Quiet)
     }
 
     /// `None` unless this is a finding that holds for the subject now.
     pub(crate) fn observe(self, subject: Subject, simulation: &Simulation) -> Option<Observed> {
         match (self.definition().check, subject) {
-            (Check::Producer(check), Subject::Producer(producer)) => check(producer, simulation),
-            (Check::Group(check), Subject::Group(group)) => check(group, simulation),
-            (Check::Broker(check), Subject::Broker(broker)) => check(broker, simulation),
+            (Check::ProducerFinding(check), Subject::Producer(it)) => check(it, simulation),
+            (Check::GroupFinding(check), Subject::Group(it)) => check(it, simulation),
+            (Check::BrokerFinding(check), Subject::Broker(it)) => check(it, simulation),
             _ => None,
         }
     }
@@ -92,9 +104,13 @@ pub(crate) fn reference() -> String {
 
 #[test]
 fn exactly_the_findings_have_a_cause() {
+    use Check::{BrokerFinding, GroupFinding, ProducerFinding};
     for kind in WarningKind::VARIANTS {
         let Definition { check, cause, .. } = kind.definition();
-        let is_sampled = matches!(check, Check::Sampled(..));
-        assert_eq!(cause.is_empty(), is_sampled, "{kind:?}");
+        let is_finding = matches!(
+            check,
+            ProducerFinding(_) | GroupFinding(_) | BrokerFinding(_)
+        );
+        assert_ne!(cause.is_empty(), is_finding, "{kind:?}");
     }
 }

@@ -1,27 +1,25 @@
 //! Producers over their quotas.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::RdkafkaFigure;
 
 /// Brokers answer with throttle times.
-pub(super) fn throttled(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     if checkup.simulation.quotas().is_empty() {
-        return Verdict::Quiet;
+        return None;
     }
-    let Some((view, _, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
-    let throttle_ms = longest_ms(view.index, checkup);
+    let (_, _, name) = checkup.producer(producer)?;
+    let throttle_ms = longest_ms(producer, checkup);
     if throttle_ms <= 0.0 {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} exceeds its producer_byte_rate quota: brokers throttle it for up to \
          {throttle_ms} ms"
-    ))
+    )))
 }
 
 /// The longest throttle time that the client's own windows hold.

@@ -1,6 +1,7 @@
 //! Diagnoses about librdkafka's queue.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::view::QueueView;
 
 /// Share of `queue.buffering.max.messages` that is worth a word when it waits for `poll()`.
@@ -9,47 +10,39 @@ const UNPOLLED_SHARE: f64 = 0.25;
 const FULL_SHARE: f64 = 0.99;
 
 /// Messages are done, and nobody polls their reports.
-pub(super) fn reports_unpolled(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, _, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
-    let Some((queue, most)) = view.queue.as_ref().and_then(limited) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, _, name) = checkup.producer(producer)?;
+    let (queue, most) = view.queue.as_ref().and_then(limited)?;
     if (queue.reported as f64) < UNPOLLED_SHARE * f64::from(most) {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} does not poll: delivery reports occupy {} of {most} queue slots \
          until it calls rd_kafka_poll()",
         queue.reported,
-    ))
+    )))
 }
 
 /// The queue is full of messages that are not done.
-pub(super) fn queue_full(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, _, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
-    let Some(queue) = view.queue.as_ref() else {
-        return Verdict::Quiet;
-    };
+pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, _, name) = checkup.producer(producer)?;
+    let queue = view.queue.as_ref()?;
     let by_count = limited(queue)
         .is_some_and(|(queue, most)| queue.messages as f64 >= FULL_SHARE * f64::from(most));
     let by_bytes = queue.value_bytes as f64 >= FULL_SHARE * queue.value_bytes_max as f64;
     let under_way = queue.messages - queue.reported;
     if !(by_count || by_bytes) || under_way < queue.reported {
-        return Verdict::Quiet;
+        return None;
     }
     let limit = if by_count {
         "queue.buffering.max.messages"
     } else {
         "queue.buffering.max.kbytes"
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} has a full queue ({limit}): {under_way} messages await delivery, \
          and produce() fails with _QUEUE_FULL",
-    ))
+    )))
 }
 
 fn limited(queue: &QueueView) -> Option<(&QueueView, u32)> {

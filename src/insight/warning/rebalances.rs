@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::compact::SortedSet;
 use crate::insight::names;
 use crate::sim::Simulation;
@@ -68,10 +68,7 @@ pub(in crate::insight) fn reason(simulation: &Simulation, group: GroupIndex) -> 
     )
 }
 
-pub(super) fn repeated_rebalances(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Group(group) = subject else {
-        return Verdict::Quiet;
-    };
+pub(super) fn repeated_rebalances(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (evidence, config) = (&checkup.evidence.rebalances, checkup.config());
     let restarts = within(&evidence.restarts, checkup.now())
         .filter(|it| config.consumers[it.index()].group == group)
@@ -80,12 +77,12 @@ pub(super) fn repeated_rebalances(subject: Subject, checkup: &Checkup<'_>) -> Ve
         .filter(|it| *it == group)
         .count();
     if restarts < RESTARTS_MIN || rebalances < REBALANCES_MIN {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "group {} rebalanced {rebalances} times for {restarts} restarts within {} s: {}",
         names::group(config, group),
         WINDOW.as_seconds(),
         reason(checkup.simulation, group),
-    ))
+    )))
 }

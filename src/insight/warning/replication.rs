@@ -1,15 +1,13 @@
 //! Diagnoses about partitions that too few replicas hold up.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::names;
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 
 /// Nobody leads a partition (Kafka's `OfflinePartitionsCount`).
-pub(super) fn partitions_offline(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((first, more)) = concerned(subject, checkup, |p| p.leader.is_none()) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn partitions_offline(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (first, more) = concerned(topic, checkup, |p| p.leader.is_none())?;
     let heirs = heirs(first).into_iter();
     let heirs: Vec<String> = heirs
         .map(|broker| names::broker(checkup.config(), broker))
@@ -19,39 +17,34 @@ pub(super) fn partitions_offline(subject: Subject, checkup: &Checkup<'_>) -> Ver
         heirs => format!(" until broker {} returns", heirs.join(" or ")),
     };
     let name = names::partition(checkup.config(), first.index);
-    Verdict::Raised(match more {
+    Some(Verdict::Raised(match more {
         0 => format!("{name} is offline: it has no leader{until}"),
         more => format!("{name} and {more} more are offline: {name} has no leader{until}"),
-    })
+    }))
 }
 
 /// Fewer replicas are in sync than acks=all asks for (Kafka's `UnderMinIsrPartitionCount`).
-pub(super) fn under_min_isr(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
+pub(super) fn under_min_isr(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let is_under = |p: &PartitionView| p.leader.is_some() && p.isr.len() < p.min_isr;
-    let Some((first, more)) = concerned(subject, checkup, is_under) else {
-        return Verdict::Quiet;
-    };
+    let (first, more) = concerned(topic, checkup, is_under)?;
     let (in_sync, needed) = (first.isr.len(), first.min_isr);
     let name = names::partition(checkup.config(), first.index);
     let who = match more {
         0 => name,
         more => format!("{name} (and {more} more)"),
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "{who} is under min ISR (ISR size {in_sync}, min.insync.replicas={needed}): acks=all \
          writes are rejected"
-    ))
+    )))
 }
 
 /// The first partition of a topic that this holds for, and how many more there are.
 fn concerned<'a>(
-    subject: Subject,
+    topic: TopicIndex,
     checkup: &Checkup<'a>,
     holds: impl Fn(&PartitionView) -> bool,
 ) -> Option<(&'a PartitionView, usize)> {
-    let Subject::Topic(topic) = subject else {
-        return None;
-    };
     let mut found = checkup.partitions_of(topic).filter(|p| holds(p));
     let first = found.next()?;
     Some((first, found.count()))

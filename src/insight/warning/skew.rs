@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::compact::SortedSet;
 use crate::insight::metrics::reading::of_topic;
 use crate::insight::names;
@@ -15,43 +15,35 @@ use crate::sim::ids::TopicIndex;
 const COMPARED_KEYS_MAX: usize = 4_096;
 
 /// One partition gets far more than its share.
-pub(super) fn skewed_partitions(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Topic(topic) = subject else {
-        return Verdict::Quiet;
-    };
+pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let config = checkup.config();
     let partitions = of_topic(checkup.partitions, topic);
     match skew::find(checkup.simulation, topic, partitions) {
-        Finding::TooFew if partitions.iter().all(|partition| partition.records_in == 0) => {
-            Verdict::Quiet
-        }
-        Finding::TooFew => Verdict::Unsure,
-        Finding::Even => Verdict::Quiet,
-        Finding::Skewed(skew) => Verdict::Raised(format!(
+        Finding::TooFew if partitions.iter().all(|partition| partition.records_in == 0) => None,
+        Finding::TooFew => Some(Verdict::Unsure),
+        Finding::Even => None,
+        Finding::Skewed(skew) => Some(Verdict::Raised(format!(
             "{} is a hot partition: it receives {:.1} times the mean of topic {} because {}",
             names::partition(config, skew.spread.fullest),
             skew.spread.max_over_mean,
             names::topic(config, topic),
             skew.cause.words(config),
-        )),
+        ))),
     }
 }
 
 /// Two producers put the same key on different partitions.
-pub(super) fn mixed_hashing(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Topic(topic) = subject else {
-        return Verdict::Quiet;
-    };
+pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let partitions = of_topic(checkup.partitions, topic);
     if partitions.iter().all(|partition| partition.records_in == 0) {
-        return Verdict::Quiet;
+        return None;
     }
     let config = checkup.config();
     let (placers, count) = (distinct(config, topic), partitions.len() as u32);
     for (at, one) in placers.iter().enumerate() {
         for other in &placers[at + 1..] {
             if let Some(key) = apart(one, other, count) {
-                return Verdict::Raised(format!(
+                return Some(Verdict::Raised(format!(
                     "key {} of topic {} is on several partitions: producer {} {}, producer \
                      {} {}; per-key ordering is lost",
                     skew::shown(key),
@@ -60,11 +52,11 @@ pub(super) fn mixed_hashing(subject: Subject, checkup: &Checkup<'_>) -> Verdict 
                     one.placing.words(key, count),
                     names::producer(config, other.producer),
                     other.placing.words(key, count),
-                ));
+                )));
             }
         }
     }
-    Verdict::Quiet
+    None
 }
 
 /// The ways in which keys of a topic are placed, each once.

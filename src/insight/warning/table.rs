@@ -2,11 +2,13 @@
 //!
 //! Add new entries last: the first 26 are the released `DIAGNOSES`.
 
-use super::kind::Check::{Broker, Group, Producer, Sampled};
+use super::kind::Check::{
+    Broker, BrokerFinding, Group, GroupFinding, Producer, ProducerFinding, Run, Topic,
+};
 use super::kind::Definition;
 use super::{
-    Scope, cluster, compression, consumer, keys, producer, quota, rdkafka, rebalances, replication,
-    skew, source, transactions, waiting,
+    cluster, compression, consumer, keys, producer, quota, rdkafka, rebalances, replication, skew,
+    source, transactions, waiting,
 };
 use crate::insight::finding;
 
@@ -40,27 +42,27 @@ macro_rules! warnings {
 
 warnings! {
     AcknowledgedLoss {
-        check: Sampled(Scope::Run, cluster::acknowledged_loss),
+        check: Run(cluster::acknowledged_loss),
         summary: "losses of acknowledged records",
         trigger: "Acknowledged records are missing from the log.",
         fix: "Use `acks=all` with `min.insync.replicas` of 2 or more, and disable unclean leader \
             election.",
     }
     PartitionsOffline {
-        check: Sampled(Scope::Topics, replication::partitions_offline),
+        check: Topic(replication::partitions_offline),
         summary: "topics have offline partitions",
         trigger: "A partition has no leader.",
         fix: "Start an eligible replica. An unclean election restores service but can lose \
             records.",
     }
     UnderMinIsr {
-        check: Sampled(Scope::Topics, replication::under_min_isr),
+        check: Topic(replication::under_min_isr),
         summary: "topics are under min ISR",
         trigger: "A partition's ISR is smaller than `min.insync.replicas`.",
         fix: "Restore the missing replicas. Lowering `min.insync.replicas` reduces durability.",
     }
     DeadLeaderPinsPool {
-        check: Sampled(Scope::Run, cluster::dead_leader_pins_pool),
+        check: Run(cluster::dead_leader_pins_pool),
         summary: "unavailable leaders pin buffer memory",
         trigger: "Batches for partitions without a live leader hold at least 25% of all producer \
             buffers.",
@@ -68,7 +70,7 @@ warnings! {
             topic.",
     }
     BufferBound {
-        check: Sampled(Scope::Producers, waiting::buffer_bound),
+        check: Producer(waiting::buffer_bound),
         summary: "producers are buffer-bound",
         trigger: "Threads spent at least 10% of the last 10 s waiting for buffer or queue \
             capacity.",
@@ -76,116 +78,116 @@ warnings! {
             absorbs bursts.",
     }
     BufferFilling {
-        check: Sampled(Scope::Producers, waiting::buffer_filling),
+        check: Producer(waiting::buffer_filling),
         summary: "producer buffers are filling",
         trigger: "The buffer is at least 25% used, has grown for 3 s and will be full within 60 \
             s.",
         fix: "Lower the send rate, or remove the broker, network or quota bottleneck.",
     }
     ReportsUnpolled {
-        check: Sampled(Scope::Producers, rdkafka::reports_unpolled),
+        check: Producer(rdkafka::reports_unpolled),
         summary: "producers do not poll",
         trigger: "Unpolled delivery reports occupy at least 25% of \
             `queue.buffering.max.messages`.",
         fix: "Call `rd_kafka_poll()` regularly.",
     }
     QueueFull {
-        check: Sampled(Scope::Producers, rdkafka::queue_full),
+        check: Producer(rdkafka::queue_full),
         summary: "producers have a full queue",
         trigger: "librdkafka's queue is at least 99% full, mostly with undelivered messages.",
         fix: "Restore broker throughput. On `_QUEUE_FULL`, poll and retry.",
     }
     MetadataBlocked {
-        check: Sampled(Scope::Producers, waiting::metadata_blocked),
+        check: Producer(waiting::metadata_blocked),
         summary: "producers are blocked on metadata",
         trigger: "`send()` has waited at least 1 s for metadata.",
         fix: "Check that the topic exists and a broker is reachable. `max.block.ms` bounds the \
             wait.",
     }
     MetricLies {
-        check: Sampled(Scope::Producers, waiting::metric_lies),
+        check: Producer(waiting::metric_lies),
         summary: "producers under-report bufferpool-wait-ratio",
         trigger: "`bufferpool-wait-ratio` is falling or zero while a thread has waited at least \
             5 s for memory.",
         fix: "Also alert on `waiting-threads` and `buffer-available-bytes`.",
     }
     BatchesExpiring {
-        check: Sampled(Scope::Producers, producer::batches_expiring),
+        check: Producer(producer::batches_expiring),
         summary: "producers have expiring batches",
         trigger: "Records expired in the last 10 s.",
         fix: "Restore the leader or link, or raise `delivery.timeout.ms` (`message.timeout.ms` \
             in librdkafka).",
     }
     ReorderingRisk {
-        check: Sampled(Scope::Producers, producer::reordering_risk),
+        check: Producer(producer::reordering_risk),
         summary: "producers may reorder records",
         trigger: "A non-idempotent producer that allows several in-flight requests retried in \
             the last 10 s.",
         fix: "Set `enable.idempotence=true`.",
     }
     TinyBatches {
-        check: Sampled(Scope::Producers, producer::tiny_batches),
+        check: Producer(producer::tiny_batches),
         summary: "producers send tiny batches",
         trigger: "Batches average under 2 records, and the producer sends at least 1,000 a \
             second or waits for acknowledgements half of the time.",
         fix: "Send asynchronously and raise `linger.ms`.",
     }
     LostAtExit {
-        check: Sampled(Scope::Producers, producer::lost_at_exit),
+        check: Producer(producer::lost_at_exit),
         summary: "producers lost records at exit",
         trigger: "A producer process exited with buffered records.",
         fix: "Call `flush()` or `close()` before exiting.",
     }
     Throttled {
-        check: Sampled(Scope::Producers, quota::throttled),
+        check: Producer(quota::throttled),
         summary: "producers are throttled by quotas",
         trigger: "The client's metrics show a throttle time above zero.",
         fix: "Raise `producer_byte_rate`, enable compression or lower the send rate.",
     }
     SplitKeys {
-        check: Sampled(Scope::Topics, keys::split_keys),
+        check: Topic(keys::split_keys),
         summary: "topics have keys on several partitions",
         trigger: "A tracked key has records on several partitions.",
         fix: "Keep the partition count and partitioner of a keyed topic fixed.",
     }
     OutOfOrderReads {
-        check: Sampled(Scope::Groups, keys::out_of_order_reads),
+        check: Group(keys::out_of_order_reads),
         summary: "consumer groups read keys out of order",
         trigger: "A group consumed a tracked record after a newer one with the same key.",
         fix: "Pause producers and let consumers catch up before adding partitions.",
     }
     SkewedPartitions {
-        check: Sampled(Scope::Topics, skew::skewed_partitions),
+        check: Topic(skew::skewed_partitions),
         summary: "topics have partition skew",
         trigger: "One partition receives far more records than the topic's mean.",
         fix: "Address the cause in the message, for example by salting a hot key.",
     }
     MixedHashing {
-        check: Sampled(Scope::Topics, skew::mixed_hashing),
+        check: Topic(skew::mixed_hashing),
         summary: "topics have producers with different partitioners",
         trigger: "Two producers map the same key to different partitions.",
         fix: "Use one hash everywhere: librdkafka's `partitioner=murmur2_random` matches Java.",
     }
     DiskBound {
-        check: Sampled(Scope::Brokers, cluster::disk_bound),
+        check: Broker(cluster::disk_bound),
         summary: "brokers are disk-bound",
         trigger: "A broker's disk write backlog is at least 1 s.",
         fix: "Lower the write rate, enable compression or reassign partitions.",
     }
     CompressedInVain {
-        check: Sampled(Scope::Producers, compression::compressed_in_vain),
+        check: Producer(compression::compressed_in_vain),
         summary: "producers have ineffective compression",
         trigger: "A Java producer compresses, but `compression-rate-avg` is at least 0.95.",
         fix: "Build larger batches, or set `compression.type=none` for incompressible values.",
     }
     CompressedTwice {
-        check: Sampled(Scope::Topics, compression::compressed_twice),
+        check: Topic(compression::compressed_twice),
         summary: "topics are recompressed by brokers",
         trigger: "A topic's `compression.type` differs from a producer's codec.",
         fix: "Set `compression.type=producer` on the topic, or match the codecs.",
     }
     ReadersWaitForTransaction {
-        check: Sampled(Scope::Groups, transactions::readers_wait),
+        check: Group(transactions::readers_wait),
         summary: "read_committed groups are blocked by an open transaction",
         trigger: "A `read_committed` group is blocked by a transaction that is hanging or has \
             been open for 5 s.",
@@ -193,40 +195,40 @@ warnings! {
             `kafka-transactions.sh`.",
     }
     LagGrows {
-        check: Sampled(Scope::Groups, consumer::lag_grows),
+        check: Group(consumer::lag_grows),
         summary: "consumer groups have growing lag",
         trigger: "Lag grew every second for 10 s, by at least 5% of the records produced and by \
             1,000 records (or half of those produced, if fewer).",
         fix: "Speed up processing, or add consumers up to the partition count.",
     }
     MoreMembersThanPartitions {
-        check: Sampled(Scope::Groups, consumer::more_members_than_partitions),
+        check: Group(consumer::more_members_than_partitions),
         summary: "consumer groups have idle members",
         trigger: "A stable group has members without partitions.",
         fix: "Remove consumers or add partitions, unless the idle members are standbys.",
     }
     RebalanceStalls {
-        check: Sampled(Scope::Groups, consumer::rebalance_stalls),
+        check: Group(consumer::rebalance_stalls),
         summary: "consumer groups have a stalled rebalance",
         trigger: "A group has been rebalancing for at least 10 s.",
         fix: "Restart or close the unresponsive member, or lower `session.timeout.ms` and \
             `max.poll.interval.ms`.",
     }
     RepeatedRebalances {
-        check: Sampled(Scope::Groups, rebalances::repeated_rebalances),
+        check: Group(rebalances::repeated_rebalances),
         summary: "consumer groups rebalance repeatedly",
         trigger: "A group had at least 2 member restarts and 3 rebalances in the last 120 s.",
         fix: "Set `group.instance.id`, and a `session.timeout.ms` longer than a restart.",
     }
     SourceDuplicates {
-        check: Sampled(Scope::Groups, source::source_duplicates),
+        check: Group(source::source_duplicates),
         summary: "consumer groups sent source records twice",
         trigger: "A `source` load sent records again, not counting aborted transactions.",
         fix: "Set `transactional.id` and read the output with `read_committed`, or deduplicate \
             downstream.",
     }
     AuthenticationFailing {
-        check: Producer(finding::authentication_failing),
+        check: ProducerFinding(finding::authentication_failing),
         summary: "producers cannot authenticate",
         trigger: "A TLS or SASL handshake failed in the last 10 s, or a Java producer is stuck \
             without a producer id after one.",
@@ -235,21 +237,21 @@ warnings! {
         cause: "the client's credentials or a certificate are invalid",
     }
     AuthorizationFailing {
-        check: Producer(finding::authorization_failing),
+        check: ProducerFinding(finding::authorization_failing),
         summary: "producers are denied by ACLs",
         trigger: "A broker denied a request in the last 10 s.",
         fix: "Add the missing ACL with `kafka-acls.sh --add`.",
         cause: "no ACL allows the request",
     }
     AddressUnreachable {
-        check: Producer(finding::address_unreachable),
+        check: ProducerFinding(finding::address_unreachable),
         summary: "producers cannot reach an address",
         trigger: "A bootstrap or advertised address failed in the last 10 s.",
         fix: "Correct `bootstrap.servers`, `advertised.listeners` or DNS.",
         cause: "the address is wrong",
     }
     IdleConnectionsDropped {
-        check: Producer(finding::idle_connections_dropped),
+        check: ProducerFinding(finding::idle_connections_dropped),
         summary: "producers lose idle connections",
         trigger: "A middlebox dropped a request on an idle connection in the last 30 s.",
         fix: "Set `connections.max.idle.ms` and `metadata.max.age.ms` below the middlebox's \
@@ -257,7 +259,7 @@ warnings! {
         cause: "the link's idle-timeout is shorter than the client's connections.max.idle.ms",
     }
     LateRequests {
-        check: Producer(finding::late_requests),
+        check: ProducerFinding(finding::late_requests),
         summary: "producers have requests that outlived their connection",
         trigger: "A request of a non-idempotent or transactional producer arrived on a replaced \
             connection in the last 10 s.",
@@ -266,28 +268,28 @@ warnings! {
         cause: "the network held the request for longer than the client's timeout",
     }
     SlowCallbacks {
-        check: Producer(finding::slow_callbacks),
+        check: ProducerFinding(finding::slow_callbacks),
         summary: "producers are held up by their callbacks",
         trigger: "Delivery callbacks take at least 85% of the time.",
         fix: "Move slow work from the callback to another thread.",
         cause: "callbacks run one at a time, each for the load's callback-time",
     }
     CompressionBound {
-        check: Producer(finding::compression_bound),
+        check: ProducerFinding(finding::compression_bound),
         summary: "producers are limited by compression",
         trigger: "The threads that compress spend at least 85% of their time on it.",
         fix: "Use lz4 or zstd instead of gzip, or more sending threads.",
         cause: "the codec in compression.type is too slow for this rate",
     }
     HostBandwidthBound {
-        check: Producer(finding::host_bandwidth_bound),
+        check: ProducerFinding(finding::host_bandwidth_bound),
         summary: "producers saturate their network interface",
         trigger: "A producer uses at least 85% of its `host-bandwidth`.",
         fix: "Enable compression, or spread the load over more hosts.",
         cause: "all connections of a host share its host-bandwidth",
     }
     SocketBufferBound {
-        check: Producer(finding::socket_buffer_bound),
+        check: ProducerFinding(finding::socket_buffer_bound),
         summary: "producers are limited by socket buffers",
         trigger: "A producer's connection waits for its TCP window at least half of the time.",
         fix: "Set the client's `send.buffer.bytes` and the broker's \
@@ -296,14 +298,14 @@ warnings! {
             buffer and the broker's socket.receive.buffer.bytes",
     }
     ClientChurn {
-        check: Producer(finding::client_churn),
+        check: ProducerFinding(finding::client_churn),
         summary: "producers keep creating clients",
         trigger: "An application has created at least 100 clients.",
         fix: "Share one long-lived producer.",
         cause: "the load replaces its client after records-per-client records",
     }
     ConsumersLockedOut {
-        check: Group(finding::consumers_locked_out),
+        check: GroupFinding(finding::consumers_locked_out),
         summary: "groups cannot reach or use the cluster",
         trigger: "A member had an address, idle connection, authentication or authorization \
             failure in the last 30 s.",
@@ -311,7 +313,7 @@ warnings! {
         cause: "the scenario's ACLs or links exclude the consumer",
     }
     FetchBufferBound {
-        check: Group(finding::fetch_buffer_bound),
+        check: GroupFinding(finding::fetch_buffer_bound),
         summary: "groups are limited by socket buffers",
         trigger: "Fetch responses wait for the TCP window at least half of the time.",
         fix: "Raise the consumer's `receive.buffer.bytes` and the broker's \
@@ -320,42 +322,42 @@ warnings! {
             receive.buffer.bytes and the broker's socket.send.buffer.bytes",
     }
     DiskFull {
-        check: Broker(finding::disk_full),
+        check: BrokerFinding(finding::disk_full),
         summary: "brokers have a full disk",
         trigger: "A write to a broker's log directory failed.",
         fix: "Free or add space (`disk heal`, `disk resize`), then start the broker.",
         cause: "producers wrote more than retention deleted",
     }
     DiskFilling {
-        check: Broker(finding::disk_filling),
+        check: BrokerFinding(finding::disk_filling),
         summary: "brokers are running out of disk space",
         trigger: "At least 85% of `disk-size` is in use.",
         fix: "Lower `retention.ms` or `retention.bytes`, move partitions, or enlarge the disk.",
         cause: "producers write more than retention deletes",
     }
     HeapPressure {
-        check: Broker(finding::heap_pressure),
+        check: BrokerFinding(finding::heap_pressure),
         summary: "brokers are running out of heap",
         trigger: "Live data takes at least 85% of `heap-size`.",
         fix: "Stop creating producers, and lower `producer.id.expiration.ms` or raise the heap.",
         cause: "brokers keep each producer id until producer.id.expiration.ms",
     }
     HandlersSaturated {
-        check: Broker(finding::handlers_saturated),
+        check: BrokerFinding(finding::handlers_saturated),
         summary: "brokers have no idle request handler",
         trigger: "A request waits at least 20 ms for a request handler.",
         fix: "Send fewer, larger requests, remove what slows them, or raise `num.io.threads`.",
         cause: "requests arrive faster than the handlers complete them",
     }
     BrokerBandwidthBound {
-        check: Broker(finding::broker_bandwidth_bound),
+        check: BrokerFinding(finding::broker_bandwidth_bound),
         summary: "brokers saturate their network interface",
         trigger: "A broker uses at least 85% of its `host-bandwidth` in one direction.",
         fix: "Enable compression, or spread partitions over more brokers.",
         cause: "producers, followers and consumers share the broker's host-bandwidth",
     }
     ReplicationBufferBound {
-        check: Broker(finding::replication_buffer_bound),
+        check: BrokerFinding(finding::replication_buffer_bound),
         summary: "followers are limited by socket buffers",
         trigger: "A follower's fetch responses wait for the TCP window at least half of the time.",
         fix: "Raise `replica.socket.receive.buffer.bytes` and `socket.send.buffer.bytes`.",

@@ -1,6 +1,6 @@
 //! Diagnoses about transactions.
 
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
 use crate::kafka::transaction::ProducerIdAndEpoch;
@@ -13,26 +13,17 @@ use crate::text::number::moment;
 const OPEN_FOR: SimSpan = SimSpan::from_seconds(5);
 
 /// Readers of committed records stand at an open transaction.
-pub(super) fn readers_wait(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Subject::Group(group) = subject else {
-        return Verdict::Quiet;
-    };
-    let Some(view) = stuck_at(group, checkup) else {
-        return Verdict::Quiet;
-    };
-    let Some((offset, owner)) = first_open(view.index, view, checkup) else {
-        return Verdict::Quiet;
-    };
-    let Some(because) = because(view.index, owner, checkup) else {
-        return Verdict::Quiet;
-    };
-    Verdict::Raised(format!(
+pub(super) fn readers_wait(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let view = stuck_at(group, checkup)?;
+    let (offset, owner) = first_open(view.index, view, checkup)?;
+    let because = because(view.index, owner, checkup)?;
+    Some(Verdict::Raised(format!(
         "group {} is blocked on {} at last stable offset {offset} (high watermark {}) by \
          {because}",
         names::group(checkup.config(), group),
         names::partition(checkup.config(), view.index),
         view.high_watermark,
-    ))
+    )))
 }
 
 /// The first partition of a group that reads committed records, in which it has read all that it

@@ -1,10 +1,11 @@
 //! Diagnoses about threads that wait, or soon will.
 
 use super::evidence::SECONDS;
-use super::{Checkup, Subject, Verdict};
+use super::{Checkup, Verdict};
 use crate::insight::names;
 use crate::sim::config::ClientConfig;
 use crate::sim::fact::BlockedOn;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ProducerView, ThreadState};
 use crate::text::number::bytes;
@@ -23,19 +24,17 @@ const METADATA_WAIT: SimSpan = SimSpan::from_millis(1_000);
 const LYING_WAIT: SimSpan = SimSpan::from_seconds(5);
 
 /// Threads spend their time waiting for `buffer.memory`.
-pub(super) fn buffer_bound(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, evidence, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, evidence, name) = checkup.producer(producer)?;
     let Some((before, latest)) = evidence.over(SECONDS) else {
-        return Verdict::Unsure;
+        return Some(Verdict::Unsure);
     };
     let spent = latest.at.since(before.at).as_seconds();
     let threads = view.threads.len().max(1) as f64;
     let waited = latest.true_wait.as_seconds() - before.true_wait.as_seconds();
     let share = waited / spent / threads;
     if share < BOUND_SHARE {
-        return Verdict::Quiet;
+        return None;
     }
     let rate = (latest.records_sent - before.records_sent) as f64 / spent;
     let what = if view.queue.is_some() {
@@ -43,21 +42,17 @@ pub(super) fn buffer_bound(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
     } else {
         "buffer.memory"
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} is buffer-bound: its threads spent {:.0}% of the last {SECONDS} s \
          waiting for {what} and sent {rate:.0} records/s",
         share * 100.0,
-    ))
+    )))
 }
 
 /// The accumulator grows and will be full before long.
-pub(super) fn buffer_filling(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, evidence, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
-    let Some((before, latest)) = evidence.over(FILLING_SECONDS) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, evidence, name) = checkup.producer(producer)?;
+    let (before, latest) = evidence.over(FILLING_SECONDS)?;
     let used: Vec<u64> = evidence
         .last(FILLING_SECONDS)
         .map(|counts| counts.used_bytes)
@@ -66,20 +61,20 @@ pub(super) fn buffer_filling(subject: Subject, checkup: &Checkup<'_>) -> Verdict
     let is_growing = used.windows(2).all(|pair| pair[0] < pair[1]);
     let is_little = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
     if !is_growing || is_little || 0 < view.buffer.waiting_threads {
-        return Verdict::Quiet;
+        return None;
     }
     let spent = latest.at.since(before.at).as_seconds();
     let growth = (latest.used_bytes - before.used_bytes) as f64 / spent;
     let left = total.saturating_sub(latest.used_bytes) as f64 / growth;
     if FORECAST_SECONDS_MAX < left {
-        return Verdict::Quiet;
+        return None;
     }
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} is filling its buffer at {}/s: buffer.memory ({}) will be full {}",
         bytes(growth as u64),
         bytes(total),
         moment(left),
-    ))
+    )))
 }
 
 /// When something will be that is this many seconds ahead.
@@ -92,10 +87,8 @@ fn moment(seconds: f64) -> String {
 }
 
 /// `send()` waits for metadata.
-pub(super) fn metadata_blocked(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, _, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn metadata_blocked(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, _, name) = checkup.producer(producer)?;
     let config = checkup.config();
     let waiting = view.threads.iter().find_map(|thread| match thread.state {
         ThreadState::Blocked {
@@ -104,43 +97,37 @@ pub(super) fn metadata_blocked(subject: Subject, checkup: &Checkup<'_>) -> Verdi
         } if METADATA_WAIT <= checkup.now().since(since) => Some((topic, since)),
         _ => None,
     });
-    let Some((topic, since)) = waiting else {
-        return Verdict::Quiet;
-    };
-    let max_block_ms = match &config.producers[view.index.index()].client {
+    let (topic, since) = waiting?;
+    let max_block_ms = match &config.producers[producer.index()].client {
         ClientConfig::Java(settings) => settings.max_block_ms,
         // Its calls never wait for metadata.
-        ClientConfig::Rdkafka(_) => return Verdict::Quiet,
+        ClientConfig::Rdkafka(_) => return None,
     };
-    Verdict::Raised(format!(
+    Some(Verdict::Raised(format!(
         "producer {name} has waited for metadata of topic {} since {since}: send() blocks \
          for up to {max_block_ms} ms (max.block.ms)",
         names::topic(config, topic),
-    ))
+    )))
 }
 
 /// The windowed metric falls while a thread waits without end.
-pub(super) fn metric_lies(subject: Subject, checkup: &Checkup<'_>) -> Verdict {
-    let Some((view, evidence, name)) = checkup.producer(subject) else {
-        return Verdict::Quiet;
-    };
-    let Some(since) = memory_wait(view) else {
-        return Verdict::Quiet;
-    };
+pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let (view, evidence, name) = checkup.producer(producer)?;
+    let since = memory_wait(view)?;
     if checkup.now().since(since) < LYING_WAIT {
-        return Verdict::Quiet;
+        return None;
     }
     let Some(((before, latest), _)) = evidence.over(2).zip(evidence.latest()) else {
-        return Verdict::Unsure;
+        return Some(Verdict::Unsure);
     };
     match (before.wait_ratio, latest.wait_ratio) {
         (Some(before), Some(latest)) if latest < before || latest == 0.0 => {
-            Verdict::Raised(format!(
+            Some(Verdict::Raised(format!(
                 "producer {name} under-reports bufferpool-wait-ratio ({latest:.2}): a thread \
                  has been blocked since {since}, but a wait is recorded only when it ends"
-            ))
+            )))
         }
-        _ => Verdict::Unsure,
+        _ => Some(Verdict::Unsure),
     }
 }
 
