@@ -5,5 +5,3 @@ pub(crate) mod journal;
 pub(crate) mod pool;
 pub(crate) mod progress;
 pub(crate) mod shard;
-
-pub(super) use super::refuse;

@@ -29,20 +29,38 @@ mod watch;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use clap::Args;
+
+use super::batch::shard::ShardOptions;
+use crate::os::Exit;
 use crate::scenario::{self, Overrides, Paint, Source};
 use crate::sim::extension::Setup;
 
 use check::Ending;
-pub use compat::{judge, judge_scenario};
+pub use compat::{judge, judge_scenario, run, run_with};
 use exemption::Coverage;
 pub(crate) use exemption::exemptions_help;
-pub use fuzz::{Request, run};
+pub use fuzz::Request;
 pub use generate::draw;
 pub use invariant::{Broken, Invariant};
 pub use plan::{Episode, HEALED_MS, Part, Piece, Plan, Step};
 pub(crate) use recorded::merge;
-pub use recorded::run_with;
 pub use shrink::{RUNS_MAX, Shrunk, shrink};
+
+/// The options that [`Request`] cannot hold.
+#[derive(Default, Args)]
+pub(crate) struct Options {
+    #[command(flatten)]
+    shards: ShardOptions,
+}
+
+/// Runs the swarm, with a results file if the options name one or a shard.
+pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
+    match options.shards.file("swarm") {
+        Some(file) => recorded::record(request, options.shards.shard, &file),
+        None => Ok(fuzz::run(request)),
+    }
+}
 
 /// The result of checking one run.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::ShardOptions;
 use crate::app::batch::pool;
 use crate::app::swarm::{self, Request, exemptions_help};
 use crate::os::Exit;
@@ -48,11 +47,11 @@ pub(super) struct Swarm {
     #[command(flatten)]
     args: SwarmArgs,
     #[command(flatten)]
-    shards: ShardOptions,
+    options: swarm::Options,
 }
 
 impl Swarm {
-    pub(super) fn run(self) -> Exit {
+    pub(super) fn run(self) -> Result<Exit, Exit> {
         let request = Request {
             scenarios: self.args.scenarios,
             runs: self.args.runs,
@@ -60,6 +59,6 @@ impl Swarm {
             jobs: pool::jobs(self.args.jobs),
             output: self.args.output,
         };
-        swarm::run_with(&request, &self.shards)
+        swarm::execute(&request, &self.options)
     }
 }

@@ -112,7 +112,7 @@ impl Root {
             Subcommand::Lint(it) => lint::explain(&it).into(),
             Subcommand::Keys(it) => code(it.run()),
             Subcommand::Sweep(it) => code(it.run()),
-            Subcommand::Swarm(it) => it.run().into(),
+            Subcommand::Swarm(it) => code(it.run()),
             Subcommand::Merge(it) => code(it.run()),
             Subcommand::Record(it) => code(it.run(matches)),
             Subcommand::Shot(it) => code(it.run(matches)),

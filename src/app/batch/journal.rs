@@ -12,8 +12,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::refuse;
 use super::shard::Shard;
+use crate::app::refuse;
 use crate::compact::Sort;
 use crate::os::{Exit, input, print_error};
 use crate::text::strings::escaped;

@@ -2,8 +2,22 @@
 
 use std::sync::Arc;
 
-use super::{Ending, Verdict, draw, judge_plan, judge_run};
+use super::{
+    Ending, Exit, Options, Request, ShardOptions, Verdict, draw, execute, judge_plan, judge_run,
+};
 use crate::scenario::Scenario;
+
+/// Runs the request and prints the results.
+pub fn run(request: &Request) -> Exit {
+    run_with(request, &ShardOptions::default())
+}
+
+/// [`run`] with a results file or a shard, if `shards` names one.
+pub fn run_with(request: &Request, shards: &ShardOptions) -> Exit {
+    let mut options = Options::default();
+    options.shards.clone_from(shards);
+    execute(request, &options).unwrap_or_else(|exit| exit)
+}
 
 /// Generates, runs and checks the plan for a seed.
 pub fn judge(seed: u64) -> Verdict {

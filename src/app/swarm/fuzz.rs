@@ -37,7 +37,7 @@ pub struct Request {
 }
 
 /// Runs the request and prints the results.
-pub fn run(request: &Request) -> Exit {
+pub(super) fn run(request: &Request) -> Exit {
     let interrupted = interrupt_flag();
     if request.scenarios.is_empty() {
         let found = run_all(request, &interrupted);

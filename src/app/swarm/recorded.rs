@@ -12,10 +12,10 @@ use super::{Broken, Ending, Invariant, Request, Verdict, draw, judge_run, run_pl
 use crate::app::batch::journal::{self, Header, Journal, Kind};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
-use crate::app::batch::refuse;
-use crate::app::batch::shard::{Shard, ShardOptions};
+use crate::app::batch::shard::Shard;
 use crate::app::catalog;
 use crate::app::merge::Shards;
+use crate::app::refuse;
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::os::progress::interrupt_flag;
 use crate::os::{Exit, input, paint_for, print_error};
@@ -140,15 +140,7 @@ impl<'a> Finished<'a> {
     }
 }
 
-/// [`super::run`] with a results file or a shard, if `options` name one.
-pub fn run_with(request: &Request, options: &ShardOptions) -> Exit {
-    match options.file("swarm") {
-        Some(file) => record(request, options.shard, &file).unwrap_or_else(|exit| exit),
-        None => super::run(request),
-    }
-}
-
-fn record(request: &Request, part: Option<Shard>, file: &Path) -> Result<Exit, Exit> {
+pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Result<Exit, Exit> {
     let _frozen = input::freeze();
     let (spec, sources) = specify(request).map_err(refuse)?;
     let shard = part.unwrap_or(Shard::WHOLE);
