@@ -11,15 +11,7 @@ pub(crate) mod document;
 pub(crate) mod keys;
 pub(crate) mod unsupported;
 
-/// A regular expression that is compiled once.
-macro_rules! pattern {
-    ($pattern:literal) => {{
-        static COMPILED: std::sync::LazyLock<regex::Regex> =
-            std::sync::LazyLock::new(|| regex::Regex::new($pattern).expect("a valid pattern"));
-        &*COMPILED
-    }};
-}
-use pattern;
+use crate::text::pattern::pattern;
 
 /// The first few items, and how many more there are.
 pub(crate) fn abridged(items: &[impl ToString]) -> String {

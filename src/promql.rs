@@ -24,15 +24,7 @@ pub(crate) use selector::Selector;
 pub(crate) use store::Store;
 pub(crate) use work::Work;
 
-/// A regular expression that is compiled once.
-macro_rules! pattern {
-    ($text:expr) => {{
-        static PATTERN: std::sync::LazyLock<regex::Regex> =
-            std::sync::LazyLock::new(|| regex::Regex::new($text).expect("a valid pattern"));
-        &*PATTERN
-    }};
-}
-use pattern;
+use crate::text::pattern::pattern;
 
 /// A time and a value.
 type Point = (i64, f64);

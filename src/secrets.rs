@@ -15,6 +15,7 @@ use strum::VariantArray;
 
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::MASK;
+use crate::text::pattern::is_in;
 
 pub(crate) use rules::Syntax;
 
@@ -377,7 +378,7 @@ fn is_common(value: &str) -> bool {
     let word = value.to_ascii_lowercase();
     is_number && value.len() < 4
         || !value.contains(char::is_alphanumeric) && value.len() < DISTINCTIVE_BYTES
-        || names::is_in(&word, "true false yes no none null")
+        || is_in(&word, "true false yes no none null")
 }
 
 /// Whether a value looks like a credential, and not like a name or a number.

@@ -1,5 +1,6 @@
 //! Formatting, escaping and suggestions for text that users read.
 
 pub mod number;
+pub(crate) mod pattern;
 pub mod strings;
 pub(crate) mod wrap;

@@ -2,9 +2,8 @@
 
 use std::cell::Cell;
 
-use regex::RegexBuilder;
-
-use super::{Labels, pattern};
+use super::Labels;
+use crate::text::pattern::cost;
 
 /// A unit is about one series in one operation, four samples of a range, or four bytes of text.
 pub(super) const UNITS_MAX: usize = 10_000_000;
@@ -16,6 +15,9 @@ const LABELS_MAX: usize = 64;
 pub(crate) struct Work(Cell<usize>);
 
 impl Work {
+    /// About the time of a unit in a release build.
+    pub(crate) const UNIT_NANOS: usize = 40;
+
     pub(super) fn used(&self) -> usize {
         self.0.get()
     }
@@ -55,21 +57,7 @@ impl Work {
 
     /// Pays in advance for compiling a regular expression.
     pub(super) fn spend_on_regex(&self, text: &str) -> Result<(), String> {
-        let classes = pattern!(r"\\[dDpPsSwW]").find_iter(text).count();
-        self.spend(1_000 + 20 * text.len() + 5_000 * classes)?;
-        if pattern!(r"\(\?\w*i").is_match(text) {
-            // Case folding visits every character of a class.
-            self.spend(100_000 * (classes + text.matches('[').count()))?;
-        }
-        // A counted repetition multiplies the size, which only compiling shows.
-        if text.contains('{') {
-            for bytes in [64 << 10, 1 << 20, 10 << 20] {
-                self.spend(bytes / 8)?;
-                if RegexBuilder::new(text).size_limit(bytes).build().is_ok() {
-                    break;
-                }
-            }
-        }
-        Ok(())
+        self.spend(20 * text.len())?;
+        self.spend(cost::compiling(text) / Self::UNIT_NANOS)
     }
 }

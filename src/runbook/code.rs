@@ -6,6 +6,7 @@ use regex::Regex;
 
 use super::placeholder;
 use crate::shell::input::{Extent, stray_end};
+use crate::text::pattern::{compiled, pattern};
 
 const SHELLS: [&str; 8] = [
     "bash",
@@ -27,13 +28,9 @@ const TRANSCRIPTS: [&str; 6] = [
 ];
 const UNLABELLED: [&str; 6] = ["", "text", "txt", "plain", "plaintext", "none"];
 
-pub(super) fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("a constant pattern")
-}
-
 /// What makes code a command where no language or prompt says so.
 static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r#"(?x) ^ (?: [A-Z_][A-Z0-9_]*=\S* \s+ )* (?:
           \S+\.sh \s+ \S
         | ["a-z./~$] [A-Za-z0-9_./~${}"-]* (?: \s+ [^\s:=]+ ){0,3} \s+ --?[a-zA-Z]
@@ -54,27 +51,27 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 });
 /// What is a command too when it has a line of a block to itself.
 static STATEMENT: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r"(?x) ^ (?: \S+\.sh$ | \./\S | cd \s | (?: df|iostat|logs|exit )$ | [A-Z_][A-Z0-9_]*=
         | for \s+ \S+ \s+ in \s | (?: while|until|if ) \s .* ; \s* (?: do|then ) (?-u:\b) )",
     )
 });
 static ASSIGNMENT: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r#"^(export\s+)?[A-Za-z0-9_]+=("[^"]*"|'[^']*'|\S*)\s*(#.*)?$"#));
+    LazyLock::new(|| compiled(r#"^(export\s+)?[A-Za-z0-9_]+=("[^"]*"|'[^']*'|\S*)\s*(#.*)?$"#));
 /// `$ `, `% `, `❯ `, `user@host:~$ ` and `[root@host ~]# `.
 static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r"(?x) ^ (?: [$❯] | \[ [\w.-]+@[^\]]+ \] [$\#]
         | [\w.-]+@[\w.-]+ (?: [:\x20] \S* )? \x20? [$\#%] | [\w.:~/-]+\$ ) (?: \s+|$ )",
     )
 });
 /// No program's name looks like this: `Topic:`, `GROUP`, `[2026-…`, `{"version"`, `orders:0:17`.
 static OUTPUT: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(r#"^(?:[A-Z][A-Za-z-]*(?:\s|$)|[\w.-]+:|\[?[0-9]|[\[{]"|\.\.\.|…|[-=]{3})"#)
+    compiled(r#"^(?:[A-Z][A-Za-z-]*(?:\s|$)|[\w.-]+:|\[?[0-9]|[\[{]"|\.\.\.|…|[-=]{3})"#)
 });
 /// The first line of a block or here-document, whatever its command is.
 static OPENING: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r#"(?x) ^ (?: if|while|until ) \s+ (?: [\[!] | \(\( ) | ^ for \s* \(\(
         | ^ case \s+ \S+ \s+ in (?: \s|$ )
         | ^ function \s+ [\w-]+ \s* (?: \{|$|\(\) ) | ^ [\w-]+ \s* \(\) \s* [({]
@@ -83,7 +80,7 @@ static OPENING: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 /// The first line of a block if a command follows. Otherwise it is sample output, such as JSON.
-static GROUP: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[({]|[\w-]+\s*\(\))\s*$"));
+static GROUP: LazyLock<Regex> = LazyLock::new(|| compiled(r"^(?:[({]|[\w-]+\s*\(\))\s*$"));
 
 /// A command or another line of a block, with the index of its first line.
 pub(super) enum Part {
@@ -141,10 +138,9 @@ pub(super) fn inline(code: &str) -> Option<&str> {
 
 /// Whether a line of a paragraph looks like a command, and not like a sentence.
 pub(super) fn is_unfenced(line: &str) -> bool {
-    static SENTENCE: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r"`|[a-z)][.,:?!]\s*$|\s(?:the|an?|is|are|was|and|or|of|to|that|with)(?:\s|$)")
-    });
-    inline(line).is_some() && !SENTENCE.is_match(line)
+    let sentence =
+        pattern!(r"`|[a-z)][.,:?!]\s*$|\s(?:the|an?|is|are|was|and|or|of|to|that|with)(?:\s|$)");
+    inline(line).is_some() && !sentence.is_match(line)
 }
 
 /// Whether it only sets a variable.

@@ -7,18 +7,19 @@ use std::sync::LazyLock;
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 use regex::{Captures, Regex};
 
-use super::code::{self, Part, pattern};
+use super::code::{self, Part};
 use super::{Command, Entry, Kind};
 use crate::compact::SortedSet;
+use crate::text::pattern::{compiled, pattern};
 
 const MARKED: &str = "marked with `kdrill: skip`";
 const WARNED: &str = "the text warns against it";
 const STRUCK: &str = "struck through";
 
-static MARKER: LazyLock<Regex> = LazyLock::new(|| pattern(r"(<!--|#)\s*kdrill:\s*skip(?-u:\b)"));
+static MARKER: LazyLock<Regex> = LazyLock::new(|| compiled(r"(<!--|#)\s*kdrill:\s*skip(?-u:\b)"));
 /// The end of a text that forbids what follows it.
 static WARNING: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r"(?ix) (?-u:\b) (?: do\ not | don['’]t | never | must\ not | should\ not | avoid
             | instead\ of | rather\ than )
         (?: (?: \ ever )? \ (?: run|running|use|using|execute|type|try|issue|force|do ) (?-u:\b)
@@ -26,18 +27,18 @@ static WARNING: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 static FRONT_MATTER: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(r"\A(?:---|\+\+\+) *\n[\w-]+ *[:=](?s:.*?)\n(?:---|\+\+\+|\.\.\.) *(?:\n|\z)")
+    compiled(r"\A(?:---|\+\+\+) *\n[\w-]+ *[:=](?s:.*?)\n(?:---|\+\+\+|\.\.\.) *(?:\n|\z)")
 });
 /// Without an empty line after it, such a line would make the code below it HTML.
 static FOLD: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(?m)^( *)(?:</?details[^>\n]*> *|<summary>(.*?)</summary> *)+$"));
+    LazyLock::new(|| compiled(r"(?m)^( *)(?:</?details[^>\n]*> *|<summary>(.*?)</summary> *)+$"));
 /// The mark of a heading or list item, and a no-break space that would make it ordinary text.
 static BLOCK_MARK: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(?m)^( *(?:#{1,6}|[-*+]|[0-9]+[.)]))\u{a0}"));
+    LazyLock::new(|| compiled(r"(?m)^( *(?:#{1,6}|[-*+]|[0-9]+[.)]))\u{a0}"));
 static PRE: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>"));
+    LazyLock::new(|| compiled(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>"));
 static FILE_NAME: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"[A-Za-z0-9_./-]+\.(?:json|properties)(?-u:\b)"));
+    LazyLock::new(|| compiled(r"[A-Za-z0-9_./-]+\.(?:json|properties)(?-u:\b)"));
 /// Bytes of text before a command that are searched for a warning.
 const LOOK_BACK: usize = 300;
 /// Characters of a line of text that decide whether it looks like a command.
@@ -359,8 +360,8 @@ fn is_warning(text: &str) -> bool {
 }
 
 fn unescaped(html: &str) -> Cow<'_, str> {
-    static ENTITY: LazyLock<Regex> = LazyLock::new(|| pattern("&(lt|gt|amp|quot|#39|nbsp|#160);"));
-    ENTITY.replace_all(html, |found: &Captures<'_>| match &found[1] {
+    let entity = pattern!("&(lt|gt|amp|quot|#39|nbsp|#160);");
+    entity.replace_all(html, |found: &Captures<'_>| match &found[1] {
         "lt" => "<",
         "gt" => ">",
         "amp" => "&",

@@ -5,12 +5,12 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::code::pattern;
 use crate::secrets::{Quoting, is_credential};
+use crate::text::pattern::{compiled, pattern};
 
 /// A placeholder or a shell variable. `<<` is matched so that it does not begin a placeholder.
 static HOLE: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(
+    compiled(
         r"(?x) <<
         | < [A-Za-z] (?: [A-Za-z0-9_\x20.,:/|-]{0,60} [A-Za-z0-9_] )? >
         | \{\{ \x20* [A-Za-z] [A-Za-z0-9_.-]* \x20* \}\}
@@ -20,7 +20,7 @@ static HOLE: LazyLock<Regex> = LazyLock::new(|| {
 });
 /// The text before a value that kdrill ignores.
 static IGNORED: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"(--bootstrap-server|--namespace|--command-config)[ =]\S*$"));
+    LazyLock::new(|| compiled(r"(--bootstrap-server|--namespace|--command-config)[ =]\S*$"));
 /// The names of such values.
 const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserver"];
 /// Bytes before a placeholder that are searched for its flag.
@@ -55,7 +55,7 @@ impl Variable {
     /// What replaces a placeholder that follows `before`. A credential is quoted, because the shell
     /// would otherwise run parts of it, and name them in errors. Any other value is shell text.
     fn text_after(&self, before: &str) -> String {
-        static DOCUMENT: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(['"]?)\w+.*\n"#));
+        let document = pattern!(r#"<<-?\s*(['"]?)\w+.*\n"#);
         let value = &self.value;
         let is_plain = value
             .chars()
@@ -63,7 +63,7 @@ impl Variable {
         if is_plain || before.len() > QUOTED_BYTES_MAX || !is_credential(&self.name, value) {
             return value.clone();
         }
-        match DOCUMENT.captures(before) {
+        match document.captures(before) {
             Some(tag) if tag[1].is_empty() => return Quoting::HereDocument.escape(value),
             Some(_) => return value.clone(),
             None => {}

@@ -1,6 +1,7 @@
 //! Decides from the name of a variable, flag or key whether its value is a credential.
 
 use crate::kafka::config::is_secret;
+use crate::text::pattern::is_in;
 
 /// Anywhere in a name.
 const PARTS: &str = "passw passphrase secret credential token jaas";
@@ -13,10 +14,6 @@ const WORDS: &str = "auth bearer cookie creds pass pin pw pwd";
 /// A last word that describes a credential without being one, as in `PASSWORD_FILE`.
 const DESCRIPTIONS: &str = "class count dir enabled endpoint file folder group length location \
     mechanism ms name path ref seconds stdin topic type";
-
-pub(super) fn is_in(word: &str, list: &str) -> bool {
-    list.split(' ').any(|it| it == word)
-}
 
 /// In lower case. Words end at punctuation, and where `camelCase` changes to a capital.
 fn last_word(name: &str) -> String {

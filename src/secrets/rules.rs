@@ -6,9 +6,10 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::KNOWN_MAX;
-use super::names::{is_in, names_credential, suggests_credential};
+use super::names::{names_credential, suggests_credential};
 use crate::kafka::config::secrets::is_plausible_key;
 use crate::kafka::config::shown;
+use crate::text::pattern::{compiled, is_in, pattern};
 
 /// Bytes that are searched around a name: for its command, or for a value inside another value.
 const WINDOW: usize = 400;
@@ -32,10 +33,6 @@ pub(super) struct Found {
     pub(super) is_certain: bool,
 }
 
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("a valid pattern")
-}
-
 /// Credentials without a name. The first group that matches is the value.
 static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     const WORD: &str = r#"(?:"([^"\n]*)|'([^'\n]*)|([^\s"']+))"#;
@@ -56,7 +53,7 @@ static FORMS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
     ]
     .iter()
     // ASCII classes compile far more quickly.
-    .map(|it| pattern(&it.replace(r"\w", "[0-9A-Za-z_]")))
+    .map(|it| compiled(&it.replace(r"\w", "[0-9A-Za-z_]")))
     .collect()
 });
 
@@ -243,8 +240,7 @@ impl<'a> Scan<'a> {
 
     /// The value that starts at `at`, without its quotes.
     fn value(&mut self, label: Range<usize>, separator: char, at: usize) -> Range<usize> {
-        static END: LazyLock<Regex> =
-            LazyLock::new(|| pattern(r"[^\\\r](\r?\n)|([ ,][a-z]+(?:\.[a-z]+)+=)|(; | --| [|&>])"));
+        let end_pattern = pattern!(r"[^\\\r](\r?\n)|([ ,][a-z]+(?:\.[a-z]+)+=)|(; | --| [|&>])");
         let (name, rest, open) = (
             &self.text[label.clone()],
             self.after(at),
@@ -275,7 +271,8 @@ impl<'a> Scan<'a> {
                 unescaped(rest, |c| c.is_whitespace() || c == ';')
             }
             // Up to the next flag or setting, in case the value lacks its quotes.
-            None => (END.captures_iter(rest))
+            None => end_pattern
+                .captures_iter(rest)
                 .find_map(|it| it.get(1).or(it.get(2)).or(it.get(3).filter(|_| !is_data)))
                 .map_or(rest.len(), |it| it.start()),
         };
@@ -320,9 +317,11 @@ impl<'a> Scan<'a> {
 
     /// `name: KEY` beside `value: VALUE`, as in Kubernetes' `env`, in YAML, JSON or XML.
     fn pairs(&mut self) {
-        static FIELD: LazyLock<Regex> =
-            LazyLock::new(|| pattern(r#"(?-u:\b)(name|key|value)["']?[:=][ \t]*"#));
-        let fields: Vec<_> = FIELD.find_iter(self.text).map(|it| it.range()).collect();
+        let field_pattern = pattern!(r#"(?-u:\b)(name|key|value)["']?[:=][ \t]*"#);
+        let fields: Vec<_> = field_pattern
+            .find_iter(self.text)
+            .map(|it| it.range())
+            .collect();
         (self.quote, self.covered) = ((0, None), 0);
         for (index, field) in fields.iter().enumerate() {
             // A list item or an object begins or ends between the fields of two pairs.

@@ -4,12 +4,13 @@ use std::mem;
 
 use super::files::{base_name, normalized};
 use super::filters::{self, printf};
-use super::input::{BYTES_MAX, is_in};
+use super::input::BYTES_MAX;
 use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop};
 use super::options::Options;
 use super::{clock, expand, tool, work};
 use crate::command::units;
 use crate::secrets::Syntax;
+use crate::text::pattern::is_in;
 use crate::text::strings::{append, nearest};
 
 /// The commands that completion offers.
@@ -235,7 +236,7 @@ impl Machine<'_> {
     fn read(&mut self, words: &[String]) -> Status {
         let names = Options::parse(words, "r")?.operands;
         let text = self.read_stdin("`read`")?;
-        self.spend(text.len() / 16)?;
+        work::spend(text.len() / 16, work::BYTE)?;
         let (mut line, rest) = text.split_once('\n').unwrap_or((&text, ""));
         self.stdin = Some(rest.to_owned());
         let separators = self.state.variables.get("IFS").cloned();

@@ -3,8 +3,8 @@
 use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
-use super::input::is_in;
 use super::machine::{Machine, Status, Stop};
+use crate::text::pattern::is_in;
 
 pub(super) const UNSUPPORTED: &str =
     "this test is not supported\nuse -z, -n, -f, -s, =, !=, -eq, -ne, -lt, -le, -gt or -ge";

@@ -18,6 +18,7 @@ use regex::Regex;
 use super::filters::printf;
 use super::machine::{Machine, Stop};
 use super::{TEXT_BYTES_MAX, input, work};
+use crate::text::pattern::{compiled, pattern};
 
 /// Private-use characters around the name of an unset variable, or of a `<placeholder>`.
 const UNSET: char = '\u{e000}';
@@ -30,7 +31,7 @@ const ARITHMETIC_COST: usize = 10_000;
 const UNSUPPORTED_ARITHMETIC: &str = "`$((…))` supports integers and set variables with + - * / %";
 
 static MARKER: LazyLock<Regex> =
-    LazyLock::new(|| input::pattern("([\u{e000}\u{e001}])([^\u{e002}]*)\u{e002}"));
+    LazyLock::new(|| compiled("([\u{e000}\u{e001}])([^\u{e002}]*)\u{e002}"));
 
 pub(crate) fn is_name(text: &str) -> bool {
     text.starts_with(|c: char| !c.is_ascii_digit())
@@ -88,7 +89,7 @@ pub(super) fn document_words(body: &str) -> impl Iterator<Item = Result<regex::M
     static EXPANSION: LazyLock<Regex> = LazyLock::new(|| {
         let inner = r"(?:[^()]|\((?:[^()]|\([^()]*\))*\))*";
         let braced = r"\{(?:[^{}]|\{[^{}]*\})*\}";
-        input::pattern(&format!(
+        compiled(&format!(
             r"\\[$\\`\n]|\$\w+|\${braced}|\$\({inner}\)|\$\(|`[^`]*`"
         ))
     });
@@ -183,8 +184,7 @@ impl Machine<'_> {
     }
 
     fn check_piece(&mut self, piece: &WordPiece) -> Result<(), Stop> {
-        static OPERATOR: LazyLock<Regex> =
-            LazyLock::new(|| input::pattern(r"^[^{`]*(?:[<>=!&|^~,]|\*\*|\w(?:\+\+|--)\s*$)"));
+        let operator = pattern!(r"^[^{`]*(?:[<>=!&|^~,]|\*\*|\w(?:\+\+|--)\s*$)");
         match piece {
             WordPiece::Text(text) if text.contains('`') => {
                 Err("backticks inside quotes are not supported\nuse `$(…)`".into())
@@ -195,14 +195,14 @@ impl Machine<'_> {
             }
             WordPiece::ParameterExpansion(ParameterExpr::Parameter { parameter, .. }) => {
                 let (_, value) = self.lookup(parameter)?;
-                self.spend(value.map_or(0, |it| it.len()))
+                Ok(work::spend(value.map_or(0, |it| it.len()), work::BYTE)?)
             }
             WordPiece::CommandSubstitution(text)
             | WordPiece::BackquotedCommandSubstitution(text) => {
                 self.nested(|it| it.check_script(text)).map(drop)
             }
             WordPiece::ArithmeticExpression(expr) => {
-                if !expr.value.contains("$(") && OPERATOR.is_match(&expr.value) {
+                if !expr.value.contains("$(") && operator.is_match(&expr.value) {
                     return Err(UNSUPPORTED_ARITHMETIC.into());
                 }
                 self.pieces(&expr.value).map(drop)
@@ -256,7 +256,7 @@ impl Machine<'_> {
             }
             WordPiece::ArithmeticExpression(expr) => self.arithmetic(&expr.value)?.to_string(),
         };
-        self.spend(value.len())?;
+        work::spend(value.len(), work::BYTE)?;
         out.push_value(&value, is_quoted);
         Ok(())
     }
@@ -450,7 +450,7 @@ impl Machine<'_> {
 fn braces(word: &str) -> Result<Vec<String>, String> {
     static BRACES: LazyLock<Regex> = LazyLock::new(|| {
         let items = r"([0-9]{1,9})\.\.([0-9]{1,9})|[\w.-]+(?:,[\w.-]+)+";
-        input::pattern(&format!(r"^([\w./:@=-]*)\{{({items})\}}([\w./:-]*)$"))
+        compiled(&format!(r"^([\w./:@=-]*)\{{({items})\}}([\w./:-]*)$"))
     });
     let Some(found) = word.contains('{').then(|| BRACES.captures(word)).flatten() else {
         return Ok(vec![word.to_owned()]);

@@ -3,9 +3,10 @@
 use std::path::{Component, Path, PathBuf};
 
 use super::machine::{Machine, Stop, problem};
-use super::{TEXT_BYTES_MAX, expand, host, input::is_in};
+use super::{TEXT_BYTES_MAX, expand, host, work};
 use crate::os::input::{self, FileKind};
 use crate::os::output;
+use crate::text::pattern::is_in;
 
 const FILES_MAX: usize = 256;
 /// Files with these extensions hold nothing but secrets.
@@ -46,7 +47,7 @@ impl Machine<'_> {
         }
         let before = if appends { self.stored(path)? } else { None };
         let text = before.unwrap_or_default() + text;
-        self.spend(text.len())?;
+        work::spend(text.len(), work::BYTE)?;
         let (files, key) = (&mut self.state.files, normalized(path));
         let others = files.iter().filter(|(name, _)| *name != key);
         let sizes: Vec<_> = others.map(|(_, it)| it.len()).collect();
@@ -99,7 +100,7 @@ impl Machine<'_> {
             return Ok(Some(String::new()));
         }
         if let Some(text) = self.state.files.get(normalized(path)) {
-            self.spend(text.len())?;
+            work::spend(text.len(), work::BYTE)?;
             return Ok(Some(text.to_string()));
         }
         let mut folders = self.state.folders.iter().rev();
@@ -116,7 +117,7 @@ impl Machine<'_> {
         }
         let text = input::read(&file, FileKind::Script)
             .map_err(|error| format!("{path} cannot be read: {error}"))?;
-        super::work::spend_on(&text)?;
+        work::spend_on(&text)?;
         output::protect(&file);
         self.state
             .secrets

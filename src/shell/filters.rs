@@ -8,10 +8,10 @@ pub(super) mod printf;
 mod sed;
 mod text;
 
-use super::input::is_in;
 use super::machine::{Machine, Status, Stop};
 use super::options::Options;
 use super::{TEXT_BYTES_MAX, expand, host, work};
+use crate::text::pattern::is_in;
 
 pub(super) use grep::matching;
 pub(super) use text::aligned;

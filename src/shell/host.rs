@@ -9,7 +9,6 @@ pub(super) mod logs;
 mod scale;
 mod systemd;
 
-use super::input::is_in;
 use super::machine::{Machine, Status, Stop, problem};
 use super::{Backend, clock, expand, tool};
 use crate::logs::processes::{Exit, Life};
@@ -20,6 +19,7 @@ use crate::sim::log_event::Process;
 use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
+use crate::text::pattern::is_in;
 
 /// Parts of names that belong to other services, so that a number in them is no broker id.
 const OTHER_SERVICES: &str = "zookeeper zk connect registry client exporter operator ui cli tools \

@@ -10,6 +10,7 @@ use regex::Regex;
 use super::nesting::{self, Nesting};
 use super::{support, work};
 use crate::command::{self, Names, pipe, words};
+use crate::text::pattern::{compiled, is_in, pattern};
 
 pub(crate) const BYTES_MAX: usize = 64 << 10;
 pub(crate) const LINES_MAX: usize = 500;
@@ -32,17 +33,8 @@ pub(super) const UNSUPPORTED_PARAMETER: &str = "this form of `${…}` is not sup
 const VERBS: &str = "address broker certificate consumer coordinator credentials deploy diagnose \
     disk dns escalate follow inject link logs producer query rate request responses set topic wait";
 
-pub(super) fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("a valid pattern")
-}
-
-/// Whether `word` is in a list that is separated by spaces.
-pub(super) fn is_in(word: &str, list: &str) -> bool {
-    list.split_whitespace().any(|it| it == word)
-}
-
 static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
-    pattern(r"^\s*(?:\$|%|\[[\w.-]+@[^\]]+\] ?[$#]|[\w.-]+@[\w.-]+(?::\S*)? ?[$#])(?: +|$)")
+    compiled(r"^\s*(?:\$|%|\[[\w.-]+@[^\]]+\] ?[$#]|[\w.-]+@[\w.-]+(?::\S*)? ?[$#])(?: +|$)")
 });
 
 pub(super) enum Syntax {
@@ -65,7 +57,7 @@ pub(super) fn options() -> ParserOptions {
 }
 
 pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
-    static EMPTY_TAG: LazyLock<Regex> = LazyLock::new(|| pattern(r#"<<-?\s*(''|""|\$[({]|\\\n)"#));
+    let empty_tag = pattern!(r#"<<-?\s*(''|""|\$[({]|\\\n)"#);
     work::spend(text.len(), BYTE_COST)?;
     let mut nesting = Nesting::default();
     nesting.read(text);
@@ -73,7 +65,7 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
     if text.matches("$(").count() + nested_parameters(text) > SUBSTITUTIONS_MAX {
         return Err(format!("too many substitutions (limit: {SUBSTITUTIONS_MAX})").into());
     }
-    if EMPTY_TAG.is_match(&text.replace("<<<", "")) {
+    if empty_tag.is_match(&text.replace("<<<", "")) {
         return Err(Syntax::Invalid("a here-document needs a name".to_owned()));
     }
     let tokens =
@@ -154,12 +146,11 @@ fn nested_parameters(text: &str) -> usize {
 
 /// Pays for parsing a word. It fails for one on which the parser would backtrack without end.
 pub(super) fn check_word(word: &str) -> Result<(), String> {
-    static PARAMETER: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])")
-    });
+    let parameter =
+        pattern!(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])");
     work::spend(word.len(), BYTE_COST)?;
     let found = nesting::expansions(word);
-    if !(found.parameters.iter()).all(|at| PARAMETER.is_match(&word[*at..])) {
+    if !(found.parameters.iter()).all(|at| parameter.is_match(&word[*at..])) {
         return Err(UNSUPPORTED_PARAMETER.to_owned());
     }
     check_depth(found.deepest, PARENTHESES_MAX)?;
@@ -327,10 +318,10 @@ pub(crate) fn is_plain_logs(line: &str, names: &Names) -> bool {
 
 /// Whether the grammar takes the line as it is, so that `$`, `|` and `;` are part of its words.
 pub(super) fn is_plain(command: &str, names: &Names, is_set: impl Fn(&str) -> bool) -> bool {
-    static VARIABLE: LazyLock<Regex> = LazyLock::new(|| pattern(r"\$\{?([A-Za-z_]\w*)"));
+    let variable = pattern!(r"\$\{?([A-Za-z_]\w*)");
     let is_key = command.trim_start().starts_with("follow ");
     let is_variable = |name: &str| is_set(name) || !is_key && !name.contains(char::is_lowercase);
-    let expands = VARIABLE
+    let expands = variable
         .captures_iter(command)
         .any(|it| is_variable(&it[1]))
         || command.contains("$(");
@@ -341,14 +332,12 @@ pub(super) fn is_plain(command: &str, names: &Names, is_set: impl Fn(&str) -> bo
 
 /// Replaces each unquoted `<name>`, which a shell would read as two redirections.
 pub(super) fn replace_placeholders(command: &str, replace: impl Fn(&str) -> String) -> String {
-    static PLACEHOLDER: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r#"\\['"]|'[^']*'|"(?:\\.|[^"\\])*"|<[A-Za-z](?:[\w:.,/ -]*\w)?>"#)
-    });
+    let placeholder = pattern!(r#"\\['"]|'[^']*'|"(?:\\.|[^"\\])*"|<[A-Za-z](?:[\w:.,/ -]*\w)?>"#);
     let (head, body) = match command.find("<<") {
         Some(at) => command.split_at(at),
         None => (command, ""),
     };
-    let head = PLACEHOLDER.replace_all(head, |found: &regex::Captures<'_>| {
+    let head = placeholder.replace_all(head, |found: &regex::Captures<'_>| {
         if found[0].starts_with('<') {
             replace(&found[0])
         } else {

@@ -4,6 +4,7 @@ use brush_parser::ast::{IoFileRedirectKind as Kind, IoFileRedirectTarget as Targ
 
 use super::expand;
 use super::machine::{Machine, Status, Stop};
+use super::work;
 use crate::secrets::Syntax;
 
 pub(super) const UNSUPPORTED: &str = "this redirection is not supported";
@@ -109,7 +110,7 @@ impl Machine<'_> {
                 self.substitute(|it| it.list(&inner.list))
             }
             IoRedirect::HereDocument(None | Some(0), document) => {
-                self.spend(document.doc.value.len())?;
+                work::spend(document.doc.value.len(), work::BYTE)?;
                 let text = if document.requires_expansion {
                     self.here_document(&document.doc.value)?
                 } else {

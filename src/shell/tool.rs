@@ -1,7 +1,6 @@
 //! Hands commands to the grammar, after inlining files and dropping client configuration.
 
 use super::files::base_name;
-use super::input::is_in;
 use super::machine::{Machine, Status, Stop, problem};
 use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
@@ -9,6 +8,7 @@ use crate::command::tools::output::split_remarks;
 use crate::command::{self, CommandProblem, words};
 use crate::os::interrupt;
 use crate::sim::log_event::Process;
+use crate::text::pattern::is_in;
 
 /// Flags that name a client's properties file.
 const CLIENT_FILES: &str = "--command-config --admin.config --consumer.config --producer.config \

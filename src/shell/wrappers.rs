@@ -3,11 +3,11 @@
 use brush_parser::ast::CompoundList;
 
 use super::files::base_name;
-use super::input::is_in;
 use super::machine::{Machine, Status};
 use super::options::Options;
 use super::{Watch, clock, expand, work};
 use crate::sim::time::SimSpan;
+use crate::text::pattern::is_in;
 
 const SHELLS: &str = "bash sh zsh ash dash";
 const SSH: &str = "t T q v A n x X C 4 6 i= p= l= o= J= F=";
@@ -137,7 +137,7 @@ impl Machine<'_> {
         if let Some(mark) = options.value("I").filter(|it| !it.is_empty()) {
             for line in lines {
                 let bytes = |it: &String| it.len() + it.matches(mark).count() * line.len() + 32;
-                self.spend(command.iter().map(bytes).sum())?;
+                work::spend(command.iter().map(bytes).sum(), work::BYTE)?;
                 commands.push(command.iter().map(|it| it.replace(mark, line)).collect());
             }
         } else {
@@ -150,7 +150,7 @@ impl Machine<'_> {
                 }
             };
             for group in groups {
-                self.spend(command.iter().map(|it| it.len() + 32).sum())?;
+                work::spend(command.iter().map(|it| it.len() + 32).sum(), work::BYTE)?;
                 commands.push([command, &group].concat());
             }
         }

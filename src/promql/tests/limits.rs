@@ -126,8 +126,8 @@ fn a_file_that_would_take_long_to_read_is_refused() {
     let shared = format!("name: g, labels: {{x: {}}}", "x".repeat(1 << 20));
     for text in [
         file(&[&repeated(&long, 200)]),
-        file(&[&repeated(regex, 10)]),
-        file(&[&repeated(relabel, 10)]),
+        file(&[&repeated(regex, 20)]),
+        file(&[&repeated(relabel, 20)]),
         file(&[&repeated("{record: r, expr: a}", 100)]).replace("name: g", &shared),
     ] {
         let error = parse(&text).unwrap_err().message;

@@ -15,9 +15,9 @@ use jaq_json::write::Pp;
 use jaq_json::{Num, Val};
 
 use super::check_size;
-use crate::shell::input::is_in;
 use crate::shell::options::Options;
 use crate::shell::work;
+use crate::text::pattern::is_in;
 
 type Data = JustLut<Val>;
 type Variables = Vec<(String, Val)>;

@@ -1,17 +1,14 @@
 //! Regular expressions in the dialects of grep, sed and awk. Each search pays for its work first.
 
-mod cost;
-
 use std::cell::{OnceCell, RefCell};
 use std::ops::{Range, RangeInclusive};
 
 use fancy_regex::{Error, Expr, Regex, RegexBuilder, RuntimeError};
 
 use crate::shell::work;
-use cost::Shape;
+use crate::text::pattern::cost::Shape;
 
-/// The costs of compiling any pattern, starting a search, and backtracking once.
-const COMPILING: usize = 50_000;
+/// The costs of starting a search, and of backtracking once.
 const SEARCH: usize = 120;
 const BACKTRACK: usize = 100;
 /// A text of at most so many bytes is taken to be one run, unless the pattern backtracks.
@@ -328,7 +325,7 @@ impl Pattern {
 }
 
 fn compile(source: &str, shape: &Shape, backtracks: usize) -> Result<Regex, String> {
-    work::spend(1, shape.compiling.saturating_add(COMPILING))?;
+    work::spend(1, shape.compiling)?;
     RegexBuilder::new(source)
         .backtrack_limit(backtracks)
         .delegate_size_limit(COMPILED_BYTES_MAX)

@@ -1,27 +1,24 @@
 //! Backslash escapes and `printf` formats, for the command and for awk.
 
-use std::sync::LazyLock;
-
 use awk_rs::Value;
 use awk_rs::value::format_number;
-use regex::Regex;
 
 use super::check_size;
-use crate::shell::input::pattern;
 use crate::shell::work;
+use crate::text::pattern::pattern;
 
 /// The cost of an escape or a `%` field.
 pub(in crate::shell) const FIELD_COST: usize = 500;
 
 pub(in crate::shell) fn unescape(text: &str) -> String {
-    static ESCAPE: LazyLock<Regex> = LazyLock::new(|| pattern(r#"\\([ntr\\"'])"#));
+    let escape = pattern!(r#"\\([ntr\\"'])"#);
     let plain = |found: &regex::Captures<'_>| match &found[1] {
         "n" => "\n".to_owned(),
         "t" => "\t".to_owned(),
         "r" => "\r".to_owned(),
         other => other.to_owned(),
     };
-    ESCAPE.replace_all(text, plain).into_owned()
+    escape.replace_all(text, plain).into_owned()
 }
 
 /// The `printf` command, which repeats its format until no argument is left.
@@ -47,11 +44,10 @@ pub(super) fn format(
     template: &str,
     values: &mut dyn Iterator<Item = Value>,
 ) -> Result<String, String> {
-    static FIELD: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)"));
+    let field = pattern!(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)");
     let (mut text, mut done) = (String::new(), 0);
     work::spend(template.len(), 4 * work::BYTE)?;
-    for found in FIELD.captures_iter(template) {
+    for found in field.captures_iter(template) {
         work::spend(1, FIELD_COST + found[0].len() * work::ITEM)?;
         let whole = found.get(0).map_or(0..0, |it| it.range());
         text.push_str(&template[done..whole.start]);

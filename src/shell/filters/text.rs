@@ -1,16 +1,14 @@
 //! The small filters: `sort`, `uniq`, `wc`, `head`, `tail`, `cut`, `tr`, `column` and `paste`.
 
 use std::cmp::Ordering;
-use std::sync::LazyLock;
 
 use awk_rs::value::parse_leading_number;
-use regex::Regex;
 
 use super::{check_size, printf, unlines};
 use crate::compact::Sort;
-use crate::shell::input::pattern;
 use crate::shell::options::Options;
 use crate::shell::{TEXT_BYTES_MAX, work};
+use crate::text::pattern::pattern;
 
 pub(super) const SORT: &str = "n,numeric-sort g r,reverse h,human-numeric-sort V,version-sort \
     f,ignore-case b u,unique s,stable k,key= t,field-separator=";
@@ -25,10 +23,8 @@ struct Key {
 
 impl Key {
     fn parse(text: &str, default: &str) -> Result<Self, String> {
-        static KEY: LazyLock<Regex> = LazyLock::new(|| {
-            pattern("^([1-9][0-9]{0,3})([nghVrfb]*)(?:,([0-9]{1,4})([nghVrfb]*))?$")
-        });
-        let found = KEY.captures(text);
+        let key_pattern = pattern!("^([1-9][0-9]{0,3})([nghVrfb]*)(?:,([0-9]{1,4})([nghVrfb]*))?$");
+        let found = key_pattern.captures(text);
         let found = found.ok_or_else(|| format!("sort: the key `{text}` is not supported"))?;
         let part = |group| found.get(group).map_or("", |it| it.as_str());
         let flags = [part(2), part(4)].concat();
@@ -45,7 +41,7 @@ impl Key {
 
     /// What a line is sorted by: a number, and then a text.
     fn of(&self, line: &str, separator: Option<&str>) -> (f64, String) {
-        static DIGITS: LazyLock<Regex> = LazyLock::new(|| pattern("[0-9]+"));
+        let digits = pattern!("[0-9]+");
         let fields: Vec<_> = match separator {
             _ if (self.first, self.last) == (1, usize::MAX) => vec![line],
             Some(separator) => line.split(separator).collect(),
@@ -66,7 +62,7 @@ impl Key {
             (number, String::new())
         } else if self.flags.contains('V') {
             let padded = |it: &regex::Captures<'_>| format!("{:0>20}", &it[0]);
-            (0.0, DIGITS.replace_all(&text, padded).into_owned())
+            (0.0, digits.replace_all(&text, padded).into_owned())
         } else if self.flags.contains('f') {
             (0.0, text.to_uppercase())
         } else {

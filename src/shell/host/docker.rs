@@ -3,10 +3,10 @@
 use super::{Control, Phase, exit_code, row, table};
 use crate::compact::Sort;
 use crate::shell::expand;
-use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status, Stop};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
+use crate::text::pattern::is_in;
 
 const GLOBAL: &str =
     "f,file= p,project-name= profile= env-file= project-directory= context= H,host=";

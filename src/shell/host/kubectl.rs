@@ -2,13 +2,13 @@
 
 use super::{Control, Phase, exit_code, row, table};
 use crate::logs::processes::Exit;
-use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status, Stop, problem};
 use crate::shell::options::Options;
 use crate::shell::{clock, expand, filters, tool};
 use crate::sim::fact::BrokerState;
 use crate::sim::log_event::Process;
 use crate::sim::time::SimTime;
+use crate::text::pattern::is_in;
 use crate::text::strings::append;
 
 const OPTIONS: &str = "namespace,n= context= kubeconfig= c,container= A,all-namespaces i,stdin \

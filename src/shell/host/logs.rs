@@ -2,11 +2,11 @@
 
 use crate::compact::Sort;
 use crate::shell::files::base_name;
-use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status, Stop};
 use crate::shell::options::Options;
-use crate::shell::{clock, filters, tool};
+use crate::shell::{clock, filters, tool, work};
 use crate::sim::log_event::Process;
+use crate::text::pattern::is_in;
 
 const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \
     o,output= r,reverse no-pager x,catalog e,pager-end b,boot q,quiet l,full a,all utc no-hostname";
@@ -76,7 +76,7 @@ impl Machine<'_> {
         let mut lines = Vec::new();
         for source in sources {
             let text = self.ask(&tool::join(&["logs", source]))?;
-            self.spend(text.len())?;
+            work::spend(text.len(), work::BYTE)?;
             let label = match self.backend.names().broker(source) {
                 _ if sources.len() == 1 => String::new(),
                 Some(broker) => self.host_name(Process::Broker(broker)) + " | ",

@@ -4,10 +4,10 @@ use super::{Control, Phase, is_broker_service, number_in, pid};
 use crate::logs::processes::Exit;
 use crate::shell::expand;
 use crate::shell::files::base_name;
-use crate::shell::input::is_in;
 use crate::shell::machine::{Machine, Status};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
+use crate::text::pattern::is_in;
 use crate::text::strings::append;
 
 const SYSTEMCTL: &str = "no-pager l,full q,quiet no-block now user n,lines= s,signal= H,host=";

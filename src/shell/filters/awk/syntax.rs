@@ -1,9 +1,8 @@
 //! Parses a program, and refuses what the evaluator lacks.
 
+use crate::text::pattern::is_in;
 use awk_rs::ast::{self, Program};
 use awk_rs::{Lexer, Parser, Token, TokenKind};
-
-use crate::shell::input::is_in;
 
 const TOKENS_MAX: usize = 400;
 /// The parser recurses through a dozen functions for each level.

@@ -1,41 +1,57 @@
 //! Upper estimates of the work of a regular expression, whose engines do not report any.
+//! A unit is about a nanosecond of a release build.
 
 use fancy_regex::{Assertion, Expr};
 
+/// The cost of compiling any pattern, and of folding the case of a wide class.
+const COMPILING: usize = 50_000;
+const FOLDING: usize = 4_000_000;
+/// The cost of compiling up to the size at which the `regex` crate gives up.
+const LARGEST: usize = 65_000_000;
+
+/// The cost of compiling a pattern with the `regex` crate, which has some syntax of its own.
+pub(crate) fn compiling(pattern: &str) -> usize {
+    match Expr::parse_tree(pattern) {
+        Ok(tree) => Shape::of(&tree.expr).compiling,
+        Err(_) => LARGEST + FOLDING * pattern.matches(['\\', '[']).count(),
+    }
+}
+
 /// What a pattern's costs depend on. Counted repetitions, such as `a{3}`, count as written out.
 #[derive(Default)]
-pub(super) struct Shape {
+pub(crate) struct Shape {
     /// The number of characters and classes.
-    pub(super) length: usize,
+    pub(crate) length: usize,
     /// The number of choices, each of which can double the states of a DFA, in quarters.
     choices: usize,
-    /// The cost of compiling its classes.
-    pub(super) compiling: usize,
+    /// The cost of compiling it.
+    pub(crate) compiling: usize,
     /// The number of repetitions without an upper bound.
-    pub(super) loops: usize,
+    pub(crate) loops: usize,
     /// What those can match, as alternatives that each end with `|`.
     looped: String,
     /// Whether it needs the backtracking engine.
-    pub(super) backtracks: bool,
+    pub(crate) backtracks: bool,
     /// The most loops that contain each other through a look-around, which rereads text.
-    pub(super) degree: u32,
+    pub(crate) degree: u32,
 }
 
 impl Shape {
-    pub(super) fn of(expr: &Expr) -> Self {
+    pub(crate) fn of(expr: &Expr) -> Self {
         let mut shape = Self::default();
         shape.degree = shape.add(expr, 1, false);
+        shape.compiling = shape.compiling.saturating_add(COMPILING);
         shape
     }
 
     /// The cost of reading a byte. With many choices, the DFA gives way to a slower engine.
-    pub(super) fn per_byte(&self) -> usize {
+    pub(crate) fn per_byte(&self) -> usize {
         let choices = self.choices / 4;
         (choices.saturating_mul(choices.min(64)) / 4).saturating_add(4)
     }
 
     /// A pattern for the longest texts that one loop can pass.
-    pub(super) fn runs(&self) -> String {
+    pub(crate) fn runs(&self) -> String {
         format!("(?:{})+", self.looped.strip_suffix('|').unwrap_or_default())
     }
 
@@ -49,12 +65,12 @@ impl Shape {
                 return (degree + u32::from(rereads)).max(1);
             }
             Expr::Repeat { child, hi, .. } => {
-                return self.add(child, copies.saturating_mul(*hi), is_looped);
+                return self.add(child, copies.saturating_mul(*hi.max(&1)), is_looped);
             }
             Expr::Literal { .. } => (if copies > 1 { 4 } else { 1 }, 1_000),
             Expr::Any { .. } => (4, 10_000),
             // Folding the case of a wide class visits each of its characters.
-            Expr::Delegate { inner, casei: true } if is_wide(inner) => (4, 4_000_000),
+            Expr::Delegate { inner, casei: true } if is_wide(inner) => (4, FOLDING),
             Expr::Delegate { inner, .. } if is_wide(inner) => (4, 200_000),
             Expr::Delegate { .. } => (4, 20_000),
             _ => return self.add_children(expr, copies, is_looped),
@@ -103,5 +119,8 @@ impl Shape {
 /// Whether a class may have thousands of characters, unlike `[0-9]` and `\s`.
 fn is_wide(class: &str) -> bool {
     let mut escapes = class.split('\\').skip(1);
-    !class.is_ascii() || escapes.any(|it| it.starts_with(['w', 'W', 'S', 'D', 'p', 'P', 'x', 'u']))
+    let has_complement = class.rfind("[^").is_some_and(|it| it > 0) || class.contains("[:^");
+    has_complement
+        || !class.is_ascii()
+        || escapes.any(|it| it.starts_with(['w', 'W', 'S', 'D', 'p', 'P', 'x', 'u']))
 }
