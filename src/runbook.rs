@@ -122,14 +122,12 @@ impl Runbook {
             }
         }
         let unused = variables.iter().zip(is_used).filter(|(_, it)| !it);
-        let runbook = Self {
+        Ok(Self {
             variables: variables.to_vec(),
             path: path.to_owned(),
             entries,
             unused: unused.map(|(it, _)| it.name.clone()).collect(),
-        };
-        (runbook.teach(&mut Secrets::default())).map_err(|it| problem(it.into()))?;
-        Ok(runbook)
+        })
     }
 
     /// Adds the credentials in its variables and its code to `secrets`.
@@ -159,13 +157,17 @@ impl Runbook {
         Ok(())
     }
 
-    /// Teaches `secrets`, and masks what they know in the text of every entry.
+    /// Teaches `secrets`, and masks what they know in the text of every entry. If there are too
+    /// many values to mask, nothing is shown or played.
     pub(crate) fn mask(&mut self, secrets: &mut Secrets) {
         let is_learned = self.teach(secrets).is_ok();
         for entry in &mut self.entries {
             entry.text = if is_learned {
                 secrets.mask(&entry.text)
             } else {
+                if let Kind::Command(command) = &mut entry.kind {
+                    command.skip = Some(TooMany::MESSAGE);
+                }
                 MASK.to_owned()
             };
         }

@@ -16,6 +16,7 @@ use strum::VariantArray;
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::MASK;
 use crate::text::pattern::is_in;
+use crate::text::strings;
 
 pub(crate) use rules::Syntax;
 
@@ -39,6 +40,8 @@ pub(crate) struct Secrets {
     known: Arc<SortedMap<Vec<u8>, Known>>,
     /// The names of topics, groups and clients, which are never credentials.
     public: Arc<SortedSet<String>>,
+    /// The same in the order given, to see whether they have changed.
+    listed: Arc<[String]>,
     /// The work of learning since [`Secrets::take_cost`], in about nanoseconds of a release build.
     cost: usize,
 }
@@ -64,15 +67,22 @@ struct Known {
 #[derive(Debug)]
 pub(crate) struct TooMany;
 
+impl TooMany {
+    pub(crate) const MESSAGE: &str = "too many secret values to mask (limit: 20000)";
+}
+
 impl From<TooMany> for String {
     fn from(_: TooMany) -> Self {
-        format!("too many secret values to mask (limit: {KNOWN_MAX})")
+        TooMany::MESSAGE.to_owned()
     }
 }
 
 impl Secrets {
-    pub(crate) fn set_public<'a>(&mut self, names: impl Iterator<Item = &'a str>) {
-        self.public = Arc::new(names.map(str::to_owned).collect());
+    pub(crate) fn set_public(&mut self, names: &[&str]) {
+        if *self.listed != *names {
+            self.listed = names.iter().map(|it| (*it).to_owned()).collect();
+            self.public = Arc::new(self.listed.iter().cloned().collect());
+        }
     }
 
     /// The work of learning since the last call, for the shell's allowance.
@@ -90,11 +100,13 @@ impl Secrets {
         }
         for found in all {
             let value = &text[found.value.clone()];
-            if is_reference(value) {
+            let is_literal =
+                || syntax == Syntax::Properties || rules::is_single_quoted(text, found.value.start);
+            if is_reference(value) && (is_placeholder(value) || !is_literal()) {
                 continue;
             }
             let line = value.lines().next().unwrap_or_default();
-            if !self.learn_value(value, found.is_certain, syntax)? {
+            if found.may_be_prose || !self.learn_value(value, found.is_certain, syntax)? {
                 let labelled = &text[found.label..found.value.start + line.len()];
                 self.insert(labelled, found.value.start - found.label, false)?;
             }
@@ -104,7 +116,7 @@ impl Secrets {
 
     /// Learns the value of a variable if its name suggests a credential, and any inside the value.
     pub(crate) fn learn_variable(&mut self, name: &str, value: &str) -> Result<(), TooMany> {
-        if is_credential(name, value) {
+        if names::suggests_credential(&name.replace(' ', "-")) && !is_placeholder(value) {
             for quoting in Quoting::VARIANTS {
                 self.learn_value(&quoting.escape(value), true, Syntax::Data)?;
             }
@@ -188,15 +200,11 @@ impl Secrets {
         {
             let part = &bytes[start..bytes.len().min(start + PART_BYTES)];
             let before = self.known.get(part).copied();
+            let label_bytes = label_bytes.saturating_sub(start);
             let known = Known {
-                label_bytes: before.map_or(usize::MAX, |it| it.label_bytes),
+                label_bytes: before.map_or(label_bytes, |it| it.label_bytes.min(label_bytes)),
                 is_word,
                 is_data: is_data || before.is_some_and(|it| it.is_data),
-            };
-            let label_bytes = known.label_bytes.min(label_bytes.saturating_sub(start));
-            let known = Known {
-                label_bytes,
-                ..known
             };
             if before.is_none() && self.known.len() >= KNOWN_MAX {
                 return Err(TooMany);
@@ -217,19 +225,32 @@ impl Secrets {
         replaced(text, self.occurrences(text, &|_, _| true))
     }
 
-    /// [`Secrets::mask`] for an error about a command, which may quote only a part of a value.
+    /// [`Secrets::mask`] for an error about a command, which may quote only a part of a value in
+    /// backticks.
     pub(crate) fn mask_error(&self, message: &str, command: &str) -> String {
-        let is_gap = |c: char| c.is_whitespace() || ".,:;=/`'\"".contains(c);
-        let values = self.spans(command).into_iter().map(|it| &command[it]);
-        let parts: SortedSet<_> = values.flat_map(|it| it.split(is_gap)).collect();
-        let (mut safe, mut is_quoted) = (String::new(), false);
-        for piece in self.mask(message).split_inclusive(is_gap) {
-            let (word, gap) = piece.split_at(piece.trim_end_matches(is_gap).len());
-            let is_part = is_quoted && !word.is_empty() && parts.contains(word);
-            safe.extend([if is_part { MASK } else { word }, gap]);
-            is_quoted ^= gap == "`";
+        let message = self.mask(message);
+        let quoted = message.find('`').zip(message.rfind('`'));
+        let Some((open, close)) = quoted.filter(|(open, close)| open < close) else {
+            return message;
+        };
+        let mut values = String::new();
+        for value in self.spans(command).into_iter().map(|it| &command[it]) {
+            let word = strings::escaped(&value.replace(['\\', '\'', '"'], ""));
+            values.extend([value, "\n", &word, "\n"]);
         }
-        safe
+        let is_gap = |c: char| c.is_whitespace() || ".,:;=/`'\"".contains(c);
+        let parts: SortedSet<_> = values.split(is_gap).collect();
+        let (mut at, quoted) = (open + 1, &message[open + 1..close]);
+        let mut ranges = Vec::new();
+        if quoted.len() >= TYPED_BYTES && values.contains(quoted) {
+            ranges.push(at..close);
+        }
+        for piece in quoted.split_inclusive(is_gap) {
+            let word = piece.trim_end_matches(is_gap);
+            ranges.extend(parts.contains(word).then_some(at..at + word.len()));
+            at += piece.len();
+        }
+        replaced(&message, merged(&message, ranges))
     }
 
     /// A command for the engine, which stores it, without the values of variables and files. A
@@ -369,7 +390,13 @@ fn is_reference(value: &str) -> bool {
     let is_variable = value.strip_prefix('$').is_some_and(|name| {
         name.starts_with(['(', '{']) || name.chars().all(|c| c.is_ascii_uppercase() || c == '_')
     });
-    is_variable || value.starts_with('<') && value.ends_with('>')
+    is_variable || is_placeholder(value)
+}
+
+/// Whether a value is a reference even where no shell expands it: `${env:PASSWORD}` or `<token>`.
+fn is_placeholder(value: &str) -> bool {
+    value.starts_with("${") && value.ends_with('}')
+        || value.starts_with('<') && value.ends_with('>')
 }
 
 /// Whether a value would match all over any output, as a counter or a switch does.

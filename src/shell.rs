@@ -17,7 +17,7 @@ mod options;
 mod redirect;
 mod support;
 mod tool;
-mod work;
+pub(crate) mod work;
 mod wrappers;
 
 use std::fmt;
@@ -148,7 +148,7 @@ impl State {
         self.watch = None;
         // Work between inputs, such as reading a runbook, is not this input's.
         self.secrets.take_cost();
-        self.secrets.set_public(backend.names().all());
+        self.secrets.set_public(&backend.names().all());
         Machine::new(self, backend, text).run(None)
     }
 

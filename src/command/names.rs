@@ -307,8 +307,8 @@ impl Names {
     }
 
     /// The names of all topics, groups and producers.
-    pub(crate) fn all(&self) -> impl Iterator<Item = &str> {
-        self.topics().chain(self.groups()).chain(self.producers())
+    pub(crate) fn all(&self) -> Vec<&str> {
+        Vec::from_iter(self.topics().chain(self.groups()).chain(self.producers()))
     }
 
     /// All partitions by name.

@@ -25,6 +25,7 @@ use super::setting;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
 use super::words::{self, Word};
+use crate::secrets::Secrets;
 use crate::text::strings::{listed, nearest};
 
 /// The longest line that is read, in bytes.
@@ -71,7 +72,10 @@ pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, Comma
 
 /// Parses one line typed at the prompt.
 pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
-    resolve(line, names).map_err(|problem| problem.masked(line))
+    resolve(line, names).map_err(|mut problem| {
+        problem.message = Secrets::default().mask_error(&problem.message, line);
+        problem
+    })
 }
 
 fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {

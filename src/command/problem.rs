@@ -3,8 +3,6 @@
 use std::fmt;
 use std::ops::Range;
 
-use crate::kafka::config::MASK;
-use crate::secrets;
 use crate::text::strings::escaped;
 
 /// A line that is no command, and why.
@@ -30,26 +28,6 @@ impl CommandProblem {
     #[must_use]
     pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
         self.hint = Some(escaped(hint.as_ref()));
-        self
-    }
-
-    /// Masks what the message quotes, in backticks, from the secret parts of its line.
-    #[must_use]
-    pub(super) fn masked(mut self, line: &str) -> Self {
-        let letters = |text: &str| text.replace(|c: char| !c.is_alphanumeric(), "");
-        let spans = secrets::spans(line).into_iter();
-        let hidden: String = spans.map(|span| letters(&line[span])).collect();
-        if !hidden.is_empty()
-            && let Some((before, rest)) = self.message.split_once('`')
-            && let Some((quoted, after)) = rest.rsplit_once('`')
-        {
-            let quoted = if hidden.contains(&letters(quoted)) {
-                MASK.to_owned()
-            } else {
-                secrets::masked(quoted)
-            };
-            self.message = format!("{before}`{quoted}`{after}");
-        }
         self
     }
 

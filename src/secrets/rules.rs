@@ -13,12 +13,16 @@ use crate::text::pattern::{compiled, is_in, pattern};
 
 /// Bytes that are searched around a name: for its command, or for a value inside another value.
 const WINDOW: usize = 400;
+/// The longest word that is taken for prose after a name.
+const PROSE_BYTES_MAX: usize = 8;
 const QUOTES: [char; 2] = ['"', '\''];
 
 /// What a text is. That decides where an unquoted value ends, and which keys are settings.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Syntax {
     Command,
+    /// What a command prints on the terminal.
+    Output,
     /// The content of a file, variable or pipe.
     Data,
     /// Every key is a setting.
@@ -31,6 +35,8 @@ pub(super) struct Found {
     pub(super) value: Range<usize>,
     /// `false` for the value of a setting that is merely not known to be harmless.
     pub(super) is_certain: bool,
+    /// Whether it may be an ordinary word, as in `echo "token: expired"`.
+    pub(super) may_be_prose: bool,
 }
 
 /// Credentials without a name. The first group that matches is the value.
@@ -67,7 +73,7 @@ pub(super) fn find(text: &str, syntax: Syntax, is_public: &dyn Fn(&str) -> bool)
             Syntax::Command => (text.find("<<"))
                 .and_then(|at| Some(at + text[at..].find('\n')?))
                 .unwrap_or(text.len()),
-            Syntax::Data | Syntax::Properties => 0,
+            Syntax::Output | Syntax::Data | Syntax::Properties => 0,
         },
         jaas_from: ["LoginModule", "jaas"].iter().find_map(|it| text.find(it)),
         is_secret_manifest: text.contains("kind: Secret"),
@@ -108,19 +114,36 @@ impl<'a> Scan<'a> {
     fn push(&mut self, label: usize, value: Range<usize>, is_certain: bool) {
         if !self.text[value.clone()].trim().is_empty() {
             self.covered = self.covered.max(value.end);
+            let may_be_prose = self.may_be_prose(label, value.clone());
             self.found.push(Found {
                 label,
                 value,
                 is_certain,
+                may_be_prose,
             });
         }
     }
 
-    /// The current line up to `at`, within the window.
+    /// Whether a short lower-case word follows `name: `, and no variable, flag or file gets it.
+    fn may_be_prose(&self, label: usize, value: Range<usize>) -> bool {
+        let is_data = self.syntax != Syntax::Output && self.data_from <= label;
+        let is_assigning =
+            |word: &str| word.contains('=') || word.starts_with('-') && !is_in(word, "-e -n");
+        !is_data
+            && value.len() <= PROSE_BYTES_MAX
+            && self.text[label..value.start].ends_with(": ")
+            && self.text[value].bytes().all(|it| it.is_ascii_lowercase())
+            && !self.command(label).split_whitespace().any(is_assigning)
+    }
+
     fn before(&self, at: usize) -> &'a str {
-        let from = (at.saturating_sub(WINDOW)..at).find(|it| self.text.is_char_boundary(*it));
-        let text = &self.text[from.unwrap_or(at)..at];
-        text.rsplit('\n').next().unwrap_or_default()
+        before(self.text, at)
+    }
+
+    /// The current command up to `at`.
+    fn command(&self, at: usize) -> &'a str {
+        let mut commands = self.before(at).rsplit(['|', '&', ';']);
+        commands.next().unwrap_or_default()
     }
 
     /// The text from `at`. Inside another value, only the window.
@@ -133,19 +156,12 @@ impl<'a> Scan<'a> {
 
     /// The quote that is open at `at`, which must not decrease between calls.
     fn open_quote(&mut self, at: usize) -> Option<char> {
-        let (from, mut open) = self.quote;
-        let mut is_escaped = false;
-        for c in self.text[from..at.max(from)].chars() {
-            open = match open {
-                _ if is_escaped => open,
-                None if QUOTES.contains(&c) => Some(c),
-                Some(quote) if quote == c || c == '\n' => None,
-                _ => open,
-            };
-            is_escaped = c == '\\' && !is_escaped;
-        }
-        self.quote = (at.max(from), open);
-        open
+        let (from, open) = self.quote;
+        self.quote = (
+            at.max(from),
+            quote_after(open, &self.text[from..at.max(from)]),
+        );
+        self.quote.1
     }
 
     /// Values that follow their name.
@@ -218,11 +234,14 @@ impl<'a> Scan<'a> {
             return self.before(label.start).trim().is_empty();
         }
         let is_variable = !name.contains(|c: char| c.is_ascii_lowercase());
-        if separator != '=' || name.starts_with('-') || is_variable || self.syntax == Syntax::Data {
+        if separator != '='
+            || name.starts_with('-')
+            || is_variable
+            || self.syntax != Syntax::Command
+        {
             return false;
         }
-        let before = self.before(label.start);
-        let command = before.rsplit(['|', '&', ';']).next().unwrap_or_default();
+        let command = self.command(label.start);
         if command.split_whitespace().any(|it| is_in(it, FILTERS)) {
             return false;
         }
@@ -235,7 +254,7 @@ impl<'a> Scan<'a> {
                 return false;
             }
         }
-        before.trim().is_empty() && name.contains('.')
+        self.before(label.start).trim().is_empty() && name.contains('.')
     }
 
     /// The value that starts at `at`, without its quotes.
@@ -363,6 +382,32 @@ impl<'a> Scan<'a> {
             (start, is_continued) = (start + line.len(), line.trim_end().ends_with('\\'));
         }
     }
+}
+
+/// The current line up to `at`, within the window.
+fn before(text: &str, at: usize) -> &str {
+    let from = (at.saturating_sub(WINDOW)..at).find(|it| text.is_char_boundary(*it));
+    let mut lines = text[from.unwrap_or(at)..at].rsplit('\n');
+    lines.next().unwrap_or_default()
+}
+
+/// The quote that is open after a text, given the one that is open before it.
+fn quote_after(mut open: Option<char>, text: &str) -> Option<char> {
+    let mut is_escaped = false;
+    for c in text.chars() {
+        open = match open {
+            _ if is_escaped => open,
+            None if QUOTES.contains(&c) => Some(c),
+            Some(quote) if quote == c || c == '\n' => None,
+            _ => open,
+        };
+        is_escaped = c == '\\' && !is_escaped;
+    }
+    open
+}
+
+pub(super) fn is_single_quoted(text: &str, at: usize) -> bool {
+    quote_after(None, before(text, at)) == Some('\'')
 }
 
 /// What stands between a name and its value, with its length: `=`, `:`, a space after a flag or

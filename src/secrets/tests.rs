@@ -6,7 +6,7 @@ use super::*;
 
 fn knowing(variables: &[(&str, &str)]) -> Secrets {
     let mut secrets = Secrets::default();
-    secrets.set_public(["orders", "tokens"].into_iter());
+    secrets.set_public(&["orders", "tokens"]);
     for (name, value) in variables {
         secrets.learn_variable(name, value).unwrap();
     }
@@ -92,6 +92,7 @@ fn too_many_values_are_refused() {
         .flat_map(|it| ["\npw=a".to_owned(), it.to_string()])
         .collect();
     assert!(Secrets::default().learn(&text, Syntax::Data).is_err());
+    assert!(TooMany::MESSAGE.contains(&format!("limit: {KNOWN_MAX}")));
 }
 
 proptest! {

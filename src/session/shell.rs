@@ -74,7 +74,7 @@ impl Session {
 
     /// The credentials that the run has seen, with the current names of the cluster.
     pub(crate) fn secrets(&mut self) -> &mut Secrets {
-        self.shell.secrets.set_public(self.names.all());
+        self.shell.secrets.set_public(&self.names.all());
         &mut self.shell.secrets
     }
 }

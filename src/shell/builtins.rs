@@ -147,7 +147,12 @@ impl Machine<'_> {
 
     /// Prints text that the user wrote, which may hold credentials.
     fn print_literal(&mut self, text: &str) -> Status {
-        self.state.secrets.learn(text, Syntax::Data)?;
+        let syntax = if self.is_captured() {
+            Syntax::Data
+        } else {
+            Syntax::Output
+        };
+        self.state.secrets.learn(text, syntax)?;
         self.print(text)
     }
 

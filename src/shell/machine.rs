@@ -139,16 +139,15 @@ impl<'a> Machine<'a> {
         let lines = lines.map(|it| it.split('\t').map(escaped).collect::<Vec<_>>().join("\t"));
         let output = lines.collect::<Vec<_>>().join("\n");
         self.state.partial_output = None;
-        let Some(mut failure) = self.failures.into_iter().next() else {
+        let Some(mut failure) = self.failures.first().cloned() else {
             let sentence = self.sentence.map(|it| self.state.secrets.mask(&it));
             let sentence = sentence.filter(|it| format!("{it}\n") == output);
             return Ok(sentence.unwrap_or(output));
         };
-        if self.transcript != error_line(&failure) {
+        failure = self.masked(failure);
+        if transcript != error_line(&failure) {
             self.state.partial_output = Some(output);
         }
-        failure.message = self.state.secrets.mask(&failure.message);
-        failure.hint = failure.hint.map(|it| self.state.secrets.mask(&it));
         if failure.range == WHOLE {
             failure.range = 0..self.input.trim_end().len();
         }
@@ -204,9 +203,15 @@ impl<'a> Machine<'a> {
         Ok(work::spend(self.input.len(), 1)?)
     }
 
-    fn fail(&mut self, mut problem: CommandProblem) {
-        problem.message = self.state.secrets.mask_error(&problem.message, self.input);
-        self.transcript += &error_line(&problem);
+    fn masked(&self, mut problem: CommandProblem) -> CommandProblem {
+        let secrets = &self.state.secrets;
+        problem.message = secrets.mask_error(&problem.message, self.input);
+        problem.hint = problem.hint.map(|it| secrets.mask(&it));
+        problem
+    }
+
+    fn fail(&mut self, problem: CommandProblem) {
+        self.transcript += &error_line(&self.masked(problem.clone()));
         self.failures.push(problem);
         self.state.status = 1;
     }
@@ -273,7 +278,7 @@ impl<'a> Machine<'a> {
         let Err(Stop::Failed(problem)) = result else {
             return result;
         };
-        self.note(error_line(&problem).trim_end());
+        self.note(error_line(&self.masked(problem)).trim_end());
         self.state.status = 1;
         Ok(1)
     }

@@ -210,6 +210,81 @@ fn data_is_not_masked_on_its_way() {
     }
 }
 
+/// What `echo WORD` prints after the input, in a new run.
+fn shown_after(input: &str, word: &str) -> String {
+    let sandbox = Sandbox::of("runbook");
+    let mut session = Session::open(sandbox.open("base.toml", &[]), Memory::ForwardsOnly);
+    let _may_fail = session.command(input);
+    let output = session.command(&format!("echo '{word}'")).expect("it runs");
+    output.trim_end().to_owned()
+}
+
+#[test]
+fn an_ordinary_word_after_a_name_is_a_secret_only_if_it_is_assigned() {
+    let prose = r#"echo "token: users""#;
+    assert_eq!(shown_after(prose, "all users"), "all users");
+    assert_eq!(shown_after(prose, "token: users"), "token: [hidden]");
+    for assigned in [
+        "TOKEN=users",
+        "HEADER='X-Api-Key: users'",
+        "curl -H 'X-Api-Key: users' example",
+        "set producer p ssl.key.password=users",
+        "echo 'token: users' > f.yml",
+        "cat > f.yml <<EOF\ntoken: users\nEOF",
+    ] {
+        assert_eq!(shown_after(assigned, "users"), "[hidden]", "{assigned}");
+    }
+}
+
+#[test]
+fn a_dollar_sign_that_no_shell_expands_is_part_of_the_password() {
+    for literal in [
+        "PASSWORD='$ABC'",
+        "keytool -storepass '$ABC'",
+        "cat > c.properties <<'EOF'\nssl.key.password=$ABC\nEOF",
+    ] {
+        assert_eq!(shown_after(literal, "$ABC"), "[hidden]", "{literal}");
+    }
+    assert_eq!(shown_after(r#"keytool -storepass "$ABC""#, "$ABC"), "$ABC");
+    let provider = "echo 'ssl.key.password=${env:PW}' > c.properties";
+    assert_eq!(shown_after(provider, "${env:PW}"), "${env:PW}");
+}
+
+#[test]
+fn a_parse_error_quotes_no_part_of_a_password() {
+    let session = Session::open(
+        Sandbox::of("runbook").open("base.toml", &[]),
+        Memory::ForwardsOnly,
+    );
+    for line in [
+        r"broker kill 1 password=a\$zq7",
+        "broker kill 1 'password=a\tzq7'",
+        "broker kill 1 'password=a`zq7'",
+        "broker kill 1 ssl.key.password=a zq7",
+    ] {
+        let problem = kdrill::command::parse(line, session.names()).expect_err("it is invalid");
+        assert_clean(line, &problem.to_string());
+    }
+}
+
+#[test]
+fn a_runbook_with_too_many_secrets_is_not_played() {
+    let sandbox = Sandbox::of("runbook");
+    let line = |line| {
+        (0..70)
+            .map(move |it| format!("pw=a{line}x{it} "))
+            .chain(["\n".into()])
+    };
+    let listing: String = (0..300).flat_map(line).collect();
+    let listing = listing.replace(' ', " a.b=1,");
+    sandbox.write(
+        "r.md",
+        format!("```ini\n{listing}```\n```sh\necho a\n```\n"),
+    );
+    let printed = sandbox.run("runbook r.md base.toml", 3);
+    printed.has("too many secret values to mask");
+}
+
 #[test]
 fn a_password_with_shell_syntax_stays_one_value() {
     let password = r#"zq7 $zq7b;zq7c'zq7d"zq7e\zq7f&<zq7g>"#;
