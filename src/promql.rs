@@ -29,3 +29,4 @@ use crate::text::pattern::pattern;
 /// A time and a value.
 type Point = (i64, f64);
 type Vector = Vec<(Labels, f64)>;
+pub(crate) type Matrix = Vec<(Labels, Vec<Point>)>;

@@ -10,7 +10,7 @@ use promql_parser::parser::LabelModifier;
 
 use super::index::Index;
 use super::labels::{NAME_KEY, key};
-use super::{Labels, Point, Selector, Store, Vector, Work};
+use super::{Labels, Matrix, Point, Selector, Store, Vector, Work};
 
 pub(super) use aggregate::Aggregation;
 pub(super) use binary::Binary;
@@ -19,15 +19,16 @@ pub(super) use relabel::Relabel;
 #[cfg(test)]
 pub(super) use {aggregate::AGGREGATIONS, binary::OPERATORS, functions::FUNCTIONS};
 
-/// The work of evaluating one node, besides that for its series.
+/// The work of evaluating one node, and of one step in time, besides that for their series.
 const NODE_UNITS: usize = 16;
+const STEP_UNITS: usize = 48;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Value {
     Scalar(f64),
     Vector(Vec<(Labels, f64)>),
     /// Each series has times in milliseconds and values.
-    Matrix(Vec<(Labels, Vec<(i64, f64)>)>),
+    Matrix(Matrix),
     String(String),
 }
 
@@ -201,18 +202,10 @@ impl Context<'_> {
             Node::Subquery(inner, window, step_ms) => {
                 let step_ms = step_ms.unwrap_or(self.default_step_ms);
                 let (start_ms, end_ms) = window.bounds(at_ms);
-                let (mut rows, mut matrix) = (Index::default(), Vec::new());
                 // Steps are multiples of the step, whatever the time of evaluation.
-                for step in start_ms.div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms) {
-                    let vector = self.vector(inner, step * step_ms)?;
-                    self.work.spend(vector.len())?;
-                    for (labels, value) in vector {
-                        let (row, is_new) = rows.insert(labels.id());
-                        matrix.extend(is_new.then(|| (labels, Vec::new())));
-                        matrix[row].1.push((step * step_ms, value));
-                    }
-                }
-                for (labels, points) in &matrix {
+                let steps = start_ms.div_euclid(step_ms) + 1..=end_ms.div_euclid(step_ms);
+                let times = steps.map(|it| it * step_ms);
+                for (labels, points) in &over_time(times, self.work, |at| self.vector(inner, at))? {
                     visit(labels, points);
                 }
                 Ok(())
@@ -220,6 +213,25 @@ impl Context<'_> {
             _ => Err("expected a range vector".to_owned()),
         }
     }
+}
+
+/// Joins the vectors at these times into series.
+pub(super) fn over_time(
+    times: impl Iterator<Item = i64>,
+    work: &Work,
+    vector_at: impl Fn(i64) -> Result<Vector, String>,
+) -> Result<Matrix, String> {
+    let (mut rows, mut matrix) = (Index::default(), Matrix::new());
+    for at_ms in times {
+        let vector = vector_at(at_ms)?;
+        work.spend(STEP_UNITS + vector.len())?;
+        for (labels, value) in vector {
+            let (row, is_new) = rows.insert(labels.id());
+            matrix.extend(is_new.then(|| (labels, Vec::new())));
+            matrix[row].1.push((at_ms, value));
+        }
+    }
+    Ok(matrix)
 }
 
 pub(super) fn has_duplicates(vector: &Vector) -> bool {

@@ -63,6 +63,8 @@ struct RuleState {
     alerts: Vec<Alert>,
     written: Written,
     error: Option<String>,
+    /// The work of its latest evaluation.
+    units: usize,
     /// It exceeded one of kdrill's limits, and is not evaluated again.
     is_stopped: bool,
 }
@@ -131,7 +133,7 @@ impl Evaluator {
     /// The first call runs all groups. Transitions are ordered by rule, then by labels.
     pub(crate) fn evaluate_due(&mut self, store: &mut Store, at_ms: i64) -> Vec<Transition> {
         let (mut transitions, mut units) = (Vec::new(), 0);
-        let last_ms = self.last_ms.replace(at_ms);
+        let (last_ms, share) = (self.last_ms.replace(at_ms), self.share());
         for (number, (group, states)) in self.groups.iter().zip(&mut self.states).enumerate() {
             let interval_ms = group.interval_ms.unwrap_or(self.default_interval_ms).max(1);
             if last_ms.is_some_and(|it| it.div_euclid(interval_ms) >= at_ms.div_euclid(interval_ms))
@@ -152,20 +154,32 @@ impl Evaluator {
                     transitions: Vec::new(),
                 };
                 let state = Arc::make_mut(state);
-                if units > ROUND_UNITS_MAX {
+                if units > ROUND_UNITS_MAX || state.units > share {
                     let limit =
                         format!("all rules exceed the limit of {ROUND_UNITS_MAX} units of work");
                     run.stop(state, &limit);
                 } else {
                     run.evaluate(state, store, &mut self.recorded);
                 }
-                units += run.work.used().min(UNITS_MAX);
+                state.units = run.work.used().min(UNITS_MAX);
+                units += state.units;
                 run.transitions
                     .stable_sort_by(|a, b| a.labels.cmp(&b.labels));
                 transitions.append(&mut run.transitions);
             }
         }
         transitions
+    }
+
+    /// The work above which a rule is stopped: an equal share, if the rules that are left have
+    /// exceeded their limit. Otherwise they would exceed it at every evaluation.
+    fn share(&self) -> usize {
+        let left = self.states.iter().flatten().filter(|it| !it.is_stopped);
+        if left.clone().map(|it| it.units).sum::<usize>() > ROUND_UNITS_MAX {
+            ROUND_UNITS_MAX / left.count()
+        } else {
+            UNITS_MAX
+        }
     }
 
     /// The pending and firing alerts, ordered by rule.

@@ -10,9 +10,9 @@ use promql_parser::parser::{self as ast, Expr, Offset};
 use promql_parser::util::unquote_string;
 use regex::Regex;
 
-use super::eval::{Aggregation, Binary, COMPARING, Context, Function, Node, Relabel, Window};
+use super::eval::{self, Aggregation, Binary, COMPARING, Context, Function, Node, Relabel, Window};
 use super::store::LOOKBACK_MS;
-use super::{Selector, Store, Value, Work, pattern};
+use super::{Labels, Matrix, Selector, Store, Value, Work, pattern};
 use crate::compact::Sort;
 
 /// Words and symbols of an expression at most. This bounds the parser's recursion.
@@ -124,9 +124,19 @@ impl Query {
         self.reach_ms
     }
 
-    /// Series are ordered by labels, unless the outermost operation orders them by value.
+    /// [`Query::eval_within`] an allowance of its own.
     pub(crate) fn eval(&self, store: &Store, at_ms: i64) -> Result<Value, String> {
-        let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS, &Work::default())?;
+        self.eval_within(store, at_ms, &Work::default())
+    }
+
+    /// Series are ordered by labels, unless the outermost operation orders them by value.
+    pub(crate) fn eval_within(
+        &self,
+        store: &Store,
+        at_ms: i64,
+        work: &Work,
+    ) -> Result<Value, String> {
+        let mut value = self.eval_unordered(store, at_ms, DEFAULT_STEP_MS, work)?;
         match &mut value {
             Value::Vector(vector) if !self.root.orders() => {
                 vector.stable_sort_by(|a, b| a.0.cmp(&b.0));
@@ -135,6 +145,26 @@ impl Query {
             _ => {}
         }
         Ok(value)
+    }
+
+    /// The series at these times, ordered by labels. Only a lack of work is an error.
+    pub(crate) fn history(
+        &self,
+        store: &Store,
+        times: impl Iterator<Item = i64>,
+        work: &Work,
+    ) -> Result<Matrix, String> {
+        let mut matrix = eval::over_time(times, work, |at_ms| {
+            Ok(
+                match self.eval_unordered(store, at_ms, DEFAULT_STEP_MS, work) {
+                    Ok(Value::Vector(vector)) => vector,
+                    Ok(Value::Scalar(value)) => vec![(Labels::new([]), value)],
+                    _ => Vec::new(),
+                },
+            )
+        })?;
+        matrix.stable_sort_by(|a, b| a.0.cmp(&b.0));
+        Ok(matrix)
     }
 
     pub(super) fn eval_unordered(

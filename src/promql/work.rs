@@ -18,7 +18,7 @@ impl Work {
     /// About the time of a unit in a release build.
     pub(crate) const UNIT_NANOS: usize = 40;
 
-    pub(super) fn used(&self) -> usize {
+    pub(crate) fn used(&self) -> usize {
         self.0.get()
     }
 

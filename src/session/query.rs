@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use super::{Memory, Session};
 use crate::command::CommandProblem;
-use crate::compact::{SortedMap, SortedSet};
+use crate::compact::SortedSet;
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
 use crate::os::interrupt::{self, Interrupted, Status};
-use crate::promql::{Labels, Query, Store, Value};
-use crate::shell::input;
+use crate::promql::{Matrix, Query, Store, Value, Work};
+use crate::shell::{input, work as allowance};
 use crate::sim::time::{SimSpan, SimTime};
 
 const USAGE: &str =
@@ -22,28 +22,27 @@ const REPLAY_TIME_MAX: Duration = Duration::from_secs(2);
 /// Evaluations for a chart, and for a table's trend column.
 const CHART_STEPS: i64 = 60;
 const TREND_STEPS: i64 = 12;
-
-/// The times and values of each series.
-type History = Vec<(Labels, Vec<(i64, f64)>)>;
+/// Those evaluations may use about one part in so many of what is left of the input's allowance.
+const HISTORY_SHARE: usize = 4;
+/// The cost of a series in a table.
+const ROW_COST: usize = 1_000;
 
 impl Session {
     /// Runs the line if it is a `query`.
     pub(super) fn query(&mut self, line: &str) -> Option<Result<String, CommandProblem>> {
-        let rest = line.trim_start().strip_prefix("query")?;
-        if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
-            return None;
-        }
-        let chart = rest.trim_start().strip_prefix("--chart");
-        let expr = chart.unwrap_or(rest).trim_start();
-        let place = line.len() - expr.len()..line.len();
-        let answer = self.answer(unquoted(expr.trim_end()), chart.is_some());
+        let (expr, is_chart, start) = arguments(line)?;
+        let (place, work) = (start..line.len(), Work::default());
+        let answer = self.answer(expr, is_chart, &work);
+        let paid = allowance::spend(work.used(), Work::UNIT_NANOS);
+        let answer = answer.and_then(|text| paid.map(|()| text));
         Some(answer.map_err(|text| CommandProblem::new(text, place).hint(USAGE)))
     }
 
-    fn answer(&mut self, expr: &str, is_chart: bool) -> Result<String, String> {
+    fn answer(&mut self, expr: &str, is_chart: bool, work: &Work) -> Result<String, String> {
         if expr.is_empty() {
             return Err("`query` requires an expression".to_owned());
         }
+        let _parsing_reports_it = Query::admit(expr, work);
         let query = Query::parse(expr).map_err(|error| error.to_string())?;
         let setup = self.insight.monitor().setup();
         if let Some(problem) = setup.unknown_series(&query) {
@@ -72,30 +71,39 @@ impl Session {
         }
         let step_ms = monitor.setup().scrape_interval.as_millis() as i64;
         let span_ms = (at_ms - monitor.timestamp(since)).clamp(0, RETENTION_MS);
-        let checkpoint = |reached_ms| {
-            interrupt::checkpoint(Status {
+        let is_running = |reached_ms: &i64| {
+            let status = Status {
                 activity: "evaluating the query",
                 from: monitor.time_of(at_ms - span_ms),
-                now: monitor.time_of(reached_ms),
+                now: monitor.time_of(*reached_ms),
                 until: now,
-            })
+            };
+            // The shell reports an interruption.
+            interrupt::checkpoint(status).is_ok()
         };
-        let history = |steps| {
-            history(
-                &query,
-                &store,
-                (at_ms, span_ms),
-                (step_ms, steps),
-                &checkpoint,
-            )
+        let parsing = work.used();
+        let value = query.eval_within(&store, at_ms, work)?;
+        // A costly query gets fewer steps, so that it leaves work for the rest of the input.
+        let units = allowance::left() / Work::UNIT_NANOS / HISTORY_SHARE;
+        let affordable = (units / (work.used() - parsing).max(1)) as i64;
+        let history = |steps: i64| {
+            if affordable < 2 {
+                return Ok(Matrix::new());
+            }
+            let times = times(at_ms, span_ms, step_ms, steps.min(affordable));
+            query.history(&store, times.take_while(is_running), work)
         };
-        let chart = |history: &History| render::charts(history, &|at| monitor.time_of(at));
-        let mut text = match query.eval(&store, at_ms)? {
+        let chart = |history: &Matrix| render::charts(history, &|at| monitor.time_of(at));
+        let mut text = match value {
             Value::String(text) => render::line(&text),
             Value::Matrix(series) => chart(&series),
-            _ if is_chart => chart(&history(CHART_STEPS)),
+            _ if is_chart && affordable < 2 => return Err(allowance::exhausted()),
+            _ if is_chart => chart(&history(CHART_STEPS)?),
             Value::Scalar(value) => render::line(&render::value(value)),
-            Value::Vector(vector) => render::table(&vector, &history(TREND_STEPS)),
+            Value::Vector(vector) => {
+                allowance::spend(vector.len(), ROW_COST)?;
+                render::table(&vector, &history(TREND_STEPS)?)
+            }
         };
         let interval = SimSpan::from_millis(step_ms as u64);
         text += &render::footer(now, interval, since);
@@ -133,10 +141,7 @@ impl Session {
             .collect();
         let patterns = inputs
             .filter(|it| it.contains("__name__"))
-            .filter_map(|input| {
-                let expr = input::query(input.trim())?.0.strip_prefix("query")?.trim();
-                Query::parse(unquoted(expr.trim_start_matches("--chart").trim())).ok()
-            });
+            .filter_map(|it| Query::parse(arguments(input::query(it.trim())?.0)?.0).ok());
         let setup = self.insight.monitor().setup();
         let selected: SortedSet<_> = patterns.flat_map(|it| setup.inputs(&it)).collect();
         let is_used = |name: &String| words.contains(name.as_str()) || selected.contains(name);
@@ -156,40 +161,27 @@ impl Session {
     }
 }
 
-/// Removes the quotes that a shell would need.
-fn unquoted(expr: &str) -> &str {
+/// The expression of a `query` line, whether a chart is wanted, and where the expression starts.
+fn arguments(line: &str) -> Option<(&str, bool, usize)> {
+    let rest = line.trim_start().strip_prefix("query")?;
+    if !rest.is_empty() && !rest.starts_with(char::is_whitespace) {
+        return None;
+    }
+    let chart = rest.trim_start().strip_prefix("--chart");
+    let rest = chart.unwrap_or(rest).trim_start();
+    // A shell would need the quotes.
+    let expr = rest.trim_end();
     let inner = expr.strip_prefix('\'').and_then(|it| it.strip_suffix('\''));
-    inner.filter(|it| !it.contains('\'')).unwrap_or(expr)
+    let expr = inner.filter(|it| !it.contains('\'')).unwrap_or(expr);
+    Some((expr, chart.is_some(), line.len() - rest.len()))
 }
 
-/// Evaluates at up to `steps` times that end at `at_ms` and are at least `step_ms` apart.
-fn history(
-    query: &Query,
-    store: &Store,
-    (at_ms, span_ms): (i64, i64),
-    (step_ms, steps): (i64, i64),
-    checkpoint: &dyn Fn(i64) -> Result<(), Interrupted>,
-) -> History {
+/// Up to `steps` times that end at `at_ms` and are at least `step_ms` apart.
+fn times(at_ms: i64, span_ms: i64, step_ms: i64, steps: i64) -> impl Iterator<Item = i64> {
     let step_ms = step_ms.max((span_ms + steps - 2) / (steps - 1));
-    let mut series = SortedMap::<Labels, Vec<_>>::new();
-    for at_ms in (0..=span_ms / step_ms)
+    (0..=span_ms / step_ms)
         .rev()
-        .map(|back| at_ms - back * step_ms)
-    {
-        // The shell reports an interruption.
-        if checkpoint(at_ms).is_err() {
-            break;
-        }
-        let vector = match query.eval(store, at_ms) {
-            Ok(Value::Vector(vector)) => vector,
-            Ok(Value::Scalar(value)) => vec![(Labels::new([]), value)],
-            _ => continue,
-        };
-        for (labels, value) in vector {
-            series.entry(labels).or_default().push((at_ms, value));
-        }
-    }
-    series.into_iter().collect()
+        .map(move |back| at_ms - back * step_ms)
 }
 
 #[cfg(test)]

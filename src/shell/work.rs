@@ -21,8 +21,12 @@ pub(super) fn renew() {
     LEFT.set(ALLOWANCE);
 }
 
+pub(crate) fn left() -> usize {
+    LEFT.get()
+}
+
 /// Pays for `count` things before they are done. A failure uses up the allowance.
-pub(super) fn spend(count: usize, cost: usize) -> Result<(), String> {
+pub(crate) fn spend(count: usize, cost: usize) -> Result<(), String> {
     let left = LEFT.get().checked_sub(count.saturating_mul(cost));
     LEFT.set(left.unwrap_or(0));
     left.map(drop).ok_or_else(exhausted)
@@ -34,6 +38,6 @@ pub(super) fn spend_on(text: &str) -> Result<(), String> {
     spend(memchr::memchr_iter(b'\n', text.as_bytes()).count(), ITEM)
 }
 
-pub(super) fn exhausted() -> String {
+pub(crate) fn exhausted() -> String {
     "the input needs too much time or memory".to_owned()
 }

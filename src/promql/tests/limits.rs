@@ -111,10 +111,15 @@ fn the_rules_of_one_evaluation_share_a_limit() {
         r#"{{record: r, expr: 'count(a * on () group_left (x) absent(b{{x="{}"}}))'}}"#,
         "x".repeat(16_000)
     );
-    let (mut store, mut evaluator) = prometheus(4_000, &[&*rule; 4]);
+    let cheap = "{record: t, expr: time()}";
+    let (mut store, mut evaluator) = prometheus(4_000, &[cheap, &rule, &rule, &rule, &rule]);
     evaluator.evaluate_due(&mut store, 0);
-    assert_eq!(evaluator.error((0, 2)), None);
-    assert!(evaluator.error((0, 3)).unwrap().contains("all rules"));
+    assert_eq!(evaluator.error((0, 3)), None);
+    assert!(evaluator.error((0, 4)).unwrap().contains("all rules"));
+    // The three that used up the allowance do not get it again.
+    evaluator.evaluate_due(&mut store, 1_000);
+    assert!((1..4).all(|it| evaluator.error((0, it)) == evaluator.error((0, 4))));
+    assert_eq!(show(&store, "t", 1), "t 1");
 }
 
 #[test]

@@ -2,9 +2,8 @@
 
 use unicode_width::UnicodeWidthStr;
 
-use super::History;
 use crate::compact::{Sort, SortedSet};
-use crate::promql::Labels;
+use crate::promql::{Labels, Matrix};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::text::strings::{append, escaped};
@@ -73,7 +72,7 @@ fn distinguishing<'a>(series: &[&'a Labels]) -> Vec<&'a str> {
 }
 
 /// One row per series. The labels that all of them share follow it.
-pub(super) fn table(vector: &[(Labels, f64)], history: &History) -> String {
+pub(super) fn table(vector: &[(Labels, f64)], history: &Matrix) -> String {
     let Some((first, _)) = vector.first() else {
         return EMPTY.to_owned();
     };
@@ -144,7 +143,7 @@ fn scale(points: &[(i64, f64)], rows: usize) -> (f64, f64, impl Fn(f64) -> usize
 }
 
 /// One chart per series, all over the same time.
-pub(super) fn charts(history: &History, time_of: &dyn Fn(i64) -> SimTime) -> String {
+pub(super) fn charts(history: &Matrix, time_of: &dyn Fn(i64) -> SimTime) -> String {
     let times: SortedSet<_> = history
         .iter()
         .flat_map(|it| it.1.iter().map(|it| it.0))

@@ -34,6 +34,23 @@ fn commands_that_fit_alone_do_not_get_an_allowance_each() {
 }
 
 #[test]
+fn queries_pay_for_their_work_and_a_costly_one_has_no_history() {
+    let copying = "for i in {1..800}; do : ${X:+}; done";
+    let costly = "'max_over_time(vector(7)[4s:1ms])'";
+    let queries = format!("for i in {{1..20}}; do query {costly}; done");
+    let mut shell = shell();
+    shell.fails(&format!("{copying}; {queries}; broker stop 1"), EXHAUSTED);
+    assert!(shell.journal().is_empty());
+    // With a sixth of the allowance left, there is enough for a value but not for a chart.
+    shell.shows(&format!("{copying}; query {costly}"), "TREND\n7\n");
+    shell.fails(&format!("{copying}; query --chart {costly}"), EXHAUSTED);
+    // The scrapes are at 0, 15 and 30 s, so a trend has three steps.
+    let table = shell.ok(&format!("query {costly}"));
+    let row = table.lines().nth(1).unwrap();
+    assert_eq!(row[1..].trim().chars().count(), 3, "{table}");
+}
+
+#[test]
 fn searches_and_library_functions_pay_for_their_work() {
     let mut shell = shell();
     for command in [
