@@ -5,6 +5,7 @@
 //! definition. Invariants: [`render`] and [`parse`] are each other's inverse; a problem names the
 //! stretch of the line that it is about, so that a caret can point there.
 
+mod compat;
 mod complete;
 mod deploy;
 mod faults;
@@ -28,12 +29,13 @@ pub mod words;
 pub use crate::text::strings as text;
 pub use tools::output as tool;
 
+pub use compat::parse;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
 pub(crate) use deploy::hosts;
 pub use names::Names;
-pub use parse::parse;
 pub(crate) use parse::{Parsed, parse_action, parse_line};
 pub use problem::CommandProblem;
+pub(crate) use problem::{Kind, Problem, Resembles};
 pub use reference::reference;
 pub(crate) use reference::{is_simulator_only, operator_reference};
 pub use render::render;

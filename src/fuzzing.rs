@@ -86,8 +86,8 @@ pub fn commands(text: &str) {
         .expect("in the library")
         .names()
     });
-    match command::parse(text, &NAMES) {
-        Ok(parsed) => assert!(!command::render(&parsed, &NAMES).is_empty()),
+    match command::parse_action(text, &NAMES) {
+        Ok(parsed) => assert!(!command::render_action(&parsed, &NAMES).is_empty()),
         Err(problem) => assert!(text.get(problem.range).is_some()),
     }
     let _others = (

@@ -30,7 +30,7 @@ pub(crate) mod until;
 use std::sync::Arc;
 
 use crate::command::tools::output;
-use crate::command::{self, CommandProblem, Names, completed};
+use crate::command::{self, CommandProblem, Names, Problem, completed};
 use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
@@ -308,7 +308,7 @@ impl Session {
     // === The outside acts ===
 
     /// Runs one plain line of the command grammar.
-    pub(crate) fn execute(&mut self, line: &str) -> Result<String, CommandProblem> {
+    pub(crate) fn execute(&mut self, line: &str) -> Result<String, Problem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
         if let Some(output) = self.query(line) {
@@ -318,13 +318,13 @@ impl Session {
             .logs_command(line)
             .or_else(|| self.operator_command(line))
         {
-            return output;
+            return Ok(output?);
         }
         let operation = match command::parse_line(line, &self.names)? {
             command::Parsed::Operation(operation) => operation,
             command::Parsed::Query(query) => {
                 self.record_read(line, query.meaning(self.simulation.config()));
-                return output::run(&*query, line, &self.simulation);
+                return Ok(output::run(&*query, line, &self.simulation)?);
             }
         };
         // The operation has no secrets, so its rendering is safe to store.
@@ -334,7 +334,7 @@ impl Session {
             command::render_action(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
-        self.run_operation(operation, &line)
+        Ok(self.run_operation(operation, &line)?)
     }
 
     fn run_operation(

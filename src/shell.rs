@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 use brush_parser::ast::CompoundCommand;
 
-use crate::command::{CommandProblem, Names};
+use crate::command::{Names, Problem};
 use crate::compact::SortedMap;
 use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
@@ -46,7 +46,7 @@ const TEXT_BYTES_MAX: usize = 8 << 20;
 /// The run that commands act on.
 pub(crate) trait Backend {
     /// Runs one line of the command grammar.
-    fn execute(&mut self, line: &str) -> Result<String, CommandProblem>;
+    fn execute(&mut self, line: &str) -> Result<String, Problem>;
     /// Reports a read that has no grammar line, such as `df 2`.
     fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>);
     /// Applies the commands that were given at this moment.
@@ -140,11 +140,7 @@ impl State {
     }
 
     /// Runs one complete input. It ends the current watch.
-    pub(crate) fn run(
-        &mut self,
-        backend: &mut dyn Backend,
-        text: &str,
-    ) -> Result<String, CommandProblem> {
+    pub(crate) fn run(&mut self, backend: &mut dyn Backend, text: &str) -> Result<String, Problem> {
         self.watch = None;
         // Work between inputs, such as reading a runbook, is not this input's.
         self.secrets.take_cost();
@@ -158,7 +154,7 @@ impl State {
         let result = Machine::new(self, backend, "").run(Some(watch));
         Some(result.unwrap_or_else(|problem| {
             let partial = self.partial_output.take();
-            partial.unwrap_or_else(|| format!("error: {problem}\n"))
+            partial.unwrap_or_else(|| machine::error_line(&problem))
         }))
     }
 }

@@ -12,7 +12,7 @@ use crate::text::strings::nearest;
 
 use super::names::Names;
 use super::parse::{Parsed, Resolver};
-use super::problem::CommandProblem;
+use super::problem::Problem;
 use super::setting::ClientVersion;
 use super::units;
 
@@ -47,11 +47,11 @@ pub(super) struct DeployArgs {
 }
 
 impl Resolver<'_> {
-    pub(super) fn deploy_verb(&self, args: &DeployArgs) -> Result<Parsed, CommandProblem> {
+    pub(super) fn deploy_verb(&self, args: &DeployArgs) -> Result<Parsed, Problem> {
         self.deploy(&args.application, &args.changes)
     }
 
-    pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, CommandProblem> {
+    pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, Problem> {
         let target = target(name, self.names).ok_or_else(|| {
             let known = self.names.producers().chain(self.names.groups());
             let known: Vec<String> = known.map(str::to_owned).collect();
@@ -63,7 +63,7 @@ impl Resolver<'_> {
         let mut words = vec!["deploy".to_owned(), shell_words::quote(name).into_owned()];
         let mut seen = Vec::new();
         for change in changes {
-            let problem = |message: String| CommandProblem::new(message, self.place.of(change));
+            let problem = |message: String| Problem::new(message, self.place.of(change));
             let Some((key, value)) = change.split_once('=').filter(|it| !it.0.trim().is_empty())
             else {
                 let problem = problem(format!("`{change}` is not KEY=VALUE"));

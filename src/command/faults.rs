@@ -15,7 +15,7 @@ use super::grammar::access::{
 };
 use super::grammar::{BrokerVerb, DiskVerb, Ends, Lasting, LinkVerb};
 use super::parse::{Parsed, Resolver};
-use super::problem::CommandProblem;
+use super::problem::Problem;
 
 /// Marks a rack where a broker or a link endpoint is expected.
 pub(super) const RACK: &str = "rack:";
@@ -26,7 +26,7 @@ const CONNECTION_FLAGS: [&str; 3] = [
     "--command-config",
 ];
 
-type Resolved = Result<Parsed, CommandProblem>;
+type Resolved = Result<Parsed, Problem>;
 
 /// A fault without `--for`.
 pub(super) const PERMANENT: Lasting = Lasting { duration: None };
@@ -39,7 +39,7 @@ impl Resolver<'_> {
         }
         if duration.is_some_and(|it| it == SimSpan::ZERO || it > DURATION_MAX) {
             let message = "--for must be greater than 0 and at most 30 days";
-            return Err(CommandProblem::new(message, self.place.of("--for")));
+            return Err(Problem::new(message, self.place.of("--for")));
         }
         let mut words = self.place.words.iter().map(|word| word.text.as_str());
         let mut kept = Vec::new();
@@ -224,7 +224,7 @@ impl Resolver<'_> {
         let clients = self.peer(&args.client)?;
         if clients != Peer::Any && !is_client(clients) {
             let message = "--client must be a producer, a consumer group or one of its members";
-            return Err(CommandProblem::new(message, self.place.of(&args.client)));
+            return Err(Problem::new(message, self.place.of(&args.client)));
         }
         let addresses = match args.address.as_str() {
             "bootstrap" => vec![Address::Bootstrap],
@@ -270,7 +270,7 @@ impl Resolver<'_> {
     }
 
     /// A broker id, `rack:NAME` or `*`.
-    fn brokers(&self, target: &str) -> Result<Vec<BrokerIndex>, CommandProblem> {
+    fn brokers(&self, target: &str) -> Result<Vec<BrokerIndex>, Problem> {
         let hosts = match target.strip_prefix(RACK) {
             Some(_) => self.endpoints(target)?,
             None if target == "*" => self.names.hosts().collect(),
@@ -282,7 +282,7 @@ impl Resolver<'_> {
         };
         let brokers: Vec<_> = hosts.into_iter().filter_map(broker).collect();
         if brokers.is_empty() {
-            return Err(CommandProblem::new(
+            return Err(Problem::new(
                 format!("`{target}` has no brokers"),
                 self.place.of(target),
             ));
@@ -290,7 +290,7 @@ impl Resolver<'_> {
         Ok(brokers)
     }
 
-    fn endpoints(&self, name: &str) -> Result<Vec<Peer>, CommandProblem> {
+    fn endpoints(&self, name: &str) -> Result<Vec<Peer>, Problem> {
         if !name.starts_with(RACK) {
             return Ok(vec![self.peer(name)?]);
         }
@@ -304,7 +304,7 @@ impl Resolver<'_> {
 
     /// The pairs of endpoints that a link command names. Opposite a rack, `*` means every host
     /// outside it, so that the rack stays connected within itself.
-    fn links(&self, ends: &Ends) -> Result<Vec<(Peer, Peer)>, CommandProblem> {
+    fn links(&self, ends: &Ends) -> Result<Vec<(Peer, Peer)>, Problem> {
         let (a, b) = (self.endpoints(&ends.a)?, self.endpoints(&ends.b)?);
         let outside = |own: &[Peer], other: &[Peer]| match own {
             [Peer::Any] if other.len() > 1 => self
@@ -326,7 +326,7 @@ impl Resolver<'_> {
         let links: Vec<_> = pairs.filter(is_link).collect();
         if links.is_empty() {
             let message = format!("there is no link between {} and {}", ends.a, ends.b);
-            return Err(CommandProblem::new(message, self.place.of(&ends.b))
+            return Err(Problem::new(message, self.place.of(&ends.b))
                 .hint("one endpoint must be a broker or the controller"));
         }
         Ok(links)

@@ -19,7 +19,7 @@ use super::grammar::{
     ConsumerVerb, CoordinatorVerb, Line, ProducerVerb, ResponsesVerb, SetVerb, TopicVerb, Verb,
 };
 use super::names::Names;
-use super::problem::CommandProblem;
+use super::problem::{CommandProblem, Kind, Problem, Resembles};
 use super::reference::usage;
 use super::setting;
 use super::tools::flags::{self, Prepared};
@@ -52,13 +52,6 @@ impl From<Command> for Parsed {
     }
 }
 
-/// Parses one line. Secret values are replaced with a mask.
-pub fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
-    let command = parse_action(line, names)?.command().cloned();
-    let message = "this command is only available at the prompt and in the timeline";
-    command.ok_or_else(|| CommandProblem::new(message, 0..line.len()))
-}
-
 /// Parses one line of a timeline.
 pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
     match parse_line(line, names)? {
@@ -71,14 +64,14 @@ pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, Comma
 }
 
 /// Parses one line typed at the prompt.
-pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
+pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, Problem> {
     resolve(line, names).map_err(|mut problem| {
-        problem.message = Secrets::default().mask_error(&problem.message, line);
+        problem.detail.message = Secrets::default().mask_error(&problem.detail.message, line);
         problem
     })
 }
 
-fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
+fn resolve(line: &str, names: &Names) -> Result<Parsed, Problem> {
     let has_file = line.contains("-json-file") || line.contains(" --stdin ");
     let limit = if has_file {
         INLINED_BYTES_MAX
@@ -87,10 +80,9 @@ fn resolve(line: &str, names: &Names) -> Result<Parsed, CommandProblem> {
     };
     if line.len() > limit {
         let message = format!("command is too long (limit: {limit} bytes)");
-        return Err(CommandProblem::new(message, 0..0));
+        return Err(Problem::new(message, 0..0));
     }
-    let words =
-        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
+    let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
     let words = match flags::prepare(words, &GRAMMAR)? {
         Prepared::Words(words) => words,
         Prepared::Help(help) => return Ok(help.into()),
@@ -133,7 +125,7 @@ impl Places<'_> {
 }
 
 /// The words that choose a command are known.
-fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
+fn verb_exists(place: &Places<'_>) -> Result<(), Problem> {
     let mut definition = &*GRAMMAR;
     let mut words = place.words.iter();
     while definition.has_subcommands() {
@@ -148,12 +140,18 @@ fn verb_exists(place: &Places<'_>) -> Result<(), CommandProblem> {
                 Some(last) => format!("missing subcommand after `{}`", last.text),
                 None => "empty command".to_owned(),
             };
-            return Err(CommandProblem::new(message, place.end..place.end).hint(choices()));
+            return Err(Problem::new(message, place.end..place.end).hint(choices()));
         };
         let Some(inner) = definition.find_subcommand(&word.text) else {
             let message = format!("unknown command `{}`", word.text);
             let near = nearest(&word.text, known.iter().copied());
-            return Err(CommandProblem::new(message, word.range.clone()).maybe(near, choices));
+            let resembles = match near {
+                None => Resembles::Nothing,
+                Some(_) if word.text.starts_with("kafka-") => Resembles::KafkaTool,
+                Some(_) => Resembles::Command,
+            };
+            let problem = Problem::new(message, word.range.clone()).maybe(near, choices);
+            return Err(problem.of_kind(Kind::UnknownCommand(resembles)));
         };
         definition = inner;
     }
@@ -177,7 +175,7 @@ fn next_verb<'a>(
 }
 
 /// Says in our words what clap found, and where.
-fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
+fn from_clap(error: &clap::Error, place: &Places<'_>) -> Problem {
     let text = |kind| match error.get(kind) {
         Some(ContextValue::String(text)) => text.clone(),
         Some(ContextValue::Strings(texts)) => texts.join(", "),
@@ -189,21 +187,21 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
     match error.kind() {
         ErrorKind::MissingRequiredArgument => {
             let message = format!("{argument} is missing");
-            CommandProblem::new(message, place.end..place.end).hint(usage())
+            Problem::new(message, place.end..place.end).hint(usage())
         }
         ErrorKind::UnknownArgument => {
             let message = format!("unexpected argument `{argument}`");
-            CommandProblem::new(message, place.of(&argument)).hint(usage())
+            Problem::new(message, place.of(&argument)).hint(usage())
         }
         ErrorKind::ValueValidation | ErrorKind::InvalidValue if value.is_empty() => {
             let message = format!("{argument} needs a value");
-            CommandProblem::new(message, place.end..place.end).hint(usage())
+            Problem::new(message, place.end..place.end).hint(usage())
         }
         ErrorKind::ValueValidation | ErrorKind::InvalidValue => {
             let why = error
                 .source()
                 .map_or_else(String::new, |source| format!(": {source}"));
-            CommandProblem::new(format!("`{value}`{why}"), place.of(&value)).hint(usage())
+            Problem::new(format!("`{value}`{why}"), place.of(&value)).hint(usage())
         }
         _ => {
             let first = error.to_string();
@@ -212,7 +210,7 @@ fn from_clap(error: &clap::Error, place: &Places<'_>) -> CommandProblem {
                 .next()
                 .unwrap_or("")
                 .trim_start_matches("error: ");
-            CommandProblem::new(first, place.of(&argument)).hint(usage())
+            Problem::new(first, place.of(&argument)).hint(usage())
         }
     }
 }
@@ -240,7 +238,7 @@ pub(super) struct Resolver<'a> {
 }
 
 impl Resolver<'_> {
-    fn verb(&self, verb: Verb) -> Result<Parsed, CommandProblem> {
+    fn verb(&self, verb: Verb) -> Result<Parsed, Problem> {
         let command = match verb {
             Verb::Broker(verb) => return self.broker_verb(verb),
             Verb::Request(verb) => return self.request_verb(verb),
@@ -292,7 +290,7 @@ impl Resolver<'_> {
         Ok(command.into())
     }
 
-    fn set_producer(&self, name: &str, setting: String) -> Result<Parsed, CommandProblem> {
+    fn set_producer(&self, name: &str, setting: String) -> Result<Parsed, Problem> {
         let producer = self.producer(name)?;
         let client = self.names.client(producer);
         let (key, value) = setting::parse(&setting, client, self.place.of(&setting))?;
@@ -312,7 +310,7 @@ impl Resolver<'_> {
         &self,
         transactional_id: String,
         lose_tail_records: u64,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Command, Problem> {
         let known = self.names.transactional_ids();
         if !known.contains(&transactional_id) {
             return Err(self.unknown("transactional id", &transactional_id, known));
@@ -324,7 +322,7 @@ impl Resolver<'_> {
         }))
     }
 
-    fn producer_verb(&self, verb: ProducerVerb) -> Result<Parsed, CommandProblem> {
+    fn producer_verb(&self, verb: ProducerVerb) -> Result<Parsed, Problem> {
         let (producer, fault, lasting) = match verb {
             ProducerVerb::Pause { producer, lasting } => (producer, ProducerFault::Pause, lasting),
             ProducerVerb::Resume { producer } => (producer, ProducerFault::Resume, PERMANENT),
@@ -335,18 +333,18 @@ impl Resolver<'_> {
         self.lasting(Command::Producer(self.producer(&producer)?, fault), lasting)
     }
 
-    fn producer_clone(&self, name: &str) -> Result<Command, CommandProblem> {
+    fn producer_clone(&self, name: &str) -> Result<Command, Problem> {
         let original = self.producer(name)?;
         let count = self.names.producers().count();
         if count >= PRODUCERS_MAX {
             let message = format!("too many producers (limit: {PRODUCERS_MAX})");
-            return Err(CommandProblem::new(message, self.place.of(name)));
+            return Err(Problem::new(message, self.place.of(name)));
         }
         let clone = ProducerIndex(count as u16);
         Ok(Command::CloneProducer { original, clone })
     }
 
-    fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Parsed, CommandProblem> {
+    fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Parsed, Problem> {
         let (name, fault, lasting) = match verb {
             ConsumerVerb::Pause { consumer, lasting } => (consumer, ConsumerFault::Pause, lasting),
             ConsumerVerb::Resume { consumer } => (consumer, ConsumerFault::Resume, PERMANENT),
@@ -360,10 +358,8 @@ impl Resolver<'_> {
                         .words
                         .last()
                         .map_or(0..0, |word| word.range.clone());
-                    return Err(
-                        CommandProblem::new("the rate must be greater than 0", range)
-                            .hint("to stop consuming, use `consumer pause GROUP`"),
-                    );
+                    return Err(Problem::new("the rate must be greater than 0", range)
+                        .hint("to stop consuming, use `consumer pause GROUP`"));
                 }
                 return Ok(Command::SetConsumerRate {
                     group: self.group(&group)?,
@@ -385,43 +381,43 @@ impl Resolver<'_> {
         }
     }
 
-    fn group(&self, name: &str) -> Result<GroupIndex, CommandProblem> {
+    fn group(&self, name: &str) -> Result<GroupIndex, Problem> {
         self.names.group(name).ok_or_else(|| {
             let known: Vec<String> = self.names.groups().map(str::to_owned).collect();
             self.unknown("consumer group", name, &known)
         })
     }
 
-    pub(super) fn broker(&self, id: &str) -> Result<BrokerIndex, CommandProblem> {
+    pub(super) fn broker(&self, id: &str) -> Result<BrokerIndex, Problem> {
         self.names.broker(id).ok_or_else(|| {
             let known: Vec<String> = self.names.brokers().map(|id| id.to_string()).collect();
             self.unknown("broker", id, &known)
         })
     }
 
-    fn producer(&self, name: &str) -> Result<ProducerIndex, CommandProblem> {
+    fn producer(&self, name: &str) -> Result<ProducerIndex, Problem> {
         self.names.producer(name).ok_or_else(|| {
             let known: Vec<String> = self.names.producers().map(str::to_owned).collect();
             self.unknown("producer", name, &known)
         })
     }
 
-    pub(super) fn partition(&self, name: &str) -> Result<TopicPartition, CommandProblem> {
+    pub(super) fn partition(&self, name: &str) -> Result<TopicPartition, Problem> {
         self.names.partition(name).ok_or_else(|| {
             let topic = name.rsplit_once('-').map_or(name, |(topic, _)| topic);
-            let own = format!("{topic}-");
-            let known: Vec<String> = self.names.partitions().collect();
-            match known.iter().filter(|known| known.starts_with(&own)).count() {
-                0 => self.unknown("partition", name, &known),
-                count => {
-                    CommandProblem::new(format!("unknown partition `{name}`"), self.place.of(name))
-                        .hint(format!("{topic} has partitions 0 to {}", count - 1))
-                }
+            match self
+                .names
+                .topic(topic)
+                .map_or(0, |it| self.names.partitions_of(it))
+            {
+                0 => self.unknown("partition", name, &Vec::from_iter(self.names.partitions())),
+                count => Problem::new(format!("unknown partition `{name}`"), self.place.of(name))
+                    .hint(format!("{topic} has partitions 0 to {}", count - 1)),
             }
         })
     }
 
-    pub(super) fn peer(&self, name: &str) -> Result<Peer, CommandProblem> {
+    pub(super) fn peer(&self, name: &str) -> Result<Peer, Problem> {
         self.names.peer(name).ok_or_else(|| {
             let producers = self.names.producers().map(str::to_owned);
             let brokers = self.names.brokers().map(|id| id.to_string());
@@ -436,21 +432,21 @@ impl Resolver<'_> {
         })
     }
 
-    fn error(&self, name: &str) -> Result<ErrorCode, CommandProblem> {
+    fn error(&self, name: &str) -> Result<ErrorCode, Problem> {
         ErrorCode::from_name(name).ok_or_else(|| {
             let upper = name.to_uppercase();
             let near = nearest(&upper, ErrorCode::ALL.iter().map(|error| error.name()));
-            CommandProblem::new(format!("unknown error code `{name}`"), self.place.of(name))
+            Problem::new(format!("unknown error code `{name}`"), self.place.of(name))
                 .maybe(near, || {
                     "use a Kafka error code, such as REQUEST_TIMED_OUT".to_owned()
                 })
         })
     }
 
-    pub(super) fn unknown(&self, what: &str, name: &str, known: &[String]) -> CommandProblem {
+    pub(super) fn unknown(&self, what: &str, name: &str, known: &[String]) -> Problem {
         const SHOWN_MAX: usize = 12;
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
-        let problem = CommandProblem::new(format!("unknown {what} `{name}`"), self.place.of(name));
+        let problem = Problem::new(format!("unknown {what} `{name}`"), self.place.of(name));
         problem.maybe(near, || {
             let shown: Vec<&str> = known.iter().take(SHOWN_MAX).map(String::as_str).collect();
             match known.len() {
@@ -461,7 +457,7 @@ impl Resolver<'_> {
         })
     }
 
-    pub(super) fn above_zero(&self, rate: Option<u64>) -> Result<(), CommandProblem> {
+    pub(super) fn above_zero(&self, rate: Option<u64>) -> Result<(), Problem> {
         if rate != Some(0) {
             return Ok(());
         }
@@ -470,9 +466,7 @@ impl Resolver<'_> {
             .words
             .last()
             .map_or(0..0, |word| word.range.clone());
-        Err(
-            CommandProblem::new("the rate must be greater than 0", range)
-                .hint("use `none` to remove the limit"),
-        )
+        Err(Problem::new("the rate must be greater than 0", range)
+            .hint("use `none` to remove the limit"))
     }
 }

@@ -52,3 +52,73 @@ impl fmt::Display for CommandProblem {
 }
 
 impl std::error::Error for CommandProblem {}
+
+/// A [`CommandProblem`] with its kind, which is set where it is raised.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Problem {
+    pub(crate) kind: Kind,
+    pub(crate) detail: CommandProblem,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    /// It would fail on a real cluster too.
+    Failed,
+    /// Kafka has removed the tool or flag.
+    Outdated,
+    /// It may work on a real cluster, but kdrill cannot run it.
+    Unsupported,
+    UnknownCommand(Resembles),
+}
+
+/// What the hint suggests for an unknown command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Resembles {
+    /// The hint lists all commands.
+    Nothing,
+    Command,
+    KafkaTool,
+}
+
+impl Problem {
+    pub(crate) fn new(message: impl AsRef<str>, range: Range<usize>) -> Self {
+        CommandProblem::new(message, range).into()
+    }
+
+    #[must_use]
+    pub(crate) fn of_kind(self, kind: Kind) -> Self {
+        Self { kind, ..self }
+    }
+
+    pub(crate) fn unsupported(message: impl AsRef<str>, range: Range<usize>) -> Self {
+        Self::new(message, range).of_kind(Kind::Unsupported)
+    }
+
+    #[must_use]
+    pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
+        self.detail = self.detail.hint(hint);
+        self
+    }
+
+    #[must_use]
+    pub(crate) fn maybe(mut self, nearest: Option<&str>, or: impl FnOnce() -> String) -> Self {
+        self.detail = self.detail.maybe(nearest, or);
+        self
+    }
+}
+
+impl From<CommandProblem> for Problem {
+    fn from(detail: CommandProblem) -> Self {
+        let kind = Kind::Failed;
+        Self { kind, detail }
+    }
+}
+
+impl From<Problem> for CommandProblem {
+    fn from(Problem { kind, mut detail }: Problem) -> Self {
+        if kind == Kind::Outdated {
+            detail.message.insert_str(0, "outdated: ");
+        }
+        detail
+    }
+}

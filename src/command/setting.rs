@@ -7,7 +7,7 @@ use crate::kafka::config::{ConfigProblem, java, rdkafka, shown};
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::version::KafkaVersion;
 
-use super::problem::CommandProblem;
+use super::problem::Problem;
 use crate::text::strings::nearest;
 
 /// A client library with its version.
@@ -27,8 +27,8 @@ pub(super) fn parse(
     setting: &str,
     client: Option<(ClientVersion, &[(String, String)])>,
     range: Range<usize>,
-) -> Result<(String, String), CommandProblem> {
-    let problem = |message: String| CommandProblem::new(message, range.clone());
+) -> Result<(String, String), Problem> {
+    let problem = |message: String| Problem::new(message, range.clone());
     let Some((key, value)) = setting
         .split_once('=')
         .filter(|(key, _)| !key.trim().is_empty())
@@ -97,7 +97,7 @@ pub(super) fn keys(client: Option<ClientVersion>) -> Vec<(&'static str, String)>
 mod tests {
     use super::*;
 
-    fn change(setting: &str) -> Result<(String, String), CommandProblem> {
+    fn change(setting: &str) -> Result<(String, String), Problem> {
         let given = [("enable.idempotence".to_owned(), "true".to_owned())];
         let client = ClientVersion::Rdkafka(RdkafkaVersion::DEFAULT);
         parse(setting, Some((client, &given)), 0..setting.len())
@@ -106,14 +106,14 @@ mod tests {
     #[test]
     fn a_change_of_librdkafka_is_checked_with_what_was_given_before() {
         assert!(change("linger.ms=20").is_ok());
-        let refused = change("max.in.flight=6").unwrap_err().to_string();
+        let refused = change("max.in.flight=6").unwrap_err().detail.message;
         let text = "`max.in.flight` must be set <= 5 when `enable.idempotence` is true";
         assert!(refused.contains(text), "{refused}");
     }
 
     #[test]
     fn a_java_key_is_no_property_of_librdkafka() {
-        let refused = change("buffer.memory=1").unwrap_err().to_string();
+        let refused = change("buffer.memory=1").unwrap_err().detail.message;
         assert!(
             refused.contains("No such configuration property"),
             "{refused}"

@@ -12,7 +12,7 @@ pub(super) mod flags;
 mod help;
 mod kcat;
 mod log_dirs;
-pub(crate) mod outdated;
+mod outdated;
 pub mod output;
 mod perf_test;
 pub(super) mod query;
@@ -35,7 +35,7 @@ use crate::sim::operation::Operation;
 
 use super::names::Names;
 use super::parse::{Parsed, Resolver};
-use super::problem::CommandProblem;
+use super::problem::{CommandProblem, Problem};
 use super::render::render;
 
 pub(crate) use writer::FOREGROUND_MAX;
@@ -109,7 +109,7 @@ pub(super) enum Tool {
 
 impl Tool {
     /// Validates the flags and resolves the names in them.
-    pub(super) fn resolve(&self, resolver: &Resolver<'_>) -> Result<Parsed, CommandProblem> {
+    pub(super) fn resolve(&self, resolver: &Resolver<'_>) -> Result<Parsed, Problem> {
         Ok(match self {
             Self::Topics(flags) => resolver.kafka_topics(flags)?,
             Self::LeaderElection(flags) => resolver.kafka_leader_election(flags)?,

@@ -5,12 +5,12 @@ mod render;
 use std::time::Duration;
 
 use super::{Memory, Session};
-use crate::command::CommandProblem;
+use crate::command::{Kind, Problem};
 use crate::compact::SortedSet;
 use crate::insight::exposition::SIMULATOR_PREFIX;
 use crate::insight::monitor::RETENTION_MS;
 use crate::os::interrupt::{self, Interrupted, Status};
-use crate::promql::{Matrix, Query, Store, Value, Work};
+use crate::promql::{Matrix, Query, QueryError, Store, Value, Work};
 use crate::shell::{input, work as allowance};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -29,29 +29,45 @@ const ROW_COST: usize = 1_000;
 
 impl Session {
     /// Runs the line if it is a `query`.
-    pub(super) fn query(&mut self, line: &str) -> Option<Result<String, CommandProblem>> {
+    pub(super) fn query(&mut self, line: &str) -> Option<Result<String, Problem>> {
         let (expr, is_chart, start) = arguments(line)?;
-        let (place, work) = (start..line.len(), Work::default());
-        let answer = self.answer(expr, is_chart, &work);
+        let work = Work::default();
+        let _parsing_reports_it = Query::admit(expr, &work);
+        let mut kind = Kind::Failed;
+        let answer = match Query::parse(expr) {
+            _ if expr.is_empty() => Err("`query` requires an expression".to_owned()),
+            Ok(query) => self.answer(expr, &query, is_chart, &work),
+            Err(error) => {
+                if matches!(error, QueryError::Unsupported(_)) {
+                    kind = Kind::Unsupported;
+                }
+                Err(error.to_string())
+            }
+        };
         let paid = allowance::spend(work.used(), Work::UNIT_NANOS);
-        let answer = answer.and_then(|text| paid.map(|()| text));
-        Some(answer.map_err(|text| CommandProblem::new(text, place).hint(USAGE)))
+        let problem = |text| {
+            Problem::new(text, start..line.len())
+                .hint(USAGE)
+                .of_kind(kind)
+        };
+        Some(answer.and_then(|text| paid.map(|()| text)).map_err(problem))
     }
 
-    fn answer(&mut self, expr: &str, is_chart: bool, work: &Work) -> Result<String, String> {
-        if expr.is_empty() {
-            return Err("`query` requires an expression".to_owned());
-        }
-        let _parsing_reports_it = Query::admit(expr, work);
-        let query = Query::parse(expr).map_err(|error| error.to_string())?;
+    fn answer(
+        &mut self,
+        expr: &str,
+        query: &Query,
+        is_chart: bool,
+        work: &Work,
+    ) -> Result<String, String> {
         let setup = self.insight.monitor().setup();
-        if let Some(problem) = setup.unknown_series(&query) {
+        if let Some(problem) = setup.unknown_series(query) {
             return Err(format!(
                 "{problem} (naming profile: {})",
                 setup.naming.profile
             ));
         }
-        let mut names = setup.inputs(&query);
+        let mut names = setup.inputs(query);
         if self.is_on_call() {
             if expr.contains(SIMULATOR_PREFIX) {
                 return Err(format!("no real exporter has `{SIMULATOR_PREFIX}*` series"));

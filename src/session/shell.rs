@@ -4,7 +4,7 @@ use std::mem;
 use std::path::Path;
 
 use super::Session;
-use crate::command::{CommandProblem, Names};
+use crate::command::{CommandProblem, Names, Problem};
 use crate::logs::processes::Processes;
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
@@ -20,6 +20,11 @@ impl Session {
     /// lines. It never starts a process, opens a socket or writes a file. If any of its commands
     /// fails, the first failure is returned; see [`Session::partial_output`].
     pub fn command(&mut self, text: &str) -> Result<String, CommandProblem> {
+        Ok(self.run_input(text)?)
+    }
+
+    /// [`Session::command`] with the kind of its failure.
+    pub(crate) fn run_input(&mut self, text: &str) -> Result<String, Problem> {
         let mut shell = mem::take(&mut self.shell);
         let result = shell.run(self, text);
         self.shell = shell;
@@ -80,7 +85,7 @@ impl Session {
 }
 
 impl Backend for Session {
-    fn execute(&mut self, line: &str) -> Result<String, CommandProblem> {
+    fn execute(&mut self, line: &str) -> Result<String, Problem> {
         Self::execute(self, line)
     }
 

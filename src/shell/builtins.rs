@@ -5,10 +5,10 @@ use std::mem;
 use super::files::{base_name, normalized};
 use super::filters::{self, printf};
 use super::input::BYTES_MAX;
-use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop};
+use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
 use super::options::Options;
 use super::{clock, expand, tool, work};
-use crate::command::units;
+use crate::command::{Kind, Resembles, units};
 use crate::secrets::Syntax;
 use crate::text::pattern::is_in;
 use crate::text::strings::{append, nearest};
@@ -86,9 +86,9 @@ impl Machine<'_> {
                 self.dispatch(&[&tool, &arguments[1..]].concat())
             }
             _ if filters::is_filter(name) => self.filter(name, words),
-            _ if is_in(name, ABSENT) => {
-                Err(format!("`{name}` is not simulated\n`help shell` lists what works").into())
-            }
+            _ if is_in(name, ABSENT) => Err(unsupported(format!(
+                "`{name}` is not simulated\n`help shell` lists what works"
+            ))),
             _ => self.builtin(name, words),
         }
     }
@@ -274,9 +274,10 @@ impl Machine<'_> {
                     .filter(|it| !it.starts_with("/dev/"));
                 self.print(&filters::unlines(names))
             }
-            ("ls", _) => Err("listing a folder is not simulated\n\
-                              `du` and `kafka-log-dirs.sh` show what a broker stores"
-                .into()),
+            ("ls", _) => Err(unsupported(
+                "listing a folder is not simulated\n\
+                 `du` and `kafka-log-dirs.sh` show what a broker stores",
+            )),
             ("touch", paths) => {
                 for path in paths {
                     self.write_file(path, "", true)?;
@@ -319,12 +320,10 @@ fn suggest(stop: Stop, name: &str) -> Stop {
     let known = OFFERED.split_whitespace().chain(["grep"]);
     match (stop, nearest(name, known).filter(|it| it.len() > 3)) {
         (Stop::Refused(problem), Some(near))
-            if problem
-                .hint
-                .as_ref()
-                .is_some_and(|it| it.starts_with("expected")) =>
+            if problem.kind == Kind::UnknownCommand(Resembles::Nothing) =>
         {
-            Stop::Refused(problem.hint(format!("did you mean `{near}`?")))
+            let problem = problem.hint(format!("did you mean `{near}`?"));
+            Stop::Refused(problem.of_kind(Kind::UnknownCommand(Resembles::Command)))
         }
         (stop, _) => stop,
     }

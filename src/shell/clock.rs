@@ -5,6 +5,7 @@ use std::time::UNIX_EPOCH;
 
 use chrono::DateTime;
 
+use super::machine::{Stop, unsupported};
 use super::options::Options;
 use crate::sim::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
@@ -78,16 +79,18 @@ pub(super) fn age(span: SimSpan) -> String {
 }
 
 /// The `date` command.
-pub(super) fn date(words: &[String], simulation: &Simulation) -> Result<String, String> {
+pub(super) fn date(words: &[String], simulation: &Simulation) -> Result<String, Stop> {
     let options = Options::parse(words, "u,utc d,date=")?;
     let at = instant(options.value("d").unwrap_or("now"), simulation)?;
     let pattern = match &options.operands[..] {
         [] => "%a %b %e %T UTC %Y",
         [pattern] if pattern.starts_with('+') => &pattern[1..],
-        _ => return Err("usage: date [-u] [-d TIME] [+FORMAT]".to_owned()),
+        _ => return Err("usage: date [-u] [-d TIME] [+FORMAT]".into()),
     };
     match format(at, &pattern.replace("%3N", "%3f").replace("%N", "%9f")) {
-        text if text.is_empty() => Err(format!("date: the format `{pattern}` is not supported")),
+        text if text.is_empty() => Err(unsupported(format!(
+            "date: the format `{pattern}` is not supported"
+        ))),
         text => Ok(text + "\n"),
     }
 }

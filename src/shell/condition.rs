@@ -3,7 +3,7 @@
 use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
-use super::machine::{Machine, Status, Stop};
+use super::machine::{Machine, Status, Stop, unsupported};
 use crate::text::pattern::is_in;
 
 pub(super) const UNSUPPORTED: &str =
@@ -74,7 +74,7 @@ impl Machine<'_> {
             [left, "-le", right] => number(left)? <= number(right)?,
             [left, "-gt", right] => number(left)? > number(right)?,
             [left, "-ge", right] => number(left)? >= number(right)?,
-            _ => return Err(UNSUPPORTED.into()),
+            _ => return Err(unsupported(UNSUPPORTED)),
         })
     }
 }

@@ -16,7 +16,7 @@ use brush_parser::word::{
 use regex::Regex;
 
 use super::filters::printf;
-use super::machine::{Machine, Stop};
+use super::machine::{Machine, Stop, unsupported};
 use super::{TEXT_BYTES_MAX, input, work};
 use crate::text::pattern::{compiled, pattern};
 
@@ -80,7 +80,7 @@ pub(super) type Pieces = Rc<[WordPiece]>;
 pub(super) fn assigned_name(assignment: &ast::Assignment) -> Result<&str, Stop> {
     match (&assignment.name, assignment.append) {
         (AssignmentName::VariableName(name), false) => Ok(name),
-        _ => Err("this kind of assignment is not supported".into()),
+        _ => Err(unsupported("this kind of assignment is not supported")),
     }
 }
 
@@ -94,7 +94,9 @@ pub(super) fn document_words(body: &str) -> impl Iterator<Item = Result<regex::M
         ))
     });
     EXPANSION.find_iter(body).map(|found| match found.as_str() {
-        "$(" => Err("this `$(…)` is not supported in a here-document".into()),
+        "$(" => Err(unsupported(
+            "this `$(…)` is not supported in a here-document",
+        )),
         _ => Ok(found),
     })
 }
@@ -186,9 +188,9 @@ impl Machine<'_> {
     fn check_piece(&mut self, piece: &WordPiece) -> Result<(), Stop> {
         let operator = pattern!(r"^[^{`]*(?:[<>=!&|^~,]|\*\*|\w(?:\+\+|--)\s*$)");
         match piece {
-            WordPiece::Text(text) if text.contains('`') => {
-                Err("backticks inside quotes are not supported\nuse `$(…)`".into())
-            }
+            WordPiece::Text(text) if text.contains('`') => Err(unsupported(
+                "backticks inside quotes are not supported\nuse `$(…)`",
+            )),
             WordPiece::DoubleQuotedSequence(pieces)
             | WordPiece::GettextDoubleQuotedSequence(pieces) => {
                 pieces.iter().try_for_each(|it| self.check_piece(&it.piece))
@@ -307,7 +309,7 @@ impl Machine<'_> {
             Parameter::Special(SpecialParameter::ShellName) => {
                 (String::new(), Some("bash".to_owned()))
             }
-            _ => return Err("this kind of variable is not supported".into()),
+            _ => return Err(unsupported("this kind of variable is not supported")),
         })
     }
 
@@ -342,7 +344,7 @@ impl Machine<'_> {
                 test_type,
                 error_message: word,
             } => (parameter, test_type, word),
-            _ => return Err(input::UNSUPPORTED_PARAMETER.into()),
+            _ => return Err(unsupported(input::UNSUPPORTED_PARAMETER)),
         };
         let (name, value) = self.lookup(parameter)?;
         work::spend(value.as_ref().map_or(0, String::len), 1)?;

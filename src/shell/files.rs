@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use super::machine::{Machine, Stop, problem};
+use super::machine::{Machine, Stop, problem, unsupported};
 use super::{TEXT_BYTES_MAX, expand, host, work};
 use crate::os::input::{self, FileKind};
 use crate::os::output;
@@ -24,15 +24,16 @@ pub(super) fn normalized(path: &str) -> &str {
 }
 
 /// Fails for a path whose content would configure a real host, which writing cannot do here.
-pub(super) fn check_writable(path: &str) -> Result<(), String> {
+pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
     if base_name(path) == "server.properties" {
-        return Err("editing `server.properties` is not simulated\n\
-                    change a broker with `kafka-configs.sh --alter`"
-            .to_owned());
+        return Err(unsupported(
+            "editing `server.properties` is not simulated\n\
+             change a broker with `kafka-configs.sh --alter`",
+        ));
     }
     let is_system = ["/dev/tcp/", "/dev/udp/", "/proc/", "/sys/"];
     if path.is_empty() || is_system.iter().any(|it| path.starts_with(it)) {
-        return Err(format!("writing to `{path}` is not simulated"));
+        return Err(unsupported(format!("writing to `{path}` is not simulated")));
     }
     Ok(())
 }

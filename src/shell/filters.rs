@@ -86,13 +86,13 @@ impl Machine<'_> {
     }
 
     fn text_filter(&mut self, name: &str, words: &[String]) -> Result<String, Stop> {
-        type Filter = fn(&Options, &str) -> Result<String, String>;
+        type Filter = fn(&Options, &str) -> Result<String, Stop>;
         let (spec, filter): (_, Filter) = match name {
             "sed" => return self.sed(words),
             "head" | "tail" => return self.head_or_tail(words),
             "tr" => {
                 let options = Options::parse(words, "d,delete s,squeeze-repeats c,complement")?;
-                return Ok(text::tr(&options, &self.read_stdin("tr")?)?);
+                return text::tr(&options, &self.read_stdin("tr")?);
             }
             "tee" => {
                 let (options, text) = (Options::parse(words, "a,append")?, self.read_stdin("tee")?);
@@ -115,7 +115,7 @@ impl Machine<'_> {
             _ => ("S R r N F X", |_, input| Ok(input.to_owned())),
         };
         let options = Options::parse(words, spec)?;
-        Ok(filter(&options, &self.input(&options)?)?)
+        filter(&options, &self.input(&options)?)
     }
 
     /// The named files one after the other, or else standard input.
@@ -137,7 +137,7 @@ impl Machine<'_> {
         let mut options = Options::parse(words, spec)?;
         let script = programs(&mut options, "a script")?.join("\n");
         if !options.has("i") {
-            return Ok(sed::run(&options, &script, &self.input(&options)?)?);
+            return sed::run(&options, &script, &self.input(&options)?);
         }
         let [path] = &options.operands[..] else {
             return Err("`sed -i` needs one file".into());
@@ -160,7 +160,7 @@ impl Machine<'_> {
                 self.log_file(path, Some(options.number("n")?.unwrap_or(10)))
             }
             [_, _, ..] => Err(format!("{} takes one file here", options.command).into()),
-            _ => Ok(text::head_or_tail(&options, &self.input(&options)?)?),
+            _ => text::head_or_tail(&options, &self.input(&options)?),
         }
     }
 }

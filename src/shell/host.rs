@@ -9,7 +9,7 @@ pub(super) mod logs;
 mod scale;
 mod systemd;
 
-use super::machine::{Machine, Status, Stop, problem};
+use super::machine::{Machine, Status, Stop, problem, unsupported};
 use super::{Backend, clock, expand, tool};
 use crate::logs::processes::{Exit, Life};
 use crate::sim::config::Peer;
@@ -52,11 +52,13 @@ impl Control {
     }
 
     /// What the signal of a `kill` command does.
-    fn of_signal(signal: &str) -> Result<Self, String> {
+    fn of_signal(signal: &str) -> Result<Self, Stop> {
         match signal.to_uppercase().trim_start_matches("SIG") {
             "9" | "KILL" => Ok(Self::Kill),
             "15" | "TERM" | "2" | "INT" => Ok(Self::Stop),
-            _ => Err(format!("the signal `{signal}` is not supported")),
+            _ => Err(unsupported(format!(
+                "the signal `{signal}` is not supported"
+            ))),
         }
     }
 }
@@ -441,7 +443,9 @@ impl Machine<'_> {
     /// Starts or stops processes, and returns the grammar's replies.
     fn control(&mut self, processes: &[Process], control: Control) -> Result<String, Stop> {
         if processes.contains(&Process::Controller) {
-            return Err("stopping and starting a dedicated controller is not simulated".into());
+            return Err(unsupported(
+                "stopping and starting a dedicated controller is not simulated",
+            ));
         }
         let processes = &self.controlled(processes, control);
         for &process in processes {

@@ -7,6 +7,7 @@ use brush_parser::ast::Program;
 use brush_parser::{ParseError, ParserOptions, SourceInfo, Token};
 use regex::Regex;
 
+use super::machine::{Stop, unsupported};
 use super::nesting::{self, Nesting};
 use super::{support, work};
 use crate::command::{self, Names, pipe, words};
@@ -39,12 +40,12 @@ static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
 
 pub(super) enum Syntax {
     Incomplete,
-    Invalid(String),
+    Invalid(Stop),
 }
 
-impl From<String> for Syntax {
-    fn from(message: String) -> Self {
-        Self::Invalid(message)
+impl<E: Into<Stop>> From<E> for Syntax {
+    fn from(error: E) -> Self {
+        Self::Invalid(error.into())
     }
 }
 
@@ -66,7 +67,7 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
         return Err(format!("too many substitutions (limit: {SUBSTITUTIONS_MAX})").into());
     }
     if empty_tag.is_match(&text.replace("<<<", "")) {
-        return Err(Syntax::Invalid("a here-document needs a name".to_owned()));
+        return Err("a here-document needs a name".into());
     }
     let tokens =
         brush_parser::uncached_tokenize_str(&format!("{text}\n"), &options().tokenizer_options());
@@ -74,20 +75,20 @@ pub(super) fn parse(text: &str) -> Result<Program, Syntax> {
         if error.is_incomplete() {
             Syntax::Incomplete
         } else {
-            Syntax::Invalid("syntax error".to_owned())
+            "syntax error".into()
         }
     })?;
     check_tokens(&tokens)?;
     if tokens.windows(2).any(|it| overflows(&it[0], &it[1])) {
-        return Err(Syntax::Invalid("invalid file descriptor".to_owned()));
+        return Err("invalid file descriptor".into());
     }
     brush_parser::parse_tokens(&tokens, &options(), &SourceInfo::default()).map_err(|error| {
         match error {
             ParseError::ParsingNearToken(Token::Operator(operator, _)) if operator != "\n" => {
-                Syntax::Invalid(format!("syntax error near `{operator}`"))
+                format!("syntax error near `{operator}`").into()
             }
             ParseError::ParsingAtEndOfInput => Syntax::Incomplete,
-            _ => Syntax::Invalid("syntax error".to_owned()),
+            _ => "syntax error".into(),
         }
     })
 }
@@ -100,7 +101,7 @@ fn check_depth(depth: usize, limit: usize) -> Result<(), String> {
 }
 
 /// Fails for tokens that would take the parser too long or too deep.
-fn check_tokens(tokens: &[Token]) -> Result<(), String> {
+fn check_tokens(tokens: &[Token]) -> Result<(), Stop> {
     let (mut nesting, mut parentheses) = (Nesting::default(), 0_usize);
     for token in tokens {
         match token {
@@ -114,7 +115,7 @@ fn check_tokens(tokens: &[Token]) -> Result<(), String> {
     }
     check_depth(nesting.deepest, DEPTH_MAX)?;
     if nesting.cases > 0 {
-        return Err(support::CASE.to_owned());
+        return Err(unsupported(support::CASE));
     }
     let mut parts = tokens.split(|it| it.to_str() == "]]");
     let length = |part: &[Token]| part.iter().skip_while(|it| it.to_str() != "[[").count();
@@ -145,19 +146,19 @@ fn nested_parameters(text: &str) -> usize {
 }
 
 /// Pays for parsing a word. It fails for one on which the parser would backtrack without end.
-pub(super) fn check_word(word: &str) -> Result<(), String> {
+pub(super) fn check_word(word: &str) -> Result<(), Stop> {
     let parameter =
         pattern!(r"^(?:[A-Za-z_][A-Za-z0-9_]*(?:\[[@*]\])?|[1-9][0-9]?|[0@*?])(?:\}|:?[-=+?])");
     work::spend(word.len(), BYTE_COST)?;
     let found = nesting::expansions(word);
     if !(found.parameters.iter()).all(|at| parameter.is_match(&word[*at..])) {
-        return Err(UNSUPPORTED_PARAMETER.to_owned());
+        return Err(unsupported(UNSUPPORTED_PARAMETER));
     }
     check_depth(found.deepest, PARENTHESES_MAX)?;
     if !found.is_closed {
-        return Err("syntax error in a word".to_owned());
+        return Err("syntax error in a word".into());
     }
-    work::spend(word.len(), BYTE_COST << found.deepest)
+    Ok(work::spend(word.len(), BYTE_COST << found.deepest)?)
 }
 
 /// Finds the last line of a command, whether or not the command is valid.

@@ -6,7 +6,7 @@ mod script;
 use std::ops::Range;
 
 use super::{Backend, State, TEXT_BYTES_MAX, Watch, expand, work};
-use crate::command::CommandProblem;
+use crate::command::{CommandProblem, Kind, Problem};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::TooMany;
@@ -20,14 +20,15 @@ const DEPTH_MAX: usize = 16;
 /// Aliases, and functions, in one run.
 pub(super) const DEFINITIONS_MAX: usize = 100;
 /// Stands for the whole input.
-const WHOLE: Range<usize> = 0..usize::MAX;
+pub(super) const WHOLE: Range<usize> = 0..usize::MAX;
 
 /// Why a command did not return an exit status.
+#[derive(Clone)]
 pub(super) enum Stop {
     /// A command of the grammar failed. The next command runs, as in a shell.
-    Failed(CommandProblem),
+    Failed(Problem),
     /// Something is invalid or not supported. Nothing more runs.
-    Refused(CommandProblem),
+    Refused(Problem),
     Break,
     Continue,
     Exit(u8),
@@ -59,12 +60,17 @@ impl From<Interrupted> for Stop {
     }
 }
 
+/// Refuses what a real shell or host would run, but kdrill cannot.
+pub(super) fn unsupported(text: impl AsRef<str>) -> Stop {
+    Stop::Refused(problem(text.as_ref()).of_kind(Kind::Unsupported))
+}
+
 /// A message, with its hint after a line break.
-pub(super) fn problem(text: &str) -> CommandProblem {
+pub(super) fn problem(text: &str) -> Problem {
     let text = expand::shown(text);
     match text.split_once('\n') {
-        Some((message, hint)) => CommandProblem::new(message, WHOLE).hint(hint),
-        None => CommandProblem::new(text, WHOLE),
+        Some((message, hint)) => Problem::new(message, WHOLE).hint(hint),
+        None => Problem::new(text, WHOLE),
     }
 }
 
@@ -95,7 +101,7 @@ pub(super) struct Machine<'a> {
     /// The last reply that had no line break.
     sentence: Option<String>,
     /// Failures that nothing handled.
-    failures: Vec<CommandProblem>,
+    failures: Vec<Problem>,
     steps: usize,
 }
 
@@ -123,7 +129,7 @@ impl<'a> Machine<'a> {
     }
 
     /// Runs the input, or else the watch.
-    pub(super) fn run(mut self, watch: Option<Watch>) -> Result<String, CommandProblem> {
+    pub(super) fn run(mut self, watch: Option<Watch>) -> Result<String, Problem> {
         work::renew();
         let result = match watch {
             Some(watch) => self.repeat(watch),
@@ -148,8 +154,8 @@ impl<'a> Machine<'a> {
         if transcript != error_line(&failure) {
             self.state.partial_output = Some(output);
         }
-        if failure.range == WHOLE {
-            failure.range = 0..self.input.trim_end().len();
+        if failure.detail.range == WHOLE {
+            failure.detail.range = 0..self.input.trim_end().len();
         }
         Err(failure)
     }
@@ -203,14 +209,14 @@ impl<'a> Machine<'a> {
         Ok(work::spend(self.input.len(), 1)?)
     }
 
-    fn masked(&self, mut problem: CommandProblem) -> CommandProblem {
-        let secrets = &self.state.secrets;
-        problem.message = secrets.mask_error(&problem.message, self.input);
-        problem.hint = problem.hint.map(|it| secrets.mask(&it));
+    fn masked(&self, mut problem: Problem) -> Problem {
+        let (secrets, detail) = (&self.state.secrets, &mut problem.detail);
+        detail.message = secrets.mask_error(&detail.message, self.input);
+        detail.hint = detail.hint.as_ref().map(|it| secrets.mask(it));
         problem
     }
 
-    fn fail(&mut self, problem: CommandProblem) {
+    fn fail(&mut self, problem: Problem) {
         self.transcript += &error_line(&self.masked(problem.clone()));
         self.failures.push(problem);
         self.state.status = 1;
@@ -284,6 +290,6 @@ impl<'a> Machine<'a> {
     }
 }
 
-fn error_line(problem: &CommandProblem) -> String {
-    format!("error: {problem}\n")
+pub(super) fn error_line(problem: &Problem) -> String {
+    format!("error: {}\n", CommandProblem::from(problem.clone()))
 }

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use super::expand;
+use super::machine::{Stop, unsupported};
 
 /// A command's options and operands.
 ///
@@ -20,7 +21,7 @@ pub(super) struct Options {
 
 impl Options {
     /// Options may follow operands.
-    pub(super) fn parse(words: &[String], spec: &'static str) -> Result<Self, String> {
+    pub(super) fn parse(words: &[String], spec: &'static str) -> Result<Self, Stop> {
         Self::parse_until(words, spec, usize::MAX)
     }
 
@@ -29,7 +30,7 @@ impl Options {
         words: &[String],
         spec: &'static str,
         last: usize,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, Stop> {
         let mut words = words.iter();
         let command = words.next().map_or("", |it| super::files::base_name(it));
         let mut options = Self {
@@ -72,7 +73,7 @@ impl Options {
         spec: &'static str,
         letters: &'w str,
         words: &mut impl Iterator<Item = &'w String>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Stop> {
         if letters.bytes().all(|it| it.is_ascii_digit())
             && let Ok((key, _)) = self.find(spec, "-", "#")
         {
@@ -97,17 +98,22 @@ impl Options {
         spec: &'static str,
         dashes: &str,
         name: &str,
-    ) -> Result<(&'static str, bool), String> {
+    ) -> Result<(&'static str, bool), Stop> {
         let entry = spec.split_whitespace().find_map(|entry| {
             let mut names = entry.trim_end_matches(['=', '?']).split(',');
             let key = names.clone().next()?;
             let found = names.any(|it| it == name);
             found.then_some((key, entry.ends_with('=')))
         });
-        entry.ok_or_else(|| format!("{}: option `{dashes}{name}` is not supported", self.command))
+        entry.ok_or_else(|| {
+            unsupported(format!(
+                "{}: option `{dashes}{name}` is not supported",
+                self.command
+            ))
+        })
     }
 
-    fn add(&mut self, key: &'static str, value: Option<&str>) -> Result<(), String> {
+    fn add(&mut self, key: &'static str, value: Option<&str>) -> Result<(), Stop> {
         let missing = || format!("{}: option `{key}` needs a value", self.command);
         self.found
             .push((key, value.ok_or_else(missing)?.to_owned()));

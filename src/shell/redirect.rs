@@ -3,7 +3,7 @@
 use brush_parser::ast::{IoFileRedirectKind as Kind, IoFileRedirectTarget as Target, IoRedirect};
 
 use super::expand;
-use super::machine::{Machine, Status, Stop};
+use super::machine::{Machine, Status, Stop, unsupported};
 use super::work;
 use crate::secrets::Syntax;
 
@@ -124,7 +124,7 @@ impl Machine<'_> {
                 self.state.secrets.learn(&text, Syntax::Data)?;
                 Ok(text)
             }
-            _ => Err(UNSUPPORTED.into()),
+            _ => Err(unsupported(UNSUPPORTED)),
         }
     }
 }

@@ -5,7 +5,7 @@ use brush_parser::ast::{
     ExtendedTestExpr, IoFileRedirectTarget as Target, IoRedirect,
 };
 
-use super::machine::{Machine, Stop};
+use super::machine::{Machine, Stop, unsupported};
 use super::{condition, expand, redirect};
 
 pub(super) const CASE: &str = "`case` is not supported";
@@ -64,9 +64,9 @@ impl Machine<'_> {
             CompoundCommand::WhileClause(clause) | CompoundCommand::UntilClause(clause) => {
                 vec![&clause.0, &clause.1.list]
             }
-            CompoundCommand::CaseClause(_) => return Err(CASE.into()),
+            CompoundCommand::CaseClause(_) => return Err(unsupported(CASE)),
             CompoundCommand::Arithmetic(_) | CompoundCommand::ArithmeticForClause(_) => {
-                return Err(ARITHMETIC.into());
+                return Err(unsupported(ARITHMETIC));
             }
         };
         lists.into_iter().try_for_each(|it| self.check_list(it))
@@ -82,7 +82,7 @@ impl Machine<'_> {
 
     fn check_redirect(&mut self, redirect: &IoRedirect) -> Checked {
         match redirect {
-            _ if !redirect::is_supported(redirect) => Err(redirect::UNSUPPORTED.into()),
+            _ if !redirect::is_supported(redirect) => Err(unsupported(redirect::UNSUPPORTED)),
             IoRedirect::File(Some(2), ..) => Ok(()),
             IoRedirect::File(_, _, Target::ProcessSubstitution(_, inner)) => {
                 self.check_list(&inner.list)
@@ -100,7 +100,7 @@ impl Machine<'_> {
 
     fn check_test(&mut self, expr: &ExtendedTestExpr) -> Checked {
         match expr {
-            _ if !condition::is_supported(expr) => Err(condition::UNSUPPORTED.into()),
+            _ if !condition::is_supported(expr) => Err(unsupported(condition::UNSUPPORTED)),
             ExtendedTestExpr::And(left, right) | ExtendedTestExpr::Or(left, right) => {
                 self.check_test(left).and_then(|()| self.check_test(right))
             }

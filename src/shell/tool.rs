@@ -1,11 +1,13 @@
 //! Hands commands to the grammar, after inlining files and dropping client configuration.
 
+use std::ops::Range;
+
 use super::files::base_name;
-use super::machine::{Machine, Status, Stop, problem};
+use super::machine::{Machine, Status, Stop, WHOLE, problem};
 use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::output::split_remarks;
-use crate::command::{self, CommandProblem, words};
+use crate::command::{self, Kind, words};
 use crate::os::interrupt;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -58,13 +60,11 @@ impl Machine<'_> {
         let line = &self.state.secrets.mask_arguments(line);
         let result = self.backend.execute(line);
         interrupt::check()?;
-        result.map_err(|problem| {
-            let is_unknown = problem.message.starts_with("unknown command");
-            let problem = self.located(problem, line);
-            if is_unknown {
-                Stop::Refused(problem)
-            } else {
-                Stop::Failed(problem)
+        result.map_err(|mut problem| {
+            problem.detail.range = self.located(problem.detail.range, line);
+            match problem.kind {
+                Kind::UnknownCommand(_) => Stop::Refused(problem),
+                _ => Stop::Failed(problem),
             }
         })
     }
@@ -80,17 +80,14 @@ impl Machine<'_> {
         self.reply(output)
     }
 
-    /// Moves the range of a problem from the line to the input.
-    fn located(&self, mut found: CommandProblem, line: &str) -> CommandProblem {
-        let part = line.get(found.range.clone()).filter(|it| !it.is_empty());
-        found.range = if let Some(at) = self.input.find(line) {
-            at + found.range.start..at + found.range.end
-        } else if let Some((at, part)) = part.and_then(|it| Some((self.input.rfind(it)?, it))) {
-            at..at + part.len()
-        } else {
-            problem("").range
-        };
-        found
+    /// Moves a range from the line to the input.
+    fn located(&self, range: Range<usize>, line: &str) -> Range<usize> {
+        if let Some(at) = self.input.find(line) {
+            return at + range.start..at + range.end;
+        }
+        let part = line.get(range).filter(|it| !it.is_empty());
+        let found = part.and_then(|it| Some((self.input.rfind(it)?, it.len())));
+        found.map_or(WHOLE, |(at, length)| at..at + length)
     }
 
     /// Whether a command starts with a word of the grammar.

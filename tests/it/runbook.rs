@@ -107,6 +107,60 @@ fn failed_outdated_and_unsupported_lines_are_told_apart() {
     play("```sh\nterraform apply\n```\n", "", 3);
 }
 
+/// Plays each command as a block of its own, and asserts that all have this status.
+#[track_caller]
+fn assert_status(commands: &[&str], status: &str, code: i32) {
+    let blocks = commands
+        .iter()
+        .map(|it| ["```sh\n", it, "\n```\n"].concat());
+    let report = play(&blocks.collect::<String>(), "", code);
+    let found: Vec<_> = lines(&report).into_iter().map(|it| (it.2, it.1)).collect();
+    let expected: Vec<_> = commands.iter().map(|it| (*it, status)).collect();
+    assert_eq!(found, expected);
+}
+
+#[test]
+fn words_in_a_name_or_in_output_do_not_decide_a_status() {
+    let commands = [
+        "kafka-topics.sh --describe --topic unsupported-orders",
+        "kafka-consumer-groups.sh --describe --group 'not simulated'",
+        "kcat -C -t unsupported",
+        "cat 'not supported.json'",
+        "cat 'outdated: plan.json'",
+        "jq -n 'error(\"unknown command\")'",
+        "query unsupported_metric",
+        "kafka-topic.sh --list",
+    ];
+    assert_status(&commands, "failed", 1);
+}
+
+#[test]
+fn every_layer_reports_what_it_does_not_support() {
+    let commands = [
+        "frobnicate",
+        "brokr kill 1",
+        "kafka-delete-records.sh",
+        "kafka-topics.sh --describe --topic __consumer_offsets",
+        "kafka-console-consumer.sh --topic t --property colour=red",
+        "kafka-acls.sh --add --allow-principal User:a --allow-host h --topic t",
+        "query up @ 1",
+        "case a in a) true;; esac",
+        "echo ${A%b}",
+        "kubectl drain node",
+        "echo a | sort --parallel=2",
+        "echo a | sed 's/a/\\U&/'",
+        "echo a | awk '{ gsub(/a/, \"\\\\U\") }'",
+        "jq -n '\"a\" * 2'",
+        "jq -n '\"a\" | test(\"(a)\\\\g<1>\")'",
+    ];
+    assert_status(&commands, "unsupported", 3);
+    let outdated = [
+        "kafka-topics.sh --alter --topic t --config a=b",
+        "zookeeper-shell.sh",
+    ];
+    assert_status(&outdated, "outdated", 1);
+}
+
 #[test]
 fn commands_are_found_however_they_are_written() {
     for (line, markdown) in [

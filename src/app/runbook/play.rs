@@ -5,8 +5,7 @@ use std::ops::Range;
 use serde::Serialize;
 
 use super::RunbookOptions;
-use crate::command::CommandProblem;
-use crate::command::tools::outdated;
+use crate::command::{self, Problem, Resembles};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
 use crate::rehearsal::Rehearsal;
@@ -28,13 +27,6 @@ const RECOVERY: SimSpan = SimSpan::from_seconds(120);
 const STRIDE: SimSpan = SimSpan::from_seconds(1);
 /// Bytes of one command's output that the report keeps.
 const OUTPUT_MAX: usize = 16 << 10;
-/// What a problem says if kdrill, not the line, is at fault.
-const UNSUPPORTED: [&str; 4] = [
-    "unknown command",
-    "not supported",
-    "unsupported",
-    "not simulated",
-];
 
 #[derive(Serialize)]
 pub(super) struct Report {
@@ -233,7 +225,7 @@ impl Player {
     fn play_one(&mut self, input: &str, line: &mut Played) {
         line.at_seconds = Some(self.session.now().as_seconds());
         let before = self.session.command_log().entries().len();
-        (line.status, line.message) = match self.session.command(input) {
+        (line.status, line.message) = match self.session.run_input(input) {
             Ok(output) => {
                 line.output = shortened(output);
                 let status = self.session.exit_status();
@@ -327,25 +319,25 @@ fn unsupported(session: &Session, command: &Command) -> Option<String> {
             input = input.replace(&format!("{open}{name}{close}"), &value);
         }
     }
-    let problem = session.clone().command(&input).err()?;
+    let problem = session.clone().run_input(&input).err()?;
     let (status, message) = explained(&problem);
-    let is_about_value = problem.message.to_lowercase().contains(&value);
+    let is_about_value = problem.detail.message.to_lowercase().contains(&value);
     message.filter(|_| status == Status::Unsupported && !is_about_value)
 }
 
-fn explained(problem: &CommandProblem) -> (Status, Option<String>) {
-    let text = problem.to_string();
-    let is_misspelled =
-        text.starts_with("unknown command `kafka-") && text.contains("did you mean");
-    if let Some(text) = text.strip_prefix(outdated::PREFIX) {
-        (Status::Outdated, Some(text.to_owned()))
-    } else if !is_misspelled && UNSUPPORTED.iter().any(|it| problem.message.contains(it)) {
+fn explained(problem: &Problem) -> (Status, Option<String>) {
+    use command::Kind::{Failed, Outdated, UnknownCommand, Unsupported};
+    let status = match problem.kind {
+        Failed | UnknownCommand(Resembles::KafkaTool) => Status::Failed,
+        Outdated => Status::Outdated,
+        Unsupported | UnknownCommand(_) => Status::Unsupported,
+    };
+    let text = match problem.kind {
         // The list of all commands is no help here.
-        let text = text.split("\nexpected ").next().unwrap_or_default();
-        (Status::Unsupported, Some(text.to_owned()))
-    } else {
-        (Status::Failed, Some(text))
-    }
+        UnknownCommand(Resembles::Nothing) => problem.detail.message.clone(),
+        _ => problem.detail.to_string(),
+    };
+    (status, Some(text))
 }
 
 fn shortened(mut output: String) -> String {

@@ -9,7 +9,7 @@ use super::query::Query;
 use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::{Kind, Problem};
 use crate::compact::SortedSet;
 use crate::kafka::acl::{
     Acl, AclFilter, AclOperation, Authorizer, CLUSTER, Matching, Pattern, PatternFilter,
@@ -171,13 +171,6 @@ impl KafkaAcls {
                 self.add && self.principals().count() == 0,
                 "You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.",
             ),
-            (
-                self.allow_host
-                    .iter()
-                    .chain(&self.deny_host)
-                    .any(|host| host != "*"),
-                "ACLs for single hosts are not simulated; use `*`",
-            ),
         ];
         errors
             .into_iter()
@@ -241,22 +234,27 @@ impl KafkaAcls {
 }
 
 impl Resolver<'_> {
-    pub(super) fn kafka_acls(&self, flags: &KafkaAcls) -> Result<Parsed, CommandProblem> {
+    pub(super) fn kafka_acls(&self, flags: &KafkaAcls) -> Result<Parsed, Problem> {
         if let Some(error) = flags.usage_error() {
             return Err(self.end(error, USAGE));
+        }
+        if (flags.allow_host.iter().chain(&flags.deny_host)).any(|host| host != "*") {
+            let message = "ACLs for single hosts are not simulated; use `*`";
+            return Err(self.end(message, USAGE).of_kind(Kind::Unsupported));
         }
         let mut principals = flags.principals().map(|it| it.0).chain(&flags.principal);
         if let Some(name) = principals.find(|name| !name.contains(':')) {
             let message =
                 format!("expected a string in format principalType:principalName but got {name}");
-            return Err(CommandProblem::new(message, self.place.of(name))
-                .hint(format!("write User:{name}")));
+            return Err(
+                Problem::new(message, self.place.of(name)).hint(format!("write User:{name}"))
+            );
         }
         let mut words = self.place.words.iter();
         if let Some(word) =
             words.find(|it| it.text.trim().is_empty() || it.text.contains(char::is_control))
         {
-            return Err(CommandProblem::new(
+            return Err(Problem::new(
                 "names cannot be empty or contain control characters",
                 word.range.clone(),
             ));

@@ -1,7 +1,7 @@
 //! Argument lookups and formats that several tools share.
 
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::kafka::config::shown;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
@@ -9,14 +9,14 @@ use crate::sim::operation::Address;
 
 impl Resolver<'_> {
     /// Something is missing at the end of the line.
-    pub(crate) fn end(&self, message: &str, usage: &str) -> CommandProblem {
+    pub(crate) fn end(&self, message: &str, usage: &str) -> Problem {
         let end = self.place.end;
-        CommandProblem::new(message, end..end).hint(usage)
+        Problem::new(message, end..end).hint(usage)
     }
 
     /// `KEY=VALUE`.
-    pub(crate) fn key_and_value(&self, setting: &str) -> Result<(String, String), CommandProblem> {
-        let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(setting));
+    pub(crate) fn key_and_value(&self, setting: &str) -> Result<(String, String), Problem> {
+        let wrong = || Problem::new("expected KEY=VALUE", self.place.of(setting));
         let (key, value) = setting.split_once('=').ok_or_else(wrong)?;
         Ok((
             key.trim().to_owned(),
@@ -25,7 +25,7 @@ impl Resolver<'_> {
     }
 
     /// A topic that the cluster has.
-    pub(crate) fn some_topic(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+    pub(crate) fn some_topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
         found.filter(exists).ok_or_else(|| {
@@ -35,11 +35,11 @@ impl Resolver<'_> {
     }
 
     /// The existing topics whose whole name matches; a comma is an alternative, as in Kafka.
-    pub(crate) fn matching_topics(&self, pattern: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
+    pub(crate) fn matching_topics(&self, pattern: &str) -> Result<Vec<TopicIndex>, Problem> {
         let alternatives = pattern.replace(',', "|").replace(' ', "");
         let regex = regex::Regex::new(&format!("^(?:{alternatives})$")).map_err(|_| {
             let message = format!("`{pattern}` is not a supported regular expression");
-            CommandProblem::new(message, self.place.of(pattern))
+            Problem::new(message, self.place.of(pattern))
         })?;
         let topics = (0..).map(TopicIndex).zip(self.names.topics());
         let matching =
@@ -52,7 +52,7 @@ impl Resolver<'_> {
         &self,
         topic: TopicIndex,
         numbers: &str,
-    ) -> Result<Vec<TopicPartition>, CommandProblem> {
+    ) -> Result<Vec<TopicPartition>, Problem> {
         let count = self.names.partitions_of(topic);
         if numbers.is_empty() {
             let all = 0..count;
@@ -65,7 +65,7 @@ impl Resolver<'_> {
                 .ok_or_else(|| {
                     let name = self.names.topic_name(topic);
                     let message = format!("unknown partition `{text}` of {name}");
-                    CommandProblem::new(message, self.place.of(numbers))
+                    Problem::new(message, self.place.of(numbers))
                         .hint(format!("{name} has partitions 0 to {}", count.max(1) - 1))
                 })
         });

@@ -15,7 +15,7 @@ use crate::sim::ids::TopicIndex;
 
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 /// What `kafka-configs.sh` puts before the words of an exception (`ConfigCommand`).
 pub(crate) const ERROR: &str = "Error while executing config command: ";
@@ -92,7 +92,7 @@ pub(crate) struct KafkaConfigs {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_configs(&self, tool: &KafkaConfigs) -> Result<Parsed, CommandProblem> {
+    pub(crate) fn kafka_configs(&self, tool: &KafkaConfigs) -> Result<Parsed, Problem> {
         if tool.alter == tool.describe {
             let message = "Command must include exactly one action: --describe, --alter".to_owned();
             return Err(self.misused(message));
@@ -122,22 +122,18 @@ impl Resolver<'_> {
     }
 
     /// `topic config`.
-    pub(crate) fn topic_config(
-        &self,
-        name: &str,
-        setting: &str,
-    ) -> Result<Command, CommandProblem> {
+    pub(crate) fn topic_config(&self, name: &str, setting: &str) -> Result<Command, Problem> {
         let topic = self.topic_of_configs(name)?;
         let (key, value) = self.key_and_value(setting)?;
         self.topic_changes(topic, vec![(key, Some(value))])
     }
 
-    pub(crate) fn misused(&self, message: String) -> CommandProblem {
+    pub(crate) fn misused(&self, message: String) -> Problem {
         let end = self.place.end;
-        CommandProblem::new(message, end..end).hint(USAGE)
+        Problem::new(message, end..end).hint(USAGE)
     }
 
-    fn entity(&self, tool: &KafkaConfigs) -> Result<Entity, CommandProblem> {
+    fn entity(&self, tool: &KafkaConfigs) -> Result<Entity, Problem> {
         let (mut topic, mut quota) = (
             tool.topic.clone(),
             QuotaEntity {
@@ -162,11 +158,11 @@ impl Resolver<'_> {
                 ("topics" | "broker-loggers" | "ips" | "client-metrics" | "groups", _) => {
                     let message =
                         format!("`--entity-type {kind}` is not supported in this version");
-                    return Err(CommandProblem::new(message, self.place.of(kind)));
+                    return Err(Problem::unsupported(message, self.place.of(kind)));
                 }
                 _ => {
                     let message = format!("Invalid entity type {kind}");
-                    let problem = CommandProblem::new(message, self.place.of(kind));
+                    let problem = Problem::new(message, self.place.of(kind));
                     return Err(problem.hint("expected topics, brokers, clients or users"));
                 }
             }
@@ -180,16 +176,16 @@ impl Resolver<'_> {
         }
     }
 
-    fn topic_of_configs(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+    fn topic_of_configs(&self, name: &str) -> Result<TopicIndex, Problem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
         found.filter(exists).ok_or_else(|| {
             let message =
                 format!("The topic '{name}' doesn't exist and doesn't have dynamic config.");
             let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            let hint = self.unknown("topic", name, &known).hint;
-            let problem = CommandProblem::new(message, self.place.of(name));
-            hint.into_iter().fold(problem, CommandProblem::hint)
+            let hint = self.unknown("topic", name, &known).detail.hint;
+            let problem = Problem::new(message, self.place.of(name));
+            hint.into_iter().fold(problem, Problem::hint)
         })
     }
 
@@ -197,7 +193,7 @@ impl Resolver<'_> {
     pub(crate) fn changes(
         &self,
         tool: &KafkaConfigs,
-    ) -> Result<Vec<(String, Option<String>)>, CommandProblem> {
+    ) -> Result<Vec<(String, Option<String>)>, Problem> {
         let mut changes = Vec::new();
         for setting in tool.add_config.iter().flat_map(|list| entries(list)) {
             let Some((key, value)) = setting.split_once('=') else {
@@ -228,13 +224,11 @@ impl Resolver<'_> {
         &self,
         topic: TopicIndex,
         changes: Vec<(String, Option<String>)>,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Command, Problem> {
         if changes.iter().any(|(key, _)| key == "cleanup.policy") {
             let message = "cleanup.policy cannot change during a run in this version";
-            return Err(
-                CommandProblem::new(message, self.place.of("cleanup.policy"))
-                    .hint("set it in the scenario's [[topic]] table"),
-            );
+            return Err(Problem::new(message, self.place.of("cleanup.policy"))
+                .hint("set it in the scenario's [[topic]] table"));
         }
         let defaults = TopicSettings::defaults();
         let refused = topic::altered(KafkaVersion::DEFAULT, &defaults, &defaults, &changes);
@@ -243,7 +237,7 @@ impl Resolver<'_> {
             Some(refused) => {
                 let name = refused.error.name();
                 let message = format!("{ERROR}{name}: {}", refused.text);
-                let problem = CommandProblem::new(message, 0..self.place.end);
+                let problem = Problem::new(message, 0..self.place.end);
                 Err(match &refused.hint {
                     Some(hint) => problem.hint(hint.clone()),
                     None => problem,

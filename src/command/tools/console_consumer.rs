@@ -5,7 +5,7 @@ use super::query::Query;
 use super::reader::{Field, Read, Record, Request, Start, WAIT_MAX, separator};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::{Kind, Problem};
 use crate::compact::SortedMap;
 use crate::kafka::settings::TimestampType;
 use crate::sim::Simulation;
@@ -85,7 +85,7 @@ impl Resolver<'_> {
     pub(super) fn kafka_console_consumer(
         &self,
         tool: &KafkaConsoleConsumer,
-    ) -> Result<Consume, CommandProblem> {
+    ) -> Result<Consume, Problem> {
         let (selection, topics) = match (&tool.topic, &tool.include) {
             (Some(name), None) => (("--topic", name), Vec::from_iter(self.names.topic(name))),
             (None, Some(regex)) if tool.number.is_none() => {
@@ -106,13 +106,13 @@ impl Resolver<'_> {
             .filter(|it| it.starts_with("__") && topics.is_empty())
         {
             let message = "reading internal topics is not simulated";
-            return Err(CommandProblem::new(message, self.place.of(name)));
+            return Err(Problem::unsupported(message, self.place.of(name)));
         }
         let properties = self.properties(&tool.command_property)?;
         let group = tool.group_id.as_ref().or(properties.get("group.id"));
         if let Some(name) = group.filter(|it| self.names.group(it).is_some()) {
             let message = format!("joining the group `{name}` from the console is not simulated");
-            let problem = CommandProblem::new(message, self.place.of(name));
+            let problem = Problem::unsupported(message, self.place.of(name));
             return Err(problem.hint("omit the group, or use kafka-consumer-groups.sh"));
         }
         let level = tool
@@ -144,7 +144,7 @@ impl Resolver<'_> {
         &self,
         tool: &KafkaConsoleConsumer,
         resets_to_earliest: bool,
-    ) -> Result<Start, CommandProblem> {
+    ) -> Result<Start, Problem> {
         let message = match (tool.offset.as_deref(), tool.from_beginning) {
             (None, false) if !resets_to_earliest => return Ok(Start::Latest),
             (None, _) => return Ok(Start::Earliest),
@@ -160,11 +160,11 @@ impl Resolver<'_> {
         Err(self.end(message, USAGE))
     }
 
-    pub(super) fn visibility(&self, level: &str) -> Result<Visibility, CommandProblem> {
+    pub(super) fn visibility(&self, level: &str) -> Result<Visibility, Problem> {
         match level {
             "read_uncommitted" => Ok(Visibility::Uncommitted),
             "read_committed" => Ok(Visibility::Committed),
-            _ => Err(CommandProblem::new(
+            _ => Err(Problem::new(
                 format!("invalid isolation level `{level}`"),
                 self.place.of(level),
             )
@@ -176,9 +176,9 @@ impl Resolver<'_> {
     pub(super) fn properties(
         &self,
         words: &[String],
-    ) -> Result<SortedMap<String, String>, CommandProblem> {
+    ) -> Result<SortedMap<String, String>, Problem> {
         let pair = |word: &String| {
-            let wrong = || CommandProblem::new("expected KEY=VALUE", self.place.of(word));
+            let wrong = || Problem::new("expected KEY=VALUE", self.place.of(word));
             let (key, value) = word.split_once('=').ok_or_else(wrong)?;
             Ok((key.trim().to_owned(), value.to_owned()))
         };
@@ -189,13 +189,14 @@ impl Resolver<'_> {
         &self,
         words: &[String],
         known: &[&str],
-    ) -> Result<SortedMap<String, String>, CommandProblem> {
+    ) -> Result<SortedMap<String, String>, Problem> {
         let properties = self.properties(words)?;
         let unknown = properties.keys().find(|it| !known.contains(&it.as_str()));
         match unknown {
             Some(key) => {
                 let hint = format!("expected {}", listed(known, "or"));
-                Err(self.end(&format!("the property `{key}` is not simulated"), &hint))
+                let message = format!("the property `{key}` is not simulated");
+                Err(self.end(&message, &hint).of_kind(Kind::Unsupported))
             }
             None => Ok(properties),
         }

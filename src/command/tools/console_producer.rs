@@ -2,7 +2,7 @@
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::compact::SortedMap;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord};
 use crate::sim::ids::TopicIndex;
@@ -97,7 +97,7 @@ impl Resolver<'_> {
     pub(super) fn kafka_console_producer(
         &self,
         tool: &KafkaConsoleProducer,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let reader = self.known_properties(&tool.reader_property, &READER_PROPERTIES)?;
         let mut properties = self.properties(&tool.command_property)?;
         tool.configure(&mut properties);
@@ -110,7 +110,7 @@ impl Resolver<'_> {
                         "org.apache.kafka.common.KafkaException: No key separator found on line \
                          number {number}: '{line}'"
                     );
-                    CommandProblem::new(message, 0..self.place.end)
+                    Problem::new(message, 0..self.place.end)
                 })
             })
             .collect::<Result<Vec<_>, _>>()?;
@@ -126,7 +126,7 @@ impl Resolver<'_> {
     }
 
     /// Standard input, which cannot be a terminal.
-    pub(super) fn input<'a>(&self, stdin: Option<&'a String>) -> Result<&'a str, CommandProblem> {
+    pub(super) fn input<'a>(&self, stdin: Option<&'a String>) -> Result<&'a str, Problem> {
         let hint = "pipe the records into the tool, as in `echo test | …`";
         let missing = || {
             self.end(

@@ -16,7 +16,7 @@ use crate::sim::tool::{GroupReset, ResetTarget};
 use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 const USAGE: &str = "usage: kafka-consumer-groups.sh --list | --describe --group GROUP \
                      [--members [--verbose] | --state] | --reset-offsets --group GROUP \
@@ -120,7 +120,7 @@ impl Resolver<'_> {
     pub(crate) fn kafka_consumer_groups(
         &self,
         tool: &KafkaConsumerGroups,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let actions = [
             tool.list,
             tool.describe,
@@ -152,7 +152,7 @@ impl Resolver<'_> {
         Ok(Command::DeleteOffsets { group, scope }.into())
     }
 
-    fn list_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+    fn list_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, Problem> {
         let Some(states) = &tool.state else {
             return Ok(inquire(GroupsInquiry::List));
         };
@@ -162,12 +162,12 @@ impl Resolver<'_> {
                 "Invalid state list '{states}'. Valid states are: {}",
                 STATES.join(", ")
             );
-            return Err(CommandProblem::new(message, self.place.of(states)));
+            return Err(Problem::new(message, self.place.of(states)));
         }
         Ok(several::ListStates(states.clone()).into())
     }
 
-    fn reset_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+    fn reset_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, Problem> {
         let groups = self.groups(tool)?;
         let (scope, listed) = match &tool.from_file {
             Some(csv) => (GroupScope::AllTopics, self.listed_offsets(csv, &groups)?),
@@ -212,7 +212,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn describe_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, CommandProblem> {
+    fn describe_groups(&self, tool: &KafkaConsumerGroups) -> Result<Parsed, Problem> {
         if tool.state.as_ref().is_some_and(|it| !it.is_empty()) {
             return Err(self.end("Option [describe] does not take a value for [state]", USAGE));
         }
@@ -237,7 +237,7 @@ impl Resolver<'_> {
     }
 
     /// The selected groups, each once.
-    fn groups(&self, tool: &KafkaConsumerGroups) -> Result<Vec<GroupIndex>, CommandProblem> {
+    fn groups(&self, tool: &KafkaConsumerGroups) -> Result<Vec<GroupIndex>, Problem> {
         let count = self.names.groups().count() as u16;
         match (tool.all_groups, tool.group.is_empty()) {
             (true, false) if !tool.describe => {
@@ -266,7 +266,7 @@ impl Resolver<'_> {
         Ok(groups)
     }
 
-    fn scope(&self, tool: &KafkaConsumerGroups) -> Result<GroupScope, CommandProblem> {
+    fn scope(&self, tool: &KafkaConsumerGroups) -> Result<GroupScope, Problem> {
         if tool.all_topics && tool.topic.is_empty() {
             return Ok(GroupScope::AllTopics);
         }
@@ -275,7 +275,7 @@ impl Resolver<'_> {
             return Err(self.end(message, USAGE));
         }
         if tool.topic.iter().all(|name| !name.contains(':')) {
-            let topics: Result<Vec<TopicIndex>, CommandProblem> = tool
+            let topics: Result<Vec<TopicIndex>, Problem> = tool
                 .topic
                 .iter()
                 .map(|name| self.some_topic(name))
@@ -291,7 +291,7 @@ impl Resolver<'_> {
         Ok(GroupScope::Partitions(partitions))
     }
 
-    fn target(&self, tool: &KafkaConsumerGroups) -> Result<ResetTarget, CommandProblem> {
+    fn target(&self, tool: &KafkaConsumerGroups) -> Result<ResetTarget, Problem> {
         let given = [
             tool.to_earliest.then_some(ResetTo::Earliest),
             tool.to_latest.then_some(ResetTo::Latest),

@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::text::strings::{append, escaped};
 
 /// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
@@ -41,10 +41,12 @@ pub(crate) struct KafkaDumpLog {
 }
 
 impl Resolver<'_> {
-    pub(super) fn kafka_dump_log(&self, tool: &KafkaDumpLog) -> Result<DumpLog, CommandProblem> {
+    pub(super) fn kafka_dump_log(&self, tool: &KafkaDumpLog) -> Result<DumpLog, Problem> {
         let paths: Result<_, _> = tool.files.split(',').map(|it| self.log_path(it)).collect();
-        let range = self.place.of(&tool.files);
-        let paths = paths.map_err(|problem| CommandProblem { range, ..problem })?;
+        let paths = paths.map_err(|mut problem| {
+            problem.detail.range = self.place.of(&tool.files);
+            problem
+        })?;
         let depth = match (tool.print_data_log, tool.deep_iteration) {
             (true, _) => DumpDepth::Data,
             (false, true) => DumpDepth::Records,
@@ -54,13 +56,13 @@ impl Resolver<'_> {
     }
 
     /// `[/tmp/kafka-logs-N/]TOPIC-N[/FILE]`; any other folder is taken to be the leader's.
-    fn log_path(&self, path: &str) -> Result<LogPath, CommandProblem> {
+    fn log_path(&self, path: &str) -> Result<LogPath, Problem> {
         let mut parts = path.trim_end_matches('/').rsplit('/').peekable();
         let file = parts.next_if(|last| path.contains('/') && !last.contains('-'));
         let offset_of = |file: &str| {
             let offset = file.strip_suffix(".log").and_then(|name| name.parse().ok());
             offset.ok_or_else(|| {
-                CommandProblem::new(format!("`{file}` is not a log segment"), 0..0)
+                Problem::new(format!("`{file}` is not a log segment"), 0..0)
                     .hint("expected a name such as 00000000000000000000.log, or *.log")
             })
         };

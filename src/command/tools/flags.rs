@@ -5,7 +5,7 @@ mod table;
 
 use super::help::Help;
 use super::outdated;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::words::Word;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::is_secret;
@@ -22,7 +22,7 @@ pub(in crate::command) enum Prepared {
 pub(in crate::command) fn prepare(
     mut words: Vec<Word>,
     grammar: &clap::Command,
-) -> Result<Prepared, CommandProblem> {
+) -> Result<Prepared, Problem> {
     let is_tool = |word: &Word| {
         ["kafka", "kcat", "zookeeper-"]
             .iter()
@@ -61,7 +61,7 @@ pub(in crate::command) fn prepare(
             Treatment::NotSimulated => {
                 let message = format!("`{flag}` of {} is not simulated", tool.get_name());
                 let hint = format!("see `{} --help`", tool.get_name());
-                return Err(CommandProblem::new(message, word.range).hint(hint));
+                return Err(Problem::unsupported(message, word.range).hint(hint));
             }
             Treatment::IgnoredWithValue if attached.is_none() => {
                 let is_input = flag == "--stdin";
@@ -69,10 +69,7 @@ pub(in crate::command) fn prepare(
                     .next_if(|it| is_input || !it.text.starts_with("--"))
                     .is_none()
                 {
-                    return Err(CommandProblem::new(
-                        format!("{flag} needs a value"),
-                        word.range,
-                    ));
+                    return Err(Problem::new(format!("{flag} needs a value"), word.range));
                 }
             }
             Treatment::Ignored | Treatment::IgnoredWithValue => {}
@@ -107,7 +104,7 @@ impl Scan<'_> {
     }
 
     /// The full name of a flag and what becomes of it; `None` for any other word.
-    fn flag(&self, word: &Word) -> Result<Option<(String, Treatment)>, CommandProblem> {
+    fn flag(&self, word: &Word) -> Result<Option<(String, Treatment)>, Problem> {
         if !word.text.starts_with('-') && !self.current.has_subcommands() {
             return Ok(None);
         }
@@ -128,7 +125,7 @@ impl Scan<'_> {
             return Ok(known.pop());
         }
         let names: Vec<&str> = known.iter().map(|(name, _)| name.as_str()).collect();
-        let problem = CommandProblem::new(format!("`{typed}` is ambiguous"), word.range.clone());
+        let problem = Problem::new(format!("`{typed}` is ambiguous"), word.range.clone());
         Err(problem.hint(format!("did you mean {}?", listed(&names, "or"))))
     }
 

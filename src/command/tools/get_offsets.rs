@@ -14,7 +14,7 @@ use crate::sim::ids::{PartitionIndex, TopicIndex, TopicPartition};
 
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-get-offsets.sh [--topic TOPIC [--partitions N,…] | \
@@ -43,10 +43,7 @@ pub(crate) struct KafkaGetOffsets {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_get_offsets(
-        &self,
-        tool: &KafkaGetOffsets,
-    ) -> Result<Command, CommandProblem> {
+    pub(crate) fn kafka_get_offsets(&self, tool: &KafkaGetOffsets) -> Result<Command, Problem> {
         let time = match tool.time.as_deref() {
             None | Some("latest" | "-1") => OffsetTime::Latest,
             Some("earliest" | "-2") => OffsetTime::Earliest,
@@ -56,7 +53,7 @@ impl Resolver<'_> {
                     "Error occurred: Malformed time argument {other}: expected latest (-1), \
                      earliest (-2), max-timestamp (-3) or milliseconds since the run began"
                 );
-                CommandProblem::new(message, self.place.of(other)).hint(USAGE)
+                Problem::new(message, self.place.of(other)).hint(USAGE)
             })?),
         };
         let partitions = match (&tool.topic, &tool.topic_partitions) {
@@ -80,20 +77,20 @@ impl Resolver<'_> {
         Ok(Command::Inquire(Inquiry::Offsets(inquiry)))
     }
 
-    fn matched(&self, name: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
+    fn matched(&self, name: &str) -> Result<Vec<TopicIndex>, Problem> {
         let unknown = match self.some_topic(name) {
             Ok(topic) => return Ok(vec![topic]),
             Err(unknown) => unknown,
         };
         let matching = Some(self.matching_topics(name)?).filter(|it| !it.is_empty());
         matching.ok_or_else(|| {
-            let problem = CommandProblem::new(NO_MATCH, self.place.of(name));
-            unknown.hint.into_iter().fold(problem, CommandProblem::hint)
+            let problem = Problem::new(NO_MATCH, self.place.of(name));
+            unknown.detail.hint.into_iter().fold(problem, Problem::hint)
         })
     }
 
     /// `T:0-3,U:1,V`: the end of a range is not in it.
-    fn ranges(&self, parts: &str) -> Result<Vec<TopicPartition>, CommandProblem> {
+    fn ranges(&self, parts: &str) -> Result<Vec<TopicPartition>, Problem> {
         let mut partitions = Vec::new();
         let mut rules = Vec::new();
         for part in parts.split(',') {
@@ -116,7 +113,7 @@ impl Resolver<'_> {
                     let bounds = number(from, 0).zip(number(to, count));
                     bounds.ok_or_else(|| {
                         let message = format!("Invalid partition rule: {part}");
-                        CommandProblem::new(message, self.place.of(parts)).hint(USAGE)
+                        Problem::new(message, self.place.of(parts)).hint(USAGE)
                     })?
                 }
             };
@@ -124,7 +121,7 @@ impl Resolver<'_> {
             partitions.extend(numbers.map(|number| TopicPartition { topic, number }));
         }
         if partitions.is_empty() {
-            return Err(CommandProblem::new(NO_MATCH, self.place.of(parts)));
+            return Err(Problem::new(NO_MATCH, self.place.of(parts)));
         }
         Ok(partitions)
     }

@@ -5,7 +5,7 @@ mod metadata;
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::compact::SortedMap;
 use crate::sim::config::{AwaitAcks, ScriptRecord};
 use crate::sim::tool::Report;
@@ -85,7 +85,7 @@ pub(crate) struct Kcat {
 }
 
 impl Resolver<'_> {
-    pub(super) fn kcat(&self, tool: &Kcat) -> Result<Parsed, CommandProblem> {
+    pub(super) fn kcat(&self, tool: &Kcat) -> Result<Parsed, Problem> {
         let modes = [tool.list, tool.consume, tool.produce, tool.query];
         if modes.iter().filter(|&&it| it).count() > 1 {
             return Err(self.end(
@@ -121,7 +121,7 @@ impl Resolver<'_> {
         tool: &Kcat,
         name: &str,
         mut properties: SortedMap<String, String>,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let topic = self.topic_to_write(name)?;
         properties.extend(
             tool.codec

@@ -16,7 +16,7 @@ use crate::sim::view::ElectionOutcome;
 use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-leader-election.sh --election-type preferred|unclean \
@@ -63,7 +63,7 @@ impl Resolver<'_> {
     pub(crate) fn kafka_leader_election(
         &self,
         tool: &KafkaLeaderElection,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let election = match tool.election_type.as_deref() {
             None => return Err(self.end("--election-type is missing", USAGE)),
             Some(word) if word.eq_ignore_ascii_case("preferred") => ElectionType::Preferred,
@@ -72,7 +72,7 @@ impl Resolver<'_> {
                 let message = format!(
                     "Failed to convert '{word}' to an ElectionType: expected preferred or unclean"
                 );
-                return Err(CommandProblem::new(message, self.place.of(word)).hint(USAGE));
+                return Err(Problem::new(message, self.place.of(word)).hint(USAGE));
             }
         };
         let given = (&tool.topic, tool.number, tool.all_topic_partitions);
@@ -100,9 +100,9 @@ impl Resolver<'_> {
     }
 
     /// `--path-to-json-file`.
-    fn elect_listed(&self, election: ElectionType, json: &str) -> Result<Parsed, CommandProblem> {
+    fn elect_listed(&self, election: ElectionType, json: &str) -> Result<Parsed, Problem> {
         let invalid = |why: &str| {
-            CommandProblem::new(format!("invalid election data: {why}"), self.place.of(json))
+            Problem::new(format!("invalid election data: {why}"), self.place.of(json))
                 .hint(r#"expected {"partitions":[{"topic":"TOPIC","partition":0}]}"#)
         };
         let listed: Listed = serde_json::from_str(json).map_err(|it| invalid(&it.to_string()))?;
@@ -129,7 +129,7 @@ impl Resolver<'_> {
         election: ElectionType,
         topic: &str,
         number: u32,
-    ) -> Result<TopicPartition, CommandProblem> {
+    ) -> Result<TopicPartition, Problem> {
         let name = format!("{topic}-{number}");
         self.names.partition(&name).ok_or_else(|| {
             let why = if self.names.topic(topic).is_some() {
@@ -139,7 +139,7 @@ impl Resolver<'_> {
             };
             let class = "org.apache.kafka.common.errors.UnknownTopicOrPartitionException";
             let message = failure(election, &name, &format!("{class}: {why}"));
-            CommandProblem::new(message, self.place.of(topic))
+            Problem::new(message, self.place.of(topic))
         })
     }
 }

@@ -8,7 +8,7 @@ use super::dump_log::LOG_DIR;
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
@@ -40,7 +40,7 @@ pub(super) struct LogDirs {
 }
 
 impl Resolver<'_> {
-    pub(super) fn kafka_log_dirs(&self, tool: &KafkaLogDirs) -> Result<LogDirs, CommandProblem> {
+    pub(super) fn kafka_log_dirs(&self, tool: &KafkaLogDirs) -> Result<LogDirs, Problem> {
         if !tool.describe {
             return Err(self.end("Missing required argument \"[describe]\"", USAGE));
         }

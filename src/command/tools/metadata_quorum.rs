@@ -13,7 +13,7 @@ use super::common::uuid;
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::sim::command::Inspection;
 
 /// A controller listens on this port and its id.
@@ -51,7 +51,7 @@ impl Resolver<'_> {
     pub(super) fn kafka_metadata_quorum(
         &self,
         tool: &KafkaMetadataQuorum,
-    ) -> Result<Describe, CommandProblem> {
+    ) -> Result<Describe, Problem> {
         let QuorumVerb::Describe {
             status,
             replication,
@@ -62,7 +62,7 @@ impl Resolver<'_> {
             } else {
                 "One of --status or --replication must be specified with describe sub-command"
             };
-            return Err(CommandProblem::new(message, self.place.end..self.place.end));
+            return Err(Problem::new(message, self.place.end..self.place.end));
         }
         Ok(if status {
             Describe::Status

@@ -1,10 +1,7 @@
 //! Tools that Kafka has removed, tools that are not simulated, and `kafka-run-class.sh`.
 
-use crate::command::problem::CommandProblem;
+use crate::command::problem::{Kind, Problem};
 use crate::command::words::Word;
-
-/// How the message of an outdated line starts. Runbook reports rely on it.
-pub(crate) const PREFIX: &str = "outdated: ";
 
 const DESCRIBE_GROUP: &str = "kafka-consumer-groups.sh --describe --group GROUP";
 const ELECT: &str = "kafka-leader-election.sh --election-type preferred --all-topic-partitions";
@@ -66,13 +63,15 @@ const CLASSES: [(&str, &str); 13] = [
     ("TopicCommand", "kafka-topics.sh"),
 ];
 
-pub(super) fn problem(what: &str, hint: &str, word: &Word) -> CommandProblem {
-    CommandProblem::new(format!("{PREFIX}{what}"), word.range.clone()).hint(hint)
+pub(super) fn problem(what: &str, hint: &str, word: &Word) -> Problem {
+    Problem::new(what, word.range.clone())
+        .hint(hint)
+        .of_kind(Kind::Outdated)
 }
 
 /// Refuses a tool that is removed or not simulated, and replaces `kafka-run-class.sh CLASS` with
 /// the script of that class. There is at least one word.
-pub(super) fn check_tool(words: &mut Vec<Word>) -> Result<(), CommandProblem> {
+pub(super) fn check_tool(words: &mut Vec<Word>) -> Result<(), Problem> {
     let name = words[0].text.trim_end_matches(".sh");
     if name != "kafka-run-class" {
         check_removed(name, &words[0])?;
@@ -83,7 +82,7 @@ pub(super) fn check_tool(words: &mut Vec<Word>) -> Result<(), CommandProblem> {
     }
     let Some(class) = words.get(1) else {
         let end = words[0].range.end;
-        return Err(CommandProblem::new("the class name is missing", end..end));
+        return Err(Problem::new("the class name is missing", end..end));
     };
     let simple = class.text.rsplit('.').next().unwrap_or_default();
     check_removed(simple, class)?;
@@ -101,7 +100,7 @@ pub(super) fn check_tool(words: &mut Vec<Word>) -> Result<(), CommandProblem> {
     Ok(())
 }
 
-fn check_removed(name: &str, word: &Word) -> Result<(), CommandProblem> {
+fn check_removed(name: &str, word: &Word) -> Result<(), Problem> {
     match REMOVED.iter().find(|(removed, _)| *removed == name) {
         Some((_, replacement)) => {
             let what = format!("Kafka no longer has `{}`", word.text);
@@ -111,7 +110,7 @@ fn check_removed(name: &str, word: &Word) -> Result<(), CommandProblem> {
     }
 }
 
-fn not_simulated(word: &Word) -> CommandProblem {
+fn not_simulated(word: &Word) -> Problem {
     let message = format!("`{}` is not simulated", word.text);
-    CommandProblem::new(message, word.range.clone()).hint("`help kafka` lists the simulated tools")
+    Problem::unsupported(message, word.range.clone()).hint("`help kafka` lists the simulated tools")
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::compact::SortedMap;
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, KeyChoice, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing,
@@ -62,7 +62,7 @@ impl Resolver<'_> {
     pub(super) fn kafka_producer_perf_test(
         &self,
         tool: &KafkaProducerPerfTest,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let is_paced = (0.001..=RATE_MAX as f64).contains(&tool.throughput);
         let flaw = match tool {
             _ if tool.num_records == 0 => Some("--num-records must be greater than 0".to_owned()),

@@ -17,7 +17,7 @@ use crate::sim::view::PartitionView;
 
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::text::strings::append;
 
 pub(crate) const LIST_LINE: &str = "kafka-reassign-partitions.sh --list";
@@ -81,7 +81,7 @@ impl Resolver<'_> {
     pub(crate) fn kafka_reassign_partitions(
         &self,
         tool: &KafkaReassignPartitions,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Command, Problem> {
         let actions = [
             tool.execute,
             tool.verify,
@@ -126,8 +126,8 @@ impl Resolver<'_> {
         }))
     }
 
-    fn plan(&self, json: &str) -> Result<Vec<Placement>, CommandProblem> {
-        let wrong = |message: &str| CommandProblem::new(message, self.place.of(json)).hint(USAGE);
+    fn plan(&self, json: &str) -> Result<Vec<Placement>, Problem> {
+        let wrong = |message: &str| Problem::new(message, self.place.of(json)).hint(USAGE);
         let value: Value = serde_json::from_str(json)
             .map_err(|error| wrong(&format!("invalid reassignment JSON: {error}")))?;
         let partitions = value.get("partitions").and_then(Value::as_array);
@@ -150,8 +150,8 @@ impl Resolver<'_> {
         Ok(plan)
     }
 
-    fn placement(&self, value: &Value, json: &str) -> Result<Placement, CommandProblem> {
-        let wrong = |message: String| CommandProblem::new(message, self.place.of(json)).hint(USAGE);
+    fn placement(&self, value: &Value, json: &str) -> Result<Placement, Problem> {
+        let wrong = |message: String| Problem::new(message, self.place.of(json)).hint(USAGE);
         let topic = value.get("topic").and_then(Value::as_str);
         let number = value.get("partition").and_then(Value::as_u64);
         let replicas = value.get("replicas").and_then(Value::as_array);

@@ -10,8 +10,7 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
-use crate::command::tools::outdated;
+use crate::command::problem::{Kind, Problem};
 use matching::{Matching, Shown};
 
 pub(crate) const LIST_LINE: &str = "kafka-topics.sh --list";
@@ -83,7 +82,7 @@ pub(crate) struct KafkaTopics {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_topics(&self, tool: &KafkaTopics) -> Result<Parsed, CommandProblem> {
+    pub(crate) fn kafka_topics(&self, tool: &KafkaTopics) -> Result<Parsed, Problem> {
         let actions = [
             tool.list,
             tool.describe,
@@ -97,11 +96,9 @@ impl Resolver<'_> {
             return Err(self.at_end(message));
         }
         if tool.alter && !tool.topic_setting.is_empty() {
-            let message = format!(
-                "{}kafka-topics.sh no longer alters configurations",
-                outdated::PREFIX
-            );
-            return Err(CommandProblem::new(message, self.place.of("--config"))
+            let message = "kafka-topics.sh no longer alters configurations";
+            return Err(Problem::new(message, self.place.of("--config"))
+                .of_kind(Kind::Outdated)
                 .hint("use kafka-configs.sh --alter --topic TOPIC --add-config KEY=VALUE"));
         }
         match self.matching(tool)? {
@@ -111,7 +108,7 @@ impl Resolver<'_> {
     }
 
     /// `None` unless `--topic` selects what is listed, or is a pattern that matches.
-    fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, CommandProblem> {
+    fn matching(&self, tool: &KafkaTopics) -> Result<Option<Matching>, Problem> {
         let Some(pattern) = tool.topic.clone() else {
             return Ok(None);
         };
@@ -129,7 +126,7 @@ impl Resolver<'_> {
         }))
     }
 
-    fn topics_command(&self, tool: &KafkaTopics) -> Result<Command, CommandProblem> {
+    fn topics_command(&self, tool: &KafkaTopics) -> Result<Command, Problem> {
         if tool.create || tool.delete {
             return self.create_or_delete(tool);
         }
@@ -167,8 +164,8 @@ impl Resolver<'_> {
         &self,
         text: &str,
         partitions: u32,
-    ) -> Result<Vec<Vec<BrokerIndex>>, CommandProblem> {
-        let wrong = |message: String| CommandProblem::new(message, self.place.of(text));
+    ) -> Result<Vec<Vec<BrokerIndex>>, Problem> {
+        let wrong = |message: String| Problem::new(message, self.place.of(text));
         let mut assignment: Vec<Vec<BrokerIndex>> = Vec::new();
         for (number, ids) in text.split(',').enumerate() {
             let mut replicas = Vec::new();
@@ -203,7 +200,7 @@ impl Resolver<'_> {
     }
 
     /// Which partitions are described, where not all are.
-    fn filter(&self, tool: &KafkaTopics) -> Result<Option<TopicFilter>, CommandProblem> {
+    fn filter(&self, tool: &KafkaTopics) -> Result<Option<TopicFilter>, Problem> {
         let filters = [
             (tool.topics_with_overrides, TopicFilter::WithOverrides),
             (
@@ -222,7 +219,7 @@ impl Resolver<'_> {
     }
 
     /// A topic that the cluster has.
-    pub(crate) fn topic(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+    pub(crate) fn topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
         found.filter(exists).ok_or_else(|| {
@@ -230,18 +227,18 @@ impl Resolver<'_> {
                 format!("{TOPICS_COMMAND_ERROR}Topic '{name}' does not exist as expected");
             if ["__consumer_offsets", "__transaction_state"].contains(&name) {
                 let message = "describing or altering internal topics is not simulated";
-                return CommandProblem::new(message, self.place.of(name));
+                return Problem::unsupported(message, self.place.of(name));
             }
             let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            let hint = self.unknown("topic", name, &known).hint;
-            let problem = CommandProblem::new(message, self.place.of(name));
-            hint.into_iter().fold(problem, CommandProblem::hint)
+            let hint = self.unknown("topic", name, &known).detail.hint;
+            let problem = Problem::new(message, self.place.of(name));
+            hint.into_iter().fold(problem, Problem::hint)
         })
     }
 
-    fn at_end(&self, message: &str) -> CommandProblem {
+    fn at_end(&self, message: &str) -> Problem {
         let end = self.place.end;
-        CommandProblem::new(message, end..end)
+        Problem::new(message, end..end)
             .hint("usage: kafka-topics.sh --alter --topic TOPIC --partitions N")
     }
 }

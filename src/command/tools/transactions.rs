@@ -9,7 +9,7 @@ use crate::sim::ids::TopicPartition;
 use crate::command::grammar::whole;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 const ABORT_USAGE: &str =
     "usage: kafka-transactions.sh abort --topic TOPIC --partition N --start-offset OFFSET";
@@ -109,10 +109,7 @@ fn number(text: &str) -> Result<u32, &'static str> {
 }
 
 impl Resolver<'_> {
-    pub(crate) fn kafka_transactions(
-        &self,
-        tool: &KafkaTransactions,
-    ) -> Result<Command, CommandProblem> {
+    pub(crate) fn kafka_transactions(&self, tool: &KafkaTransactions) -> Result<Command, Problem> {
         let inquiry = match &tool.verb {
             TransactionsVerb::List { duration_filter } => TransactionsInquiry::List {
                 longer_than_ms: u64::try_from(*duration_filter).ok(),
@@ -145,7 +142,7 @@ impl Resolver<'_> {
         Ok(Command::Inquire(Inquiry::Transactions(inquiry)))
     }
 
-    fn partition_of(&self, topic: &str, number: u32) -> Result<TopicPartition, CommandProblem> {
+    fn partition_of(&self, topic: &str, number: u32) -> Result<TopicPartition, Problem> {
         let known = self.names.topic(topic).ok_or_else(|| {
             let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
             self.unknown("topic", topic, &known)
@@ -156,7 +153,7 @@ impl Resolver<'_> {
             return Ok(TopicPartition { topic, number });
         }
         let message = format!("unknown partition `{topic}-{number}`");
-        let problem = CommandProblem::new(message, self.place.of(&number.to_string()));
+        let problem = Problem::new(message, self.place.of(&number.to_string()));
         Err(match partitions {
             0 => problem,
             count => problem.hint(format!("{topic} has partitions 0 to {}", count - 1)),
@@ -168,7 +165,7 @@ impl Resolver<'_> {
         broker: Option<&str>,
         topic: Option<&str>,
         number: Option<u32>,
-    ) -> Result<HangingScope, CommandProblem> {
+    ) -> Result<HangingScope, Problem> {
         match (broker, topic, number) {
             (None, None, _) => {
                 let message = "The `find-hanging` command requires either --topic or --broker-id \
@@ -195,7 +192,7 @@ impl Resolver<'_> {
         }
     }
 
-    fn abort(&self, flags: &AbortFlags) -> Result<Command, CommandProblem> {
+    fn abort(&self, flags: &AbortFlags) -> Result<Command, Problem> {
         let missing = |message: &str| self.end(message, ABORT_USAGE);
         let which = match (flags.start_offset, flags.producer_id) {
             (None, None) => {

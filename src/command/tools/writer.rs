@@ -9,7 +9,7 @@ use super::topics::create::flaw;
 use super::{console_producer, kcat, perf_test};
 use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
@@ -47,7 +47,7 @@ pub(super) enum Records {
 
 impl Resolver<'_> {
     /// The index that a topic has, or will get.
-    pub(super) fn topic_to_write(&self, name: &str) -> Result<TopicIndex, CommandProblem> {
+    pub(super) fn topic_to_write(&self, name: &str) -> Result<TopicIndex, Problem> {
         if let Some(topic) = self.names.topic(name) {
             return Ok(topic);
         }
@@ -57,7 +57,7 @@ impl Resolver<'_> {
             None if count >= TOPICS_MAX => format!("too many topics (limit: {TOPICS_MAX})"),
             None => return Ok(TopicIndex(count as u16)),
         };
-        Err(CommandProblem::new(message, self.place.of(name)))
+        Err(Problem::new(message, self.place.of(name)))
     }
 
     pub(super) fn produce(
@@ -66,11 +66,11 @@ impl Resolver<'_> {
         topic: &str,
         properties: SortedMap<String, String>,
         records: Records,
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let count = self.names.producers().count();
         if count >= PRODUCERS_MAX {
             let message = format!("too many producers (limit: {PRODUCERS_MAX})");
-            return Err(CommandProblem::new(message, 0..self.place.end));
+            return Err(Problem::new(message, 0..self.place.end));
         }
         let given: Vec<_> = properties.into_iter().collect();
         let (name, last) = match report {
@@ -107,13 +107,12 @@ impl Resolver<'_> {
         &self,
         report: Report,
         given: &[(String, String)],
-    ) -> Result<ClientConfig, CommandProblem> {
-        let problem = |message: String| CommandProblem::new(message, 0..self.place.end);
+    ) -> Result<ClientConfig, Problem> {
+        let problem = |message: String| Problem::new(message, 0..self.place.end);
         for (key, _) in given {
             if key == "transactional.id" {
-                return Err(problem(
-                    "transactions of command-line producers are not simulated".into(),
-                ));
+                let message = "transactions of command-line producers are not simulated";
+                return Err(Problem::unsupported(message, 0..self.place.end));
             }
             // The Java client would ignore it, but its value may be a secret.
             if report != Report::Kcat && !Component::Producer.accepts(key) {

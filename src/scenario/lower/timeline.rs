@@ -155,8 +155,10 @@ fn made(config: &Config, newcomers: &[Option<Operation>]) -> Names {
 fn grown(root: Fields<'_>, names: &Names) -> Names {
     let mut grown = names.clone();
     for fields in root.tables("timeline") {
-        let command = fields.text("do").map(|line| command::parse(line, names));
-        let growth = command.and_then(|command| command.ok()?.growth());
+        let command = fields
+            .text("do")
+            .map(|line| command::parse_action(line, names));
+        let growth = command.and_then(|action| action.ok()?.command()?.growth());
         if let Some((topic, partitions)) = growth
             && grown.partitions_of(topic) < partitions
         {

@@ -13,6 +13,7 @@ use awk_rs::value::compare_values;
 use super::pattern::{Dialect, Pattern, translate};
 use super::{check_size, printf};
 use crate::compact::{Sort, SortedMap};
+use crate::shell::machine::{self, Stop};
 use crate::shell::options::Options;
 use crate::shell::work;
 
@@ -28,17 +29,18 @@ enum Jump {
     Continue,
     Next,
     Exit,
-    Error(String),
+    /// Boxed, because every step returns a `Jump`.
+    Error(Box<Stop>),
 }
 
-impl From<String> for Jump {
-    fn from(message: String) -> Self {
-        Self::Error(message)
+impl<E: Into<Stop>> From<E> for Jump {
+    fn from(error: E) -> Self {
+        Self::Error(Box::new(error.into()))
     }
 }
 
 fn unsupported<T>(what: &str) -> Result<T, Jump> {
-    Err(Jump::Error(format!("awk: {what} is not supported")))
+    Err(machine::unsupported(format!("awk: {what} is not supported")).into())
 }
 
 /// Pays for a step that copies so many bytes.
@@ -72,11 +74,7 @@ struct Awk {
     status: u8,
 }
 
-pub(super) fn run(
-    options: &Options,
-    program: &Program,
-    input: &str,
-) -> Result<(String, u8), String> {
+pub(super) fn run(options: &Options, program: &Program, input: &str) -> Result<(String, u8), Stop> {
     let mut awk = Awk {
         fields: vec![String::new()],
         ..Awk::default()
@@ -104,7 +102,7 @@ pub(super) fn run(
         _ => awk.special(program, false),
     };
     match end {
-        Err(Jump::Error(message)) => Err(message),
+        Err(Jump::Error(stop)) => Err(*stop),
         _ => Ok((awk.output, awk.status)),
     }
 }
@@ -165,7 +163,7 @@ impl Awk {
         }
     }
 
-    fn pattern(&mut self, text: &str) -> Result<Rc<Pattern>, String> {
+    fn pattern(&mut self, text: &str) -> Result<Rc<Pattern>, Stop> {
         spend(text.len())?;
         if !self.patterns.contains_key(text) {
             let pattern = Pattern::new(&translate(text, Dialect::Extended)?, false)?;
@@ -182,7 +180,7 @@ impl Awk {
         }
     }
 
-    fn split(&mut self, text: &str, separator: &str) -> Result<Vec<String>, String> {
+    fn split(&mut self, text: &str, separator: &str) -> Result<Vec<String>, Stop> {
         spend(text.len() + separator.len())?;
         let parts: Vec<_> = match separator {
             " " => text.split_whitespace().collect(),
@@ -220,7 +218,7 @@ impl Awk {
         self.variables.insert(name.to_owned(), value);
     }
 
-    fn set_field(&mut self, index: usize, text: String) -> Result<(), String> {
+    fn set_field(&mut self, index: usize, text: String) -> Result<(), Stop> {
         if index == 0 {
             self.fields = self.split(&text, &self.get("FS").to_string_val())?;
             self.fields.insert(0, text);

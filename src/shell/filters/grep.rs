@@ -1,6 +1,7 @@
 //! `grep`.
 
 use super::pattern::{Dialect, Pattern, translate};
+use crate::shell::machine::Stop;
 use crate::shell::options::Options;
 
 pub(super) const OPTIONS: &str = "E,extended-regexp F,fixed-strings P,perl-regexp G e,regexp= \
@@ -12,7 +13,7 @@ pub(super) const OPTIONS: &str = "E,extended-regexp F,fixed-strings P,perl-regex
 pub(in crate::shell) fn matching<'a>(
     lines: &[&'a str],
     pattern: &str,
-) -> Result<Vec<&'a str>, String> {
+) -> Result<Vec<&'a str>, Stop> {
     let pattern = Pattern::new(pattern, !pattern.contains(char::is_uppercase))?;
     let mut found = Vec::new();
     for &line in lines {
@@ -21,7 +22,7 @@ pub(in crate::shell) fn matching<'a>(
     Ok(found)
 }
 
-fn compile(options: &Options, patterns: &[String]) -> Result<Pattern, String> {
+fn compile(options: &Options, patterns: &[String]) -> Result<Pattern, Stop> {
     let dialect = match options.command.as_str() {
         _ if options.has("P") => Dialect::Perl,
         name if name == "fgrep" || options.has("F") => Dialect::Fixed,
@@ -43,7 +44,7 @@ pub(super) fn run(
     options: &Options,
     patterns: &[String],
     input: &str,
-) -> Result<(String, u8), String> {
+) -> Result<(String, u8), Stop> {
     let lines: Vec<_> = input.lines().collect();
     let pattern = compile(options, patterns)?;
     let (most, is_inverted) = (options.number("m")?.unwrap_or(usize::MAX), options.has("v"));

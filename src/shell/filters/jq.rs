@@ -14,7 +14,8 @@ use jaq_core::{Compiler, Ctx, Exn, RunPtr, Vars, native};
 use jaq_json::write::Pp;
 use jaq_json::{Num, Val};
 
-use super::check_size;
+use super::{check_size, pattern};
+use crate::shell::machine::{Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::work;
 use crate::text::pattern::is_in;
@@ -38,6 +39,9 @@ const ELEMENTS_MAX: usize = 1_000_000;
 /// These could recurse without end, or would read the clock, the environment or files.
 const REFUSED: &str = "repeat while until combinations env now localtime strflocaltime strftime \
     strptime halt halt_error input inputs debug stderr";
+/// The codes with which `_times` and a search halt at what is not supported. Limits use 1.
+const HALT_REPEATING: i32 = 2;
+const HALT_RECURSIVE: i32 = 3;
 const PRELUDE: &str = r#"
     def _metered: if _fits then . else . end;
     def _weighed: if _affordable then . else . end;
@@ -45,8 +49,7 @@ const PRELUDE: &str = r#"
     def transpose: [range([.[] | length] | max // 0) as $i | [.[][$i] | _metered]];
     def _short: if length > 64 and type == "string" then error("too long") else . end;
     def _times($a; $b):
-        if ($a | type) == "string" or ($b | type) == "string"
-        then error("repeating a string is not supported") else $a * $b end;
+        if ($a | type) == "string" or ($b | type) == "string" then halt(2) else $a * $b end;
     def _row(f): map(if type == "string" then f elif . == null then "" else tostring end);
     def @tsv: _row(split("\\") | join("\\\\") | split("\t") | join("\\t")
         | split("\n") | join("\\n")) | join("\t");
@@ -54,7 +57,7 @@ const PRELUDE: &str = r#"
 "#;
 
 /// The options, and the variables of `--arg` and `--argjson`.
-pub(super) fn options(words: &[String]) -> Result<(Options, Variables), String> {
+pub(super) fn options(words: &[String]) -> Result<(Options, Variables), Stop> {
     const OPTIONS: &str = "r,raw-output c,compact-output s,slurp n,null-input R,raw-input \
         e,exit-status j,join-output S,sort-keys M C";
     let (mut others, mut variables, mut rest) = (Vec::new(), Vec::new(), words);
@@ -224,9 +227,9 @@ fn computes(pattern: &Pattern<&str>) -> bool {
 }
 
 /// Makes every value that a term computes pass through `_fits`.
-fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), String> {
+fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), Stop> {
     if depth > NESTING_MAX {
-        return Err("jq: the program is nested too deeply".to_owned());
+        return Err("jq: the program is nested too deeply".into());
     }
     if let Term::BinOp(path, BinaryOp::UpdateMath(op), value) = term {
         let update = binary(Term::Id, BinaryOp::Math(*op), Term::Var("$_operand"));
@@ -237,7 +240,7 @@ fn meter(term: &mut Term<&str>, depth: usize) -> Result<(), String> {
     for child in children(term) {
         meter(child, depth + 1)?;
     }
-    let refused = |what: &str| Err(format!("jq: `{what}` is not supported"));
+    let refused = |what: &str| Err(unsupported(format!("jq: `{what}` is not supported")));
     let guard = match term {
         Term::Call(name, _) if is_in(name, "length has error") => Some("_metered"),
         Term::Call(name, _) if !is_in(name, LIGHT) => Some("_weighed"),
@@ -305,9 +308,9 @@ fn is_constant(term: &Term<&str>) -> bool {
     !matches!(term, Term::Str(_, parts) if parts.iter().any(|it| matches!(it, StrPart::Term(_))))
 }
 
-fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data>, String> {
+fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data>, Stop> {
     if program.len() > PROGRAM_BYTES_MAX || !is_shallow(program.as_bytes()) {
-        return Err("jq: the program is too long or nested too deeply".to_owned());
+        return Err("jq: the program is too long or nested too deeply".into());
     }
     work::spend(1, LOADING + program.len() * STEP)?;
     let code = if program.trim().is_empty() {
@@ -357,7 +360,7 @@ fn compile(program: &str, variables: &Variables) -> Result<jaq_core::Filter<Data
             .flat_map(|it| &it.1)
             .next()
             .map_or("", |it| it.0);
-        format!("jq: `{name}` is not defined or not supported")
+        unsupported(format!("jq: `{name}` is not defined or not supported"))
     })
 }
 
@@ -365,7 +368,7 @@ pub(super) fn run(
     options: &Options,
     (program, variables): (&str, &Variables),
     input: &str,
-) -> Result<(String, u8), String> {
+) -> Result<(String, u8), Stop> {
     let filter = compile(program, variables)?;
     let inputs = match (options.has("R"), options.has("s")) {
         _ if options.has("n") => vec![Val::Null],
@@ -393,9 +396,11 @@ pub(super) fn run(
             .id
             .run((Ctx::<Data>::new(&filter.lut, values), input))
         {
-            let value = output.map_err(|stop| match stop.get_err() {
-                Ok(error) => format!("jq: error: {:.200}", error.to_string()),
-                Err(_) => work::exhausted(),
+            let value = output.map_err(|stop| match stop.get_err().map_err(Exn::get_halt) {
+                Ok(error) => format!("jq: error: {:.200}", error.to_string()).into(),
+                Err(Ok(HALT_REPEATING)) => unsupported("jq: repeating a string is not supported"),
+                Err(Ok(HALT_RECURSIVE)) => unsupported(format!("jq: {}", pattern::RECURSIVE)),
+                Err(_) => work::exhausted().into(),
             })?;
             is_true = !matches!(value, Val::Null | Val::Bool(false));
             let mut bytes = Vec::new();

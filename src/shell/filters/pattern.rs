@@ -5,6 +5,7 @@ use std::ops::{Range, RangeInclusive};
 
 use fancy_regex::{Error, Expr, Regex, RegexBuilder, RuntimeError};
 
+use crate::shell::machine::{Stop, unsupported};
 use crate::shell::work;
 use crate::text::pattern::cost::Shape;
 
@@ -15,6 +16,7 @@ const BACKTRACK: usize = 100;
 const SHORT: usize = 512;
 const PATTERN_BYTES_MAX: usize = 4_096;
 const COMPILED_BYTES_MAX: usize = 2 << 20;
+pub(super) const RECURSIVE: &str = "a recursive regular expression is not supported";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Dialect {
@@ -146,12 +148,12 @@ pub(super) struct Match {
 }
 
 impl Pattern {
-    pub(super) fn new(translated: &str, ignores_case: bool) -> Result<Self, String> {
+    pub(super) fn new(translated: &str, ignores_case: bool) -> Result<Self, Stop> {
         check_length(translated)?;
         let source = [if ignores_case { "(?i)" } else { "" }, translated].concat();
         let tree = Expr::parse_tree(&source).map_err(invalid)?;
         if tree.contains_subroutines {
-            return Err("a recursive regular expression is not supported".to_owned());
+            return Err(unsupported(RECURSIVE));
         }
         let shape = Shape::of(&tree.expr);
         let first = compile(&source, &shape, 1)?;
@@ -304,7 +306,7 @@ impl Pattern {
         text: &str,
         replacement: &str,
         which: RangeInclusive<usize>,
-    ) -> Result<(String, usize), String> {
+    ) -> Result<(String, usize), Stop> {
         let (mut out, mut done, mut count) = (String::new(), 0, 0);
         for (number, found) in (1..).zip(self.matches(text).take(*which.end())) {
             let found = found?;
@@ -337,7 +339,7 @@ fn fill<'a>(
     group: impl Fn(usize) -> &'a str,
     replacement: &str,
     out: &mut String,
-) -> Result<(), String> {
+) -> Result<(), Stop> {
     let mut chars = replacement.chars();
     while let Some(c) = chars.next() {
         match c {
@@ -346,7 +348,9 @@ fn fill<'a>(
                 digit @ '0'..='9' => out.push_str(group(digit as usize - '0' as usize)),
                 'n' => out.push('\n'),
                 't' => out.push('\t'),
-                c @ ('U' | 'L' | 'u' | 'l') => return Err(format!("`\\{c}` is not supported")),
+                c @ ('U' | 'L' | 'u' | 'l') => {
+                    return Err(unsupported(format!("`\\{c}` is not supported")));
+                }
                 other => out.push(other),
             },
             _ => out.push(c),

@@ -4,6 +4,7 @@ use awk_rs::Value;
 use awk_rs::value::format_number;
 
 use super::check_size;
+use crate::shell::machine::{Stop, unsupported};
 use crate::shell::work;
 use crate::text::pattern::pattern;
 
@@ -22,7 +23,7 @@ pub(in crate::shell) fn unescape(text: &str) -> String {
 }
 
 /// The `printf` command, which repeats its format until no argument is left.
-pub(in crate::shell) fn command(arguments: &[String]) -> Result<String, String> {
+pub(in crate::shell) fn command(arguments: &[String]) -> Result<String, Stop> {
     let arguments = arguments
         .strip_prefix(&["--".to_owned()])
         .unwrap_or(arguments);
@@ -43,7 +44,7 @@ pub(in crate::shell) fn command(arguments: &[String]) -> Result<String, String> 
 pub(super) fn format(
     template: &str,
     values: &mut dyn Iterator<Item = Value>,
-) -> Result<String, String> {
+) -> Result<String, Stop> {
     let field = pattern!(r"%([-+0']*)([0-9]{0,3})(?:\.([0-9]{1,2}))?l*(.?)");
     let (mut text, mut done) = (String::new(), 0);
     work::spend(template.len(), 4 * work::BYTE)?;
@@ -73,7 +74,12 @@ pub(super) fn format(
             "x" => format!("{:x}", number as i64),
             "f" => format!("{number:.digits$}"),
             "g" => format_number(number, &format!("%.{digits}g")),
-            _ => return Err(format!("printf: `{}` is not supported", &found[0])),
+            _ => {
+                return Err(unsupported(format!(
+                    "printf: `{}` is not supported",
+                    &found[0]
+                )));
+            }
         };
         let sign = if flags.contains('+') && number >= 0.0 {
             "+"

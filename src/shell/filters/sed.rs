@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use super::check_size;
 use super::pattern::{Dialect, Pattern, translate};
+use crate::shell::machine::{Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::work;
 
@@ -62,7 +63,7 @@ impl Parser<'_> {
     }
 
     /// The text up to the next unescaped delimiter.
-    fn until(&mut self, delimiter: char) -> Result<String, String> {
+    fn until(&mut self, delimiter: char) -> Result<String, Stop> {
         let mut text = String::new();
         loop {
             match self
@@ -79,14 +80,14 @@ impl Parser<'_> {
         }
     }
 
-    fn pattern(&self, text: &str, ignores_case: bool) -> Result<Box<Pattern>, String> {
+    fn pattern(&self, text: &str, ignores_case: bool) -> Result<Box<Pattern>, Stop> {
         if text.is_empty() {
-            return Err("sed: an empty pattern is not supported".to_owned());
+            return Err(unsupported("sed: an empty pattern is not supported"));
         }
         Pattern::new(&translate(text, self.dialect)?, ignores_case).map(Box::new)
     }
 
-    fn address(&mut self) -> Result<Option<Address>, String> {
+    fn address(&mut self) -> Result<Option<Address>, Stop> {
         if self.eat('/') {
             let (text, ignores_case) = (self.until('/')?, self.eat('I'));
             return Ok(Some(Address::Match(self.pattern(&text, ignores_case)?)));
@@ -98,7 +99,7 @@ impl Parser<'_> {
         })
     }
 
-    fn substitution(&mut self) -> Result<Action, String> {
+    fn substitution(&mut self) -> Result<Action, Stop> {
         let delimiter = self.next().ok_or(SUPPORTED)?;
         let (text, replacement) = (self.until(delimiter)?, self.until(delimiter)?);
         let first = self.number().unwrap_or(1);
@@ -117,7 +118,7 @@ impl Parser<'_> {
         })
     }
 
-    fn commands(&mut self) -> Result<Vec<Command>, String> {
+    fn commands(&mut self) -> Result<Vec<Command>, Stop> {
         let (mut commands, mut open) = (Vec::<Command>::new(), Vec::<usize>::new());
         loop {
             self.rest = self.rest.trim_start_matches([' ', '\n', ';']);
@@ -128,7 +129,7 @@ impl Parser<'_> {
             } else if self.rest.is_empty() && open.is_empty() {
                 return Ok(commands);
             } else if commands.len() == COMMANDS_MAX {
-                return Err(format!("sed: too many commands (limit: {COMMANDS_MAX})"));
+                return Err(format!("sed: too many commands (limit: {COMMANDS_MAX})").into());
             }
             let first = self.address()?;
             let last = if self.eat(',') {
@@ -145,7 +146,7 @@ impl Parser<'_> {
                     Action::Block(0)
                 }
                 Some(letter @ ('p' | 'd' | 'n' | 'q')) => Action::Letter(letter),
-                _ => return Err(SUPPORTED.to_owned()),
+                _ => return Err(SUPPORTED.into()),
             };
             commands.push(Command {
                 first,
@@ -160,7 +161,7 @@ impl Parser<'_> {
 
 impl Command {
     /// Whether it applies to a line, given its number and that of the last line.
-    fn applies(&mut self, line: &str, number: usize, count: usize) -> Result<bool, String> {
+    fn applies(&mut self, line: &str, number: usize, count: usize) -> Result<bool, Stop> {
         let matches = |address: &Address| match address {
             Address::Line(wanted) => Ok(number == *wanted),
             Address::Last => Ok(number == count),
@@ -177,7 +178,7 @@ impl Command {
     }
 }
 
-pub(super) fn run(options: &Options, script: &str, input: &str) -> Result<String, String> {
+pub(super) fn run(options: &Options, script: &str, input: &str) -> Result<String, Stop> {
     let count = input.lines().count();
     let mut parser = Parser {
         rest: script,

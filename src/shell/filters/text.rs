@@ -6,6 +6,7 @@ use awk_rs::value::parse_leading_number;
 
 use super::{check_size, printf, unlines};
 use crate::compact::Sort;
+use crate::shell::machine::{Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{TEXT_BYTES_MAX, work};
 use crate::text::pattern::pattern;
@@ -22,10 +23,11 @@ struct Key {
 }
 
 impl Key {
-    fn parse(text: &str, default: &str) -> Result<Self, String> {
+    fn parse(text: &str, default: &str) -> Result<Self, Stop> {
         let key_pattern = pattern!("^([1-9][0-9]{0,3})([nghVrfb]*)(?:,([0-9]{1,4})([nghVrfb]*))?$");
         let found = key_pattern.captures(text);
-        let found = found.ok_or_else(|| format!("sort: the key `{text}` is not supported"))?;
+        let found =
+            found.ok_or_else(|| unsupported(format!("sort: the key `{text}` is not supported")))?;
         let part = |group| found.get(group).map_or("", |it| it.as_str());
         let flags = [part(2), part(4)].concat();
         Ok(Self {
@@ -71,7 +73,7 @@ impl Key {
     }
 }
 
-pub(super) fn sort(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn sort(options: &Options, input: &str) -> Result<String, Stop> {
     let flags = ["n", "g", "h", "V", "r", "f"].into_iter();
     let default: String = flags.filter(|it| options.has(it)).collect();
     let keys = Some(options.values("k")).filter(|it| !it.is_empty());
@@ -80,7 +82,7 @@ pub(super) fn sort(options: &Options, input: &str) -> Result<String, String> {
         .map(|it| Key::parse(it, &default))
         .collect::<Result<_, _>>()?;
     if keys.len() > KEYS_MAX {
-        return Err(format!("sort: too many keys (limit: {KEYS_MAX})"));
+        return Err(format!("sort: too many keys (limit: {KEYS_MAX})").into());
     }
     for key in &keys {
         let is_padded = key.flags.contains('V');
@@ -119,7 +121,7 @@ pub(super) fn sort(options: &Options, input: &str) -> Result<String, String> {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "the type of a filter")]
-pub(super) fn uniq(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn uniq(options: &Options, input: &str) -> Result<String, Stop> {
     let [counts, repeated, unique, folds] = ["c", "d", "u", "i"].map(|it| options.has(it));
     let lines: Vec<_> = input.lines().collect();
     let runs = lines.chunk_by(|a, b| a == b || folds && a.eq_ignore_ascii_case(b));
@@ -134,7 +136,7 @@ pub(super) fn uniq(options: &Options, input: &str) -> Result<String, String> {
 }
 
 #[expect(clippy::unnecessary_wraps, reason = "the type of a filter")]
-pub(super) fn wc(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn wc(options: &Options, input: &str) -> Result<String, Stop> {
     let all = [
         ("l", input.matches('\n').count()),
         ("w", input.split_whitespace().count()),
@@ -152,7 +154,7 @@ pub(super) fn wc(options: &Options, input: &str) -> Result<String, String> {
     Ok(cells.join(" ") + "\n")
 }
 
-pub(super) fn head_or_tail(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn head_or_tail(options: &Options, input: &str) -> Result<String, Stop> {
     let (key, units): (_, Vec<_>) = if options.has("c") {
         work::spend(input.len(), size_of::<&str>())?;
         ("c", input.split_inclusive(|_| true).collect())
@@ -173,7 +175,7 @@ pub(super) fn head_or_tail(options: &Options, input: &str) -> Result<String, Str
     Ok(units[kept].concat())
 }
 
-pub(super) fn cut(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn cut(options: &Options, input: &str) -> Result<String, Stop> {
     let list = options
         .value("f")
         .or(options.value("c"))
@@ -194,7 +196,7 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, String> {
     let ranges = ranges.ok_or_else(|| format!("cut: invalid list `{list}`"))?;
     let separator = options.value("d").unwrap_or("\t");
     if separator.chars().count() != 1 {
-        return Err("cut: the delimiter must be one character".to_owned());
+        return Err("cut: the delimiter must be one character".into());
     }
     work::spend(input.len(), size_of::<&str>() + ranges.len())?;
     let kept = |parts: Vec<&str>, gap| {
@@ -211,7 +213,7 @@ pub(super) fn cut(options: &Options, input: &str) -> Result<String, String> {
 }
 
 /// The characters of a set of `tr`, in order.
-fn set(text: &str) -> Result<Vec<char>, String> {
+fn set(text: &str) -> Result<Vec<char>, Stop> {
     let classes = [
         ("[:lower:]", "a-z"),
         ("[:upper:]", "A-Z"),
@@ -226,7 +228,7 @@ fn set(text: &str) -> Result<Vec<char>, String> {
         .iter()
         .fold(text, |text, (name, set)| text.replace(name, set));
     if text.contains("[:") || text.len() > 100 {
-        return Err("tr: this set is not supported".to_owned());
+        return Err(unsupported("tr: this set is not supported"));
     }
     let (chars, mut set) = (text.chars().collect::<Vec<_>>(), Vec::new());
     let mut rest = &chars[..];
@@ -241,7 +243,7 @@ fn set(text: &str) -> Result<Vec<char>, String> {
     Ok(set)
 }
 
-pub(super) fn tr(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn tr(options: &Options, input: &str) -> Result<String, Stop> {
     let sets: Vec<_> = options
         .operands
         .iter()
@@ -251,7 +253,7 @@ pub(super) fn tr(options: &Options, input: &str) -> Result<String, String> {
     let (from, to) = match &sets[..] {
         [from] if deletes || squeezes => (from, None),
         [from, to] if !to.is_empty() => (from, Some(to)),
-        _ => return Err("usage: tr [-cds] SET [SET]".to_owned()),
+        _ => return Err("usage: tr [-cds] SET [SET]".into()),
     };
     work::spend(
         input.len(),
@@ -298,9 +300,9 @@ pub(in crate::shell) fn aligned(rows: &[Vec<String>], gap: &str) -> String {
     text
 }
 
-pub(super) fn column(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn column(options: &Options, input: &str) -> Result<String, Stop> {
     if !options.has("t") {
-        return Err("only `column -t` is supported".to_owned());
+        return Err("only `column -t` is supported".into());
     }
     let separators = options.value("s");
     work::spend(input.len(), 2 * work::ITEM + separators.map_or(0, str::len))?;
@@ -313,13 +315,14 @@ pub(super) fn column(options: &Options, input: &str) -> Result<String, String> {
     };
     let lines = input.lines().filter(|it| !it.trim().is_empty());
     let text = aligned(&lines.map(cells).collect::<Vec<_>>(), "  ");
-    check_size(&text).map(|()| text)
+    check_size(&text)?;
+    Ok(text)
 }
 
-pub(super) fn paste(options: &Options, input: &str) -> Result<String, String> {
+pub(super) fn paste(options: &Options, input: &str) -> Result<String, Stop> {
     let separator = printf::unescape(options.value("d").unwrap_or("\t"));
     if !options.has("s") || separator.chars().count() > 1 {
-        return Err("only `paste -s` with one delimiter is supported".to_owned());
+        return Err("only `paste -s` with one delimiter is supported".into());
     }
     Ok(input.lines().collect::<Vec<_>>().join(&separator) + "\n")
 }

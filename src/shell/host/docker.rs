@@ -3,7 +3,7 @@
 use super::{Control, Phase, exit_code, row, table};
 use crate::compact::Sort;
 use crate::shell::expand;
-use crate::shell::machine::{Machine, Status, Stop};
+use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -50,10 +50,10 @@ impl Machine<'_> {
             }
             _ => {
                 let control = Control::of(&verb).ok_or_else(|| {
-                    format!(
+                    unsupported(format!(
                         "`docker {verb}` is not supported\n\
                          use exec, ps, logs, start, stop, restart, kill, up, down, scale or cp"
-                    )
+                    ))
                 })?;
                 let options = Options::parse(&words, CONTROL)?;
                 let control = match (control, options.value("s")) {

@@ -2,7 +2,7 @@
 
 use super::{Control, Phase, exit_code, row, table};
 use crate::logs::processes::Exit;
-use crate::shell::machine::{Machine, Status, Stop, problem};
+use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{clock, expand, filters, tool};
 use crate::sim::fact::BrokerState;
@@ -45,20 +45,22 @@ impl Machine<'_> {
             "rollout status" | "wait" => self.await_ready(&mut options),
             "scale" => self.scale(&mut options),
             "set env" => self.set_env(&mut options),
-            _ => Err(format!("`kubectl {verb}` is not supported\n{VERBS}").into()),
+            _ => Err(unsupported(format!(
+                "`kubectl {verb}` is not supported\n{VERBS}"
+            ))),
         }
     }
 
     /// Reads `KIND NAME…` or `KIND/NAME…`, and returns whether the kind is a workload.
-    fn resources(&self, options: &mut Options) -> Result<(bool, Vec<Process>), String> {
+    fn resources(&self, options: &mut Options) -> Result<(bool, Vec<Process>), Stop> {
         let first = options.shift("a resource, such as `pods`")?;
         let kind = first.split(['/', '.']).next().unwrap_or_default();
         let is_workload = is_in(kind, WORKLOADS);
         if !is_workload && !is_in(kind, PODS) {
             let hint = "only pods, deployments and stateful sets are";
-            return Err(format!(
+            return Err(unsupported(format!(
                 "the resource type `{kind}` is not simulated\n{hint}"
-            ));
+            )));
         }
         if first.contains('/') {
             options.operands.insert(0, first.clone());
@@ -150,9 +152,9 @@ impl Machine<'_> {
             Some("jsonpath={.items[0].metadata.name}") => names.take(1).collect(),
             Some(other) => {
                 let hint = "use `-o wide`, `-o name` or `kubectl describe pod`";
-                return Err(
-                    format!("kubectl: the output `{other}` is not supported\n{hint}").into(),
-                );
+                return Err(unsupported(format!(
+                    "kubectl: the output `{other}` is not supported\n{hint}"
+                )));
             }
         };
         if options.has("w") {
@@ -264,7 +266,9 @@ impl Machine<'_> {
         let (is_workload, processes) = self.resources(options)?;
         if is_workload {
             let hint = "stop it with `kubectl scale --replicas=0`";
-            return Err(format!("deleting a workload is not supported\n{hint}").into());
+            return Err(unsupported(format!(
+                "deleting a workload is not supported\n{hint}"
+            )));
         }
         if options.operands.is_empty() && !options.has("all") && !options.has("l") {
             return Err("kubectl delete pod needs a name, `-l` or `--all`".into());
@@ -367,7 +371,9 @@ impl Machine<'_> {
         }
         if processes.iter().any(|it| matches!(it, Process::Broker(_))) {
             let hint = "change a broker with `kafka-configs.sh --alter`";
-            return Err(format!("the brokers' environment is not simulated\n{hint}").into());
+            return Err(unsupported(format!(
+                "the brokers' environment is not simulated\n{hint}"
+            )));
         }
         for (_, name) in self.grammar_names(&processes) {
             let mut words = vec!["deploy".to_owned(), name];

@@ -2,7 +2,7 @@
 
 use crate::compact::Sort;
 use crate::shell::files::base_name;
-use crate::shell::machine::{Machine, Status, Stop};
+use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{clock, filters, tool, work};
 use crate::sim::log_event::Process;
@@ -190,11 +190,10 @@ impl Machine<'_> {
             Some(client) => self.find(client)?,
             None if is_broker_log(name) || is_all || is_client_host => here?,
             None => {
-                return Err(format!(
+                return Err(unsupported(format!(
                     "{path} is not simulated\nbrokers write server.log, controller.log, \
                      state-change.log and kafka-authorizer.log"
-                )
-                .into());
+                )));
             }
         };
         let selection = Selection {
@@ -230,7 +229,9 @@ impl Machine<'_> {
     pub(super) fn journalctl(&mut self, words: &[String]) -> Status {
         let options = Options::parse(words, JOURNALCTL)?;
         if let Some(operand) = options.operands.first() {
-            return Err(format!("journalctl: `{operand}` is not supported").into());
+            return Err(unsupported(format!(
+                "journalctl: `{operand}` is not supported"
+            )));
         }
         if options
             .value("o")
@@ -266,12 +267,14 @@ impl Machine<'_> {
     }
 }
 
-fn priority(text: &str) -> Result<usize, String> {
+fn priority(text: &str) -> Result<usize, Stop> {
     const NAMES: [&str; 8] = [
         "emerg", "alert", "crit", "err", "warning", "notice", "info", "debug",
     ];
     let named = NAMES.iter().position(|it| *it == text);
-    named
-        .or_else(|| text.parse().ok())
-        .ok_or_else(|| format!("journalctl: the priority `{text}` is not supported"))
+    named.or_else(|| text.parse().ok()).ok_or_else(|| {
+        unsupported(format!(
+            "journalctl: the priority `{text}` is not supported"
+        ))
+    })
 }

@@ -1,7 +1,7 @@
 //! Scales a workload, and tells which of its processes have a pod or container.
 
 use super::Control;
-use crate::shell::machine::{Machine, Stop};
+use crate::shell::machine::{Machine, Stop, unsupported};
 use crate::shell::tool;
 use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
@@ -39,14 +39,14 @@ impl Machine<'_> {
     }
 
     /// Fails unless a workload can have this many replicas. Only consumer groups can grow.
-    pub(super) fn check_replicas(&self, pods: &[Process], replicas: usize) -> Result<(), String> {
+    pub(super) fn check_replicas(&self, pods: &[Process], replicas: usize) -> Result<(), Stop> {
         match pods.first() {
             Some(&first) if pods.len() < replicas && !matches!(first, Process::Consumer(_)) => {
                 let (name, count) = (self.service_name(first), pods.len());
-                Err(format!(
+                Err(unsupported(format!(
                     "adding replicas is not supported for `{name}`, which has {count}\n\
                      only consumer groups can be scaled up"
-                ))
+                )))
             }
             _ => Ok(()),
         }

@@ -4,7 +4,8 @@ use super::{Control, Phase, is_broker_service, number_in, pid};
 use crate::logs::processes::Exit;
 use crate::shell::expand;
 use crate::shell::files::base_name;
-use crate::shell::machine::{Machine, Status};
+use crate::shell::filters;
+use crate::shell::machine::{Machine, Status, unsupported};
 use crate::shell::options::Options;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -67,11 +68,10 @@ impl Machine<'_> {
             return Ok(0);
         }
         if !is_in(verb, "start stop restart kill status is-active is-failed") {
-            return Err(format!(
+            return Err(unsupported(format!(
                 "`{} {verb}` is not supported\nuse start, stop, restart, kill, status or is-active",
                 options.command
-            )
-            .into());
+            )));
         }
         let mut processes = Vec::new();
         for unit in &options.operands {
@@ -88,8 +88,7 @@ impl Machine<'_> {
             return self.control_and_reply(&processes, control);
         }
         self.inspected_status(Some(&processes));
-        let states = processes.iter().map(|it| active_state(self.see(*it).phase));
-        let states: Vec<_> = states.collect();
+        let phases: Vec<_> = processes.iter().map(|it| self.see(*it).phase).collect();
         if verb == "status" {
             let lines = options.number("n")?.unwrap_or(10);
             for (index, &process) in processes.iter().enumerate() {
@@ -98,11 +97,12 @@ impl Machine<'_> {
                 self.status_log(process, lines)?;
             }
         } else if !options.has("q") {
-            self.print(&(states.join("\n") + "\n"))?;
+            self.print(&filters::unlines(phases.iter().copied().map(active_state)))?;
         }
+        let has_failed = |it: &Phase| matches!(it, Phase::Ended(Exit::Killed | Exit::Failed));
         Ok(match verb {
-            "is-failed" => u8::from(!states.contains(&"failed")),
-            _ if states.iter().all(|it| *it == "active") => 0,
+            "is-failed" => u8::from(!phases.iter().any(has_failed)),
+            _ if phases.iter().all(|it| *it == Phase::Running) => 0,
             _ => NOT_ACTIVE,
         })
     }
@@ -142,7 +142,9 @@ impl Machine<'_> {
         let starts = base_name(&words[0]).contains("start");
         if words.iter().any(|it| it.starts_with("--")) {
             let hint = "change a broker with `kafka-configs.sh --alter`";
-            return Err(format!("options of the server scripts are not supported\n{hint}").into());
+            return Err(unsupported(format!(
+                "options of the server scripts are not supported\n{hint}"
+            )));
         }
         let file = words.last().filter(|it| it.ends_with(".properties"));
         let id = file.and_then(|it| number_in(base_name(it)));

@@ -6,7 +6,7 @@ use brush_parser::ast::{
     self, AndOr, Command, CommandPrefixOrSuffixItem as Item, CompoundCommand, CompoundList,
 };
 
-use super::{DEFINITIONS_MAX, Machine, Status, Stop};
+use super::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
 use crate::shell::{expand, support, work};
 
 impl Machine<'_> {
@@ -143,9 +143,9 @@ impl Machine<'_> {
                 while self.holds(&clause.0)? == wanted && self.iterate(&clause.1.list)? {}
                 Ok(0)
             }
-            CompoundCommand::CaseClause(_) => Err(support::CASE.into()),
+            CompoundCommand::CaseClause(_) => Err(unsupported(support::CASE)),
             CompoundCommand::Arithmetic(_) | CompoundCommand::ArithmeticForClause(_) => {
-                Err(support::ARITHMETIC.into())
+                Err(unsupported(support::ARITHMETIC))
             }
         }
     }

@@ -5,7 +5,7 @@ use std::mem;
 use brush_parser::ast::CompoundList;
 
 use super::{Machine, Status, Stop};
-use crate::command::{CommandProblem, words};
+use crate::command::{Problem, words};
 use crate::secrets;
 use crate::shell::input::{self, Syntax};
 use crate::shell::{expand, work};
@@ -66,7 +66,7 @@ impl Machine<'_> {
     fn unfinished(&self, command: &str) -> Stop {
         match words::split(command) {
             Err(open) if command == self.input && !command.contains("<<") => {
-                Stop::Refused(CommandProblem::new("unclosed quote", open.range))
+                Stop::Refused(Problem::new("unclosed quote", open.range))
             }
             _ => "the command is incomplete\n\
                   a quote, pipe, continuation, here-document or loop is still open"
@@ -104,7 +104,7 @@ impl Machine<'_> {
             Err(_) if is_one_line && !input::has_operator(command) && self.is_grammar(command) => {
                 return Ok(Parsed::Line(command.to_owned()));
             }
-            Err(Syntax::Invalid(message)) => return Err(message.into()),
+            Err(Syntax::Invalid(stop)) => return Err(stop),
             Err(Syntax::Incomplete) => return Err(self.unfinished(command)),
         };
         let lists = program.complete_commands;

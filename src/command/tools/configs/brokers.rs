@@ -8,21 +8,18 @@ use super::KafkaConfigs;
 use super::{ERROR, NOT_TOGETHER};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 impl Resolver<'_> {
     /// `broker config`.
-    pub(crate) fn broker_config(&self, id: &str, setting: &str) -> Result<Command, CommandProblem> {
+    pub(crate) fn broker_config(&self, id: &str, setting: &str) -> Result<Command, Problem> {
         let broker = (id != "*").then(|| self.broker(id)).transpose()?;
         let (key, value) = self.key_and_value(setting)?;
         self.broker_changes(broker, vec![(key, Some(value))])
     }
 
     /// `kafka-configs.sh` where some flag speaks of brokers.
-    pub(crate) fn configs_of_brokers(
-        &self,
-        tool: &KafkaConfigs,
-    ) -> Result<Command, CommandProblem> {
+    pub(crate) fn configs_of_brokers(&self, tool: &KafkaConfigs) -> Result<Command, Problem> {
         let named = [&tool.broker, &tool.topic, &tool.client, &tool.user].map(Option::is_some);
         let defaults = [
             tool.broker_defaults,
@@ -59,17 +56,15 @@ impl Resolver<'_> {
         &self,
         broker: Option<BrokerIndex>,
         changes: Vec<(String, Option<String>)>,
-    ) -> Result<Command, CommandProblem> {
+    ) -> Result<Command, Problem> {
         if changes.iter().any(|(key, _)| key == "log.cleanup.policy") {
             let message = "log.cleanup.policy cannot change during a run in this version";
-            return Err(
-                CommandProblem::new(message, 0..self.place.end).hint("set it in [cluster.config]")
-            );
+            return Err(Problem::new(message, 0..self.place.end).hint("set it in [cluster.config]"));
         }
         dynamic::check(&changes).map_err(|refused| {
             let message = format!("{ERROR}InvalidRequestException: {}", refused.text);
-            let problem = CommandProblem::new(message, 0..self.place.end);
-            refused.hint.into_iter().fold(problem, CommandProblem::hint)
+            let problem = Problem::new(message, 0..self.place.end);
+            refused.hint.into_iter().fold(problem, Problem::hint)
         })?;
         Ok(Command::SetBroker { broker, changes })
     }

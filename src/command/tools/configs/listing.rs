@@ -4,7 +4,7 @@ use super::output::{describe_topic, entry, synonyms};
 use super::{ERROR, KafkaConfigs, NOT_TOGETHER, named, quotas};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::query::Query;
@@ -74,10 +74,7 @@ impl Part {
 
 impl Resolver<'_> {
     /// `None` if the flags name one entity and ask for its overrides.
-    pub(super) fn config_listing(
-        &self,
-        tool: &KafkaConfigs,
-    ) -> Result<Option<Listing>, CommandProblem> {
+    pub(super) fn config_listing(&self, tool: &KafkaConfigs) -> Result<Option<Listing>, Problem> {
         let types: Vec<&str> = tool.entity_type.iter().map(String::as_str).collect();
         let is_unnamed = tool.entity_name.len() < types.len() && !tool.entity_default;
         let (topic, broker, name) = (

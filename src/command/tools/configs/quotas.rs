@@ -3,7 +3,7 @@
 use super::{ERROR, PRODUCER_BYTE_RATE, output::completed};
 use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
@@ -24,7 +24,7 @@ impl Resolver<'_> {
         &self,
         entity: &QuotaEntity,
         changes: &[(String, Option<String>)],
-    ) -> Result<Parsed, CommandProblem> {
+    ) -> Result<Parsed, Problem> {
         let (mut steps, mut simulated) = (Vec::new(), None);
         for (key, value) in changes {
             let Some(key) = KEYS.into_iter().find(|it| it == key) else {
@@ -52,7 +52,7 @@ impl Resolver<'_> {
         self.operation(steps, PERMANENT)
     }
 
-    fn quota_value(&self, key: &str, text: &str) -> Result<f64, CommandProblem> {
+    fn quota_value(&self, key: &str, text: &str) -> Result<f64, Problem> {
         let is_long = key.ends_with("_byte_rate");
         match text.parse::<f64>() {
             Ok(it) if is_long && (!it.is_finite() || it.fract() != 0.0 || it >= 1e18) => {
@@ -64,14 +64,14 @@ impl Resolver<'_> {
             Ok(it) if it.is_finite() => Ok(it),
             _ => {
                 let message = format!("Cannot parse quota configuration value for {key}: {text}");
-                Err(CommandProblem::new(message, 0..self.place.end))
+                Err(Problem::new(message, 0..self.place.end))
             }
         }
     }
 
-    fn invalid_quota(&self, text: &str) -> CommandProblem {
+    fn invalid_quota(&self, text: &str) -> Problem {
         let message = format!("{ERROR}InvalidRequestException: {text}");
-        CommandProblem::new(message, 0..self.place.end)
+        Problem::new(message, 0..self.place.end)
     }
 }
 

@@ -9,7 +9,7 @@ use super::output::{NO_ACTION, answer, reset_table};
 use super::{KafkaConsumerGroups, USAGE, line, scope_flags, target_flag};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
@@ -76,7 +76,7 @@ impl Resolver<'_> {
         &self,
         csv: &str,
         groups: &[GroupIndex],
-    ) -> Result<Vec<(GroupIndex, TopicPartition, u64)>, CommandProblem> {
+    ) -> Result<Vec<(GroupIndex, TopicPartition, u64)>, Problem> {
         let row = |line: &str| {
             let cells: Vec<_> = line
                 .split(',')
@@ -93,7 +93,7 @@ impl Resolver<'_> {
             Some((group, partition, offset.parse().ok()?))
         };
         let invalid = |what: &str| {
-            CommandProblem::new(format!("invalid reset plan: {what}"), self.place.of(csv))
+            Problem::new(format!("invalid reset plan: {what}"), self.place.of(csv))
                 .hint("expected rows of TOPIC,PARTITION,OFFSET, as --export --dry-run prints them")
         };
         let lines = csv
@@ -114,10 +114,10 @@ impl Resolver<'_> {
     pub(super) fn timed_targets(
         &self,
         tool: &KafkaConsumerGroups,
-    ) -> Result<[Option<ResetTarget>; 2], CommandProblem> {
+    ) -> Result<[Option<ResetTarget>; 2], Problem> {
         let invalid = |text: &str, expected: &str| {
             let message = format!("invalid value `{text}`: expected {expected}");
-            CommandProblem::new(message, self.place.of(text)).hint(USAGE)
+            Problem::new(message, self.place.of(text)).hint(USAGE)
         };
         let at = tool.to_datetime.as_deref().map(|text| {
             let target = epoch_ms(text).map(ResetTarget::Datetime);

@@ -6,7 +6,7 @@ use super::metadata::UNKNOWN_TOPIC;
 use super::{Kcat, NO_BROKER, USAGE, unescaped};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::tools::common::{bootstrap_broker, broker_id};
 use crate::command::tools::query::Query;
 use crate::command::tools::reader::{Field, Record, Request, Start, WAIT_MAX, separator};
@@ -34,11 +34,11 @@ impl Resolver<'_> {
         tool: &Kcat,
         topic: &str,
         properties: &SortedMap<String, String>,
-    ) -> Result<Consume, CommandProblem> {
+    ) -> Result<Consume, Problem> {
         let offset = tool.offset.as_deref().unwrap_or("beginning");
         let start = start(offset).ok_or_else(|| {
             let message = format!("the offset `{offset}` is invalid or not simulated");
-            let problem = CommandProblem::new(message, self.place.of(offset));
+            let problem = Problem::unsupported(message, self.place.of(offset));
             problem.hint("expected beginning, end, an offset, -N or s@TIME")
         })?;
         let level = properties.get("isolation.level");

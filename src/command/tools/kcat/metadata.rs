@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::{NO_BROKER, USAGE};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::tools::common::{
     address, bootstrap_broker, broker_id, existing_topics, listed_brokers,
 };
@@ -175,7 +175,7 @@ fn joined<T>(items: &[T], text: impl Fn(&T) -> String) -> String {
 pub(super) struct Offsets(Vec<(String, u32, i64)>);
 
 impl Resolver<'_> {
-    pub(super) fn kcat_offsets(&self, specs: &[String]) -> Result<Offsets, CommandProblem> {
+    pub(super) fn kcat_offsets(&self, specs: &[String]) -> Result<Offsets, Problem> {
         let parsed = |spec: &String| match spec.split(':').collect::<Vec<_>>()[..] {
             [topic, number, time] => {
                 Some((topic.to_owned(), number.parse().ok()?, time.parse().ok()?))

@@ -16,17 +16,14 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use super::KafkaReassignPartitions;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 const USAGE: &str = "usage: kafka-reassign-partitions.sh --generate --broker-list 1,2,3 \
                      --topics-to-move-json-file '{\"version\":1,\"topics\":[{\"topic\":\
                      \"events\"}]}'";
 
 impl Resolver<'_> {
-    pub(crate) fn proposal(
-        &self,
-        tool: &KafkaReassignPartitions,
-    ) -> Result<Command, CommandProblem> {
+    pub(crate) fn proposal(&self, tool: &KafkaReassignPartitions) -> Result<Command, Problem> {
         let missing = |flag: &str| self.end(&format!("{flag} is missing"), USAGE);
         let json = tool.topics_to_move_json_file.as_deref();
         let json = json.ok_or_else(|| missing("--topics-to-move-json-file"))?;
@@ -37,11 +34,11 @@ impl Resolver<'_> {
         for id in list.split(',') {
             let broker = self.names.broker(id.trim()).ok_or_else(|| {
                 let message = format!("unknown broker `{}`", id.trim());
-                CommandProblem::new(message, self.place.of(list)).hint(USAGE)
+                Problem::new(message, self.place.of(list)).hint(USAGE)
             })?;
             if brokers.contains(&broker) {
                 let message = format!("Broker list contains duplicate entries: {id}");
-                return Err(CommandProblem::new(message, self.place.of(list)));
+                return Err(Problem::new(message, self.place.of(list)));
             }
             brokers.push(broker);
         }
@@ -50,8 +47,8 @@ impl Resolver<'_> {
     }
 
     /// `{"version":1,"topics":[{"topic":"events"}]}`
-    fn topics_to_move(&self, json: &str) -> Result<Vec<TopicIndex>, CommandProblem> {
-        let wrong = |message: &str| CommandProblem::new(message, self.place.of(json)).hint(USAGE);
+    fn topics_to_move(&self, json: &str) -> Result<Vec<TopicIndex>, Problem> {
+        let wrong = |message: &str| Problem::new(message, self.place.of(json)).hint(USAGE);
         let value: Value = serde_json::from_str(json)
             .map_err(|error| wrong(&format!("invalid topics JSON: {error}")))?;
         let listed = value.get("topics").and_then(Value::as_array);

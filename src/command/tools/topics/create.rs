@@ -14,7 +14,7 @@ use crate::sim::ids::TopicIndex;
 use super::{KafkaTopics, assignment};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 
 /// Characters of a topic's name at most.
 const NAME_CHARS_MAX: usize = 249;
@@ -29,10 +29,10 @@ const MAY_COLLIDE: &str = "WARNING: Due to limitations in metric names, topics w
                            either, but not both.\n";
 
 impl Resolver<'_> {
-    pub(crate) fn create_or_delete(&self, tool: &KafkaTopics) -> Result<Command, CommandProblem> {
+    pub(crate) fn create_or_delete(&self, tool: &KafkaTopics) -> Result<Command, Problem> {
         let Some(name) = &tool.topic else {
             let end = self.place.end;
-            return Err(CommandProblem::new("--topic is missing", end..end));
+            return Err(Problem::new("--topic is missing", end..end));
         };
         if tool.create {
             return self.new_topic(name, tool).map(Command::CreateTopic);
@@ -44,7 +44,7 @@ impl Resolver<'_> {
         Ok(Command::DeleteTopic(name.clone(), IfNeedless::Fail))
     }
 
-    fn new_topic(&self, name: &str, tool: &KafkaTopics) -> Result<NewTopic, CommandProblem> {
+    fn new_topic(&self, name: &str, tool: &KafkaTopics) -> Result<NewTopic, Problem> {
         let (given, layout) = (self.own_configs(tool)?, self.layout(tool)?);
         if let Some(flaw) = flaw(name) {
             return Err(self.refused(&format!("Topic name is invalid: {flaw}"), name));
@@ -67,7 +67,7 @@ impl Resolver<'_> {
         })
     }
 
-    fn own_configs(&self, tool: &KafkaTopics) -> Result<Vec<(String, String)>, CommandProblem> {
+    fn own_configs(&self, tool: &KafkaTopics) -> Result<Vec<(String, String)>, Problem> {
         let mut given = Vec::new();
         for setting in &tool.topic_setting {
             given.push(self.key_and_value(setting)?);
@@ -75,13 +75,13 @@ impl Resolver<'_> {
                 topic::validate(KafkaVersion::DEFAULT, &TopicSettings::defaults(), &given);
             if let Some(wrong) = checked.err().into_iter().flatten().next() {
                 let problem = self.refused(&wrong.text, setting);
-                return Err(wrong.hint.into_iter().fold(problem, CommandProblem::hint));
+                return Err(wrong.hint.into_iter().fold(problem, Problem::hint));
             }
         }
         Ok(given)
     }
 
-    fn layout(&self, tool: &KafkaTopics) -> Result<Layout, CommandProblem> {
+    fn layout(&self, tool: &KafkaTopics) -> Result<Layout, Problem> {
         match (
             &tool.replica_assignment,
             tool.partitions,
@@ -97,7 +97,7 @@ impl Resolver<'_> {
                 let message = format!(
                     "Option \"[replica-assignment]\" can't be used with option \"[{other}]\""
                 );
-                Err(CommandProblem::new(message, self.place.of(text)))
+                Err(Problem::new(message, self.place.of(text)))
             }
             (None, _, Some(0 | 32_768..)) => Err(self.refused(
                 "The replication factor must be between 1 and 32767 inclusive",
@@ -111,8 +111,8 @@ impl Resolver<'_> {
         }
     }
 
-    fn refused(&self, text: &str, word: &str) -> CommandProblem {
-        CommandProblem::new(format!("{TOPICS_COMMAND_ERROR}{text}"), self.place.of(word))
+    fn refused(&self, text: &str, word: &str) -> Problem {
+        Problem::new(format!("{TOPICS_COMMAND_ERROR}{text}"), self.place.of(word))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Parses a program, and refuses what the evaluator lacks.
 
+use crate::shell::machine::{Stop, unsupported};
 use crate::text::pattern::is_in;
 use awk_rs::ast::{self, Program};
 use awk_rs::{Lexer, Parser, Token, TokenKind};
@@ -10,7 +11,7 @@ const NESTING_MAX: usize = 12;
 /// Variables whose meaning is not implemented.
 const REFUSED: &str = "ENVIRON RS FILENAME ARGV ARGC IGNORECASE FPAT FIELDWIDTHS PROCINFO OFMT";
 
-pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, String> {
+pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, Stop> {
     let invalid = |error| format!("awk: {error}");
     let (mut tokens, mut depth) = (Vec::<Token>::new(), 0_usize);
     let read = Lexer::new(program).tokenize().map_err(invalid)?;
@@ -27,10 +28,12 @@ pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, String>
                 depth = depth.saturating_sub(1);
             }
             TokenKind::Getline | TokenKind::Function | TokenKind::Pipe | TokenKind::Append => {
-                return Err("awk: getline, functions and redirection are not supported".into());
+                return Err(unsupported(
+                    "awk: getline, functions and redirection are not supported",
+                ));
             }
             TokenKind::Identifier(name) if is_in(name, REFUSED) => {
-                return Err(format!("awk: `{name}` is not supported"));
+                return Err(unsupported(format!("awk: `{name}` is not supported")));
             }
             // The parser takes a rule's first regular expression as its whole pattern.
             TokenKind::Regex(_)
@@ -66,11 +69,11 @@ pub(in crate::shell::filters) fn parse(program: &str) -> Result<Program, String>
             _ => {}
         }
         if depth > NESTING_MAX || read.len() > TOKENS_MAX || prefixes > 40 {
-            return Err("awk: the program is too long or nested too deeply".to_owned());
+            return Err("awk: the program is too long or nested too deeply".into());
         }
         tokens.push(token.clone());
     }
-    Parser::new(tokens).parse().map_err(invalid)
+    Ok(Parser::new(tokens).parse().map_err(invalid)?)
 }
 
 const fn is_match_operator(kind: &TokenKind) -> bool {

@@ -5,9 +5,11 @@ use std::cell::RefCell;
 use jaq_core::{Cv, Error, Exn, ValX};
 use jaq_json::Val;
 
-use super::Data;
+use super::{Data, HALT_RECURSIVE};
+use crate::command::Kind;
 use crate::compact::SortedMap;
 use crate::shell::filters::pattern::Pattern;
+use crate::shell::machine::Stop;
 use crate::shell::work;
 
 /// What jaq's library is built on, in terms of `split_matches`.
@@ -31,10 +33,11 @@ pub(super) fn forget() {
 pub(super) fn split_matches(mut cv: Cv<'_, Data>) -> ValX<'_, Val> {
     let (flags, source) = (cv.0.pop_var(), cv.0.pop_var());
     let parts = split(text(&cv.1)?, text(&source)?, text(&flags)?);
-    parts.map_err(|message| match work::spend(1, 1) {
-        Ok(()) => Error::str(message).into(),
+    parts.map_err(|stop| match stop {
+        Stop::Refused(problem) if problem.kind == Kind::Unsupported => Exn::halt(HALT_RECURSIVE),
+        Stop::Refused(it) if work::spend(1, 1).is_ok() => Error::str(it.detail.message).into(),
         // Unlike an error, this cannot be caught.
-        Err(_) => Exn::halt(1),
+        _ => Exn::halt(1),
     })
 }
 
@@ -46,7 +49,7 @@ fn text(value: &Val) -> Result<&str, Error<Val>> {
     text.ok_or_else(|| Error::typ(value.clone(), "string"))
 }
 
-fn split(text: &str, source: &str, flags: &str) -> Result<Val, String> {
+fn split(text: &str, source: &str, flags: &str) -> Result<Val, Stop> {
     work::spend(source.len() + flags.len(), work::ITEM)?;
     let mode = |flag| match flag {
         'g' | 'n' => Ok(String::new()),
@@ -60,7 +63,7 @@ fn split(text: &str, source: &str, flags: &str) -> Result<Val, String> {
         if !patterns.contains_key(&source) {
             patterns.insert(source.clone(), Pattern::new(&source, false)?);
         }
-        parts(&patterns[&source], text, flags)
+        Ok(parts(&patterns[&source], text, flags)?)
     })
 }
 
