@@ -17,6 +17,7 @@ pub mod pipe;
 mod problem;
 mod reference;
 pub(crate) mod render;
+mod reply;
 pub mod screen;
 mod setting;
 #[cfg(test)]
@@ -39,6 +40,7 @@ pub(crate) use problem::{Kind, Problem, Resembles};
 pub use reference::reference;
 pub(crate) use reference::{is_simulator_only, operator_reference};
 pub use render::render;
+pub(crate) use reply::Reply;
 pub use tools::configs::output::completed;
 pub(crate) use tools::render_action;
 

@@ -30,7 +30,7 @@ pub(crate) mod until;
 use std::sync::Arc;
 
 use crate::command::tools::output;
-use crate::command::{self, CommandProblem, Names, Problem, completed};
+use crate::command::{self, CommandProblem, Names, Problem, Reply, completed};
 use crate::insight::Insight;
 use crate::insight::events::action;
 use crate::insight::events::log::Marker;
@@ -308,17 +308,19 @@ impl Session {
     // === The outside acts ===
 
     /// Runs one plain line of the command grammar.
-    pub(crate) fn execute(&mut self, line: &str) -> Result<String, Problem> {
+    pub(crate) fn execute(&mut self, line: &str) -> Result<Reply, Problem> {
         // Everything of this moment comes first, so that a replay finds the command's place.
         let _reached = self.advance_to(self.now(), u64::MAX);
         if let Some(output) = self.query(line) {
-            return output.inspect(|_| self.record_read(line, Meaning::read(Verb::Query)));
+            let output = output?;
+            self.record_read(line, Meaning::read(Verb::Query));
+            return Ok(output.into());
         }
         if let Some(output) = self
             .logs_command(line)
             .or_else(|| self.operator_command(line))
         {
-            return Ok(output?);
+            return Ok(output?.into());
         }
         let operation = match command::parse_line(line, &self.names)? {
             command::Parsed::Operation(operation) => operation,
@@ -337,16 +339,12 @@ impl Session {
         Ok(self.run_operation(operation, &line)?)
     }
 
-    fn run_operation(
-        &mut self,
-        operation: Operation,
-        line: &str,
-    ) -> Result<String, CommandProblem> {
-        let reply = match operation.command() {
-            Some(command) => self.reply(command, line),
-            None => command::tools::action_output(&operation, line, &self.simulation)
-                .unwrap_or_else(|| Ok(line.to_owned())),
-        };
+    fn run_operation(&mut self, operation: Operation, line: &str) -> Result<Reply, CommandProblem> {
+        let reply = command::tools::action_output(&operation, line, &self.simulation);
+        let reply = reply.unwrap_or_else(|| match operation.command() {
+            Some(command) => self.reply(command, line).map(Reply::from),
+            None => Ok(line.to_owned().into()),
+        });
         interrupt::check().map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
         let meanings = operation.meanings(self.simulation.config());
         let is_read = !meanings.iter().any(Meaning::is_change);
@@ -374,7 +372,7 @@ impl Session {
         if let Some(tool) = operation.tool_producer().filter(|_| delayed.is_none()) {
             self.await_tool(tool.index);
         }
-        delayed.map_or(reply, Ok)
+        delayed.map_or(reply, |it| Ok(it.into()))
     }
 
     /// Whether a typed command takes effect at this time.
@@ -398,7 +396,7 @@ impl Session {
 
     // === Inside ===
 
-    /// What the outside is told: what the command does, or what Kafka's tool says.
+    /// The reply to a command that is not a tool invocation that can fail.
     fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
@@ -409,9 +407,6 @@ impl Session {
                 .config()
                 .check_buffer_limit(earlier.chain([command]))
                 .map_err(|why| CommandProblem::new(why, 0..line.len()))?;
-        }
-        if let Some(said) = output::outcome(command, line, simulation) {
-            return said;
         }
         match command {
             Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),

@@ -26,7 +26,7 @@ use std::sync::Arc;
 
 use brush_parser::ast::CompoundCommand;
 
-use crate::command::{Names, Problem};
+use crate::command::{Names, Problem, Reply};
 use crate::compact::SortedMap;
 use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
@@ -46,7 +46,7 @@ const TEXT_BYTES_MAX: usize = 8 << 20;
 /// The run that commands act on.
 pub(crate) trait Backend {
     /// Runs one line of the command grammar.
-    fn execute(&mut self, line: &str) -> Result<String, Problem>;
+    fn execute(&mut self, line: &str) -> Result<Reply, Problem>;
     /// Reports a read that has no grammar line, such as `df 2`.
     fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>);
     /// Applies the commands that were given at this moment.

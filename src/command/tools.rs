@@ -37,6 +37,7 @@ use super::names::Names;
 use super::parse::{Parsed, Resolver};
 use super::problem::{CommandProblem, Problem};
 use super::render::render;
+use super::reply::Reply;
 
 pub(crate) use writer::FOREGROUND_MAX;
 
@@ -144,9 +145,9 @@ pub(crate) fn action_output(
     action: &Operation,
     line: &str,
     simulation: &Simulation,
-) -> Option<Result<String, CommandProblem>> {
+) -> Option<Result<Reply, CommandProblem>> {
     match action.command() {
-        Some(command) => output::outcome(command, line, simulation),
+        Some(command) => output::command_outcome(command, line, simulation),
         None => output::operation_outcome(action, line, simulation),
     }
 }

@@ -4,7 +4,7 @@ use std::mem;
 use std::path::Path;
 
 use super::Session;
-use crate::command::{CommandProblem, Names, Problem};
+use crate::command::{CommandProblem, Names, Problem, Reply};
 use crate::logs::processes::Processes;
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
@@ -85,7 +85,7 @@ impl Session {
 }
 
 impl Backend for Session {
-    fn execute(&mut self, line: &str) -> Result<String, Problem> {
+    fn execute(&mut self, line: &str) -> Result<Reply, Problem> {
         Self::execute(self, line)
     }
 

@@ -116,7 +116,7 @@ impl Machine<'_> {
                         if self.is_captured() {
                             Ok(0)
                         } else {
-                            self.reply(&it)
+                            self.reply(&it.text())
                         }
                     })
             }

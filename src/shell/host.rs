@@ -472,7 +472,7 @@ impl Machine<'_> {
                     _ => "broker",
                 };
                 for verb in verbs {
-                    replies.push(self.ask(&tool::join(&[kind, verb, &name]))?);
+                    replies.push(self.ask(&tool::join(&[kind, verb, &name]))?.text());
                 }
                 if verbs == ["stop"] && self.ignores_sigterm(process) {
                     self.wait_for(process, 5, |it, process| it.see(process).life.is_down)?;

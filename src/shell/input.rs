@@ -120,9 +120,7 @@ fn check_tokens(tokens: &[Token]) -> Result<(), Stop> {
     let mut parts = tokens.split(|it| it.to_str() == "]]");
     let length = |part: &[Token]| part.iter().skip_while(|it| it.to_str() != "[[").count();
     if parts.any(|it| length(it) > TEST_TOKENS_MAX) {
-        return Err(format!(
-            "`[[ … ]]` is too long (limit: {TEST_TOKENS_MAX} words)"
-        ));
+        return Err(format!("`[[ … ]]` is too long (limit: {TEST_TOKENS_MAX} words)").into());
     }
     Ok(())
 }

@@ -6,8 +6,7 @@ use super::files::base_name;
 use super::machine::{Machine, Status, Stop, WHOLE, problem};
 use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
-use crate::command::tools::output::split_remarks;
-use crate::command::{self, Kind, words};
+use crate::command::{self, Kind, Reply, words};
 use crate::os::interrupt;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -52,7 +51,7 @@ pub(super) fn join(words: &[impl AsRef<str>]) -> String {
 
 impl Machine<'_> {
     /// Runs a line of the grammar and returns its reply.
-    pub(super) fn ask(&mut self, line: &str) -> Result<String, Stop> {
+    pub(super) fn ask(&mut self, line: &str) -> Result<Reply, Stop> {
         self.step()?;
         if self.watching.is_some() && line.starts_with("wait ") {
             return Err("a watched command cannot wait".into());
@@ -73,11 +72,10 @@ impl Machine<'_> {
     pub(super) fn execute(&mut self, line: &str) -> Status {
         let reply = self.ask(line)?;
         if !self.is_captured() {
-            return self.reply(&reply);
+            return self.reply(&reply.text());
         }
-        let (output, remarks) = split_remarks(&reply);
-        remarks.lines().for_each(|it| self.note(it));
-        self.reply(output)
+        reply.stderr.lines().for_each(|it| self.note(it));
+        self.reply(&reply.stdout)
     }
 
     /// Moves a range from the line to the input.

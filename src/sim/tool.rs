@@ -31,8 +31,11 @@ impl Eq for ToolProducer {}
 pub(crate) enum Report {
     Console,
     Kcat,
-    /// With its `--reporting-interval`.
-    Performance(SimSpan),
+    /// With its `--reporting-interval` and `--print-metrics`.
+    Performance {
+        interval: SimSpan,
+        prints_metrics: bool,
+    },
 }
 
 /// `--reset-offsets` of several groups, or to a time.
@@ -45,6 +48,8 @@ pub(crate) struct GroupReset {
     pub(crate) to: ResetTarget,
     /// The rows of `--from-file`.
     pub(crate) listed: Vec<(GroupIndex, TopicPartition, u64)>,
+    /// `--export`: the output is CSV.
+    pub(crate) exports: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

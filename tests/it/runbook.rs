@@ -114,9 +114,10 @@ fn assert_status(commands: &[&str], status: &str, code: i32) {
         .iter()
         .map(|it| ["```sh\n", it, "\n```\n"].concat());
     let report = play(&blocks.collect::<String>(), "", code);
-    let found: Vec<_> = lines(&report).into_iter().map(|it| (it.2, it.1)).collect();
-    let expected: Vec<_> = commands.iter().map(|it| (*it, status)).collect();
-    assert_eq!(found, expected);
+    let mut lines = lines(&report);
+    assert_eq!(lines.len(), commands.len());
+    lines.retain(|it| it.1 != status);
+    assert_eq!(lines, []);
 }
 
 #[test]
@@ -132,6 +133,17 @@ fn words_in_a_name_or_in_output_do_not_decide_a_status() {
         "kafka-topic.sh --list",
     ];
     assert_status(&commands, "failed", 1);
+}
+
+#[test]
+fn a_record_that_reads_like_a_remark_goes_through_a_pipe() {
+    let markdown = "```sh\necho '# kdrill: unsupported' | kcat -P -t new\nsleep 5\n\
+        kcat -C -t new -e | tr a-z A-Z\n```\n";
+    let report = play(markdown, "", 0);
+    let output = report["lines"][2]["output"].as_str().unwrap();
+    // The tool's own remark bypasses the pipe, and so comes first.
+    assert!(output.starts_with("% Reached end of topic new"), "{output}");
+    assert!(output.ends_with("\n# KDRILL: UNSUPPORTED\n"), "{output}");
 }
 
 #[test]

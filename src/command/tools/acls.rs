@@ -10,6 +10,7 @@ use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::{Kind, Problem};
+use crate::command::reply::Reply;
 use crate::compact::SortedSet;
 use crate::kafka::acl::{
     Acl, AclFilter, AclOperation, Authorizer, CLUSTER, Matching, Pattern, PatternFilter,
@@ -304,14 +305,14 @@ impl Query for List {
         "kafka-acls.sh --list".to_owned()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let acls = authorizer(simulation)?
             .acls
             .iter()
             .filter(|acl| self.filter.selects(acl));
         let heading = |pattern: &str| format!("Current ACLs for resource `{pattern}`:\n");
         if self.principals.is_empty() {
-            return Ok(by_pattern(acls, heading));
+            return Ok(by_pattern(acls, heading).into());
         }
         let mut text = String::new();
         for principal in &self.principals {
@@ -322,7 +323,7 @@ impl Query for List {
                 by_pattern(own, heading)
             );
         }
-        Ok(text)
+        Ok(text.into())
     }
 }
 

@@ -5,6 +5,7 @@
 use super::common::{address, bootstrap_broker, broker_id, listed_brokers, uuid};
 use super::query::Query;
 use crate::command::names::Names;
+use crate::command::reply::Reply;
 use crate::sim::Simulation;
 use crate::sim::operation::Address;
 use crate::text::strings::escaped;
@@ -26,7 +27,7 @@ impl Query for ApiVersions {
         "kafka-broker-api-versions.sh".to_owned()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let failed = "java.lang.RuntimeException: Request METADATA failed on brokers \
                       [bootstrap:9092 (id: -1 rack: null isFenced: false)]";
         bootstrap_broker(simulation).ok_or(failed)?;
@@ -54,10 +55,11 @@ impl Query for ApiVersions {
             );
             text.push_str(&line);
         }
+        let mut reply = Reply::from(text);
         if !config.kafka.at_least(4, 3) {
-            text.push_str("# kdrill: the version ranges are those of Kafka 4.3\n");
+            reply.stderr += "# kdrill: the version ranges are those of Kafka 4.3\n";
         }
-        Ok(text)
+        Ok(reply)
     }
 
     fn is_admin_request(&self) -> bool {
@@ -85,8 +87,8 @@ impl Query for ClusterId {
         "kafka-cluster.sh cluster-id".to_owned()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let id = uuid("/cluster", simulation.config().seed);
-        Ok(format!("Cluster ID: {id}\n"))
+        Ok(format!("Cluster ID: {id}\n").into())
     }
 }

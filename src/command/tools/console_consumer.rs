@@ -6,6 +6,7 @@ use super::reader::{Field, Read, Record, Request, Start, WAIT_MAX, separator};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::{Kind, Problem};
+use crate::command::reply::Reply;
 use crate::compact::SortedMap;
 use crate::kafka::settings::TimestampType;
 use crate::sim::Simulation;
@@ -29,7 +30,7 @@ const FORMATTER_PROPERTIES: [&str; 9] = [
     "print.timestamp",
     "print.value",
 ];
-pub(super) const TIMED_OUT: &str = "ERROR Error processing message, terminating consumer process: \n\
+const TIMED_OUT: &str = "ERROR Error processing message, terminating consumer process: \n\
                          org.apache.kafka.common.errors.TimeoutException\n";
 
 /// Flags of `ConsoleConsumer`.
@@ -242,27 +243,28 @@ impl Query for Consume {
         line
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
-        let mut text = self.warning(simulation).unwrap_or_default();
-        let read = if text.is_empty() {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
+        let mut stdout = self.warning(simulation).unwrap_or_default();
+        let read = if stdout.is_empty() {
             self.request.read(simulation)
         } else {
             Read::default()
         };
         for record in &read.records {
-            text.push_str(&self.formatted(record, simulation));
+            stdout.push_str(&self.formatted(record, simulation));
         }
         let is_waiting = !self.request.is_satisfied(&read);
+        let mut stderr = String::new();
         if is_waiting && self.has_timeout {
-            text.push_str(TIMED_OUT);
+            stderr.push_str(TIMED_OUT);
         }
-        text.push_str(&self.request.notes(&read, is_waiting && !self.has_timeout));
+        stderr.push_str(&self.request.notes(&read, is_waiting && !self.has_timeout));
         let count = read.records.len();
         append(
-            &mut text,
+            &mut stderr,
             format_args!("Processed a total of {count} messages\n"),
         );
-        Ok(text)
+        Ok(Reply { stdout, stderr })
     }
 
     fn is_admin_request(&self) -> bool {

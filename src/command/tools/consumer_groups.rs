@@ -179,6 +179,7 @@ impl Resolver<'_> {
             scope,
             to: self.target(tool)?,
             listed,
+            exports: tool.export,
         };
         let dry_run = match (tool.execute, tool.dry_run) {
             (true, false) => None,
@@ -189,10 +190,9 @@ impl Resolver<'_> {
                 return Err(self.end(message, USAGE));
             }
         };
-        let exports = tool.export;
         if let (&[group], ResetTarget::Position(to)) = (&reset.groups[..], reset.to)
             && !reset.is_all
-            && !exports
+            && !reset.exports
         {
             let scope = reset.scope;
             let reset = ResetOffsets { group, scope, to };
@@ -203,12 +203,7 @@ impl Resolver<'_> {
         }
         match dry_run {
             None => self.operation(vec![Step::ResetGroups(reset)], PERMANENT),
-            Some(dry_run) => Ok(several::PlanReset {
-                reset,
-                dry_run,
-                exports,
-            }
-            .into()),
+            Some(dry_run) => Ok(several::PlanReset { reset, dry_run }.into()),
         }
     }
 

@@ -15,6 +15,7 @@ use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::text::strings::{append, escaped};
 
 /// Lines of one replica's batches and records that are shown, the last ones; a batch is whole.
@@ -97,11 +98,12 @@ impl Query for DumpLog {
         format!("kafka-dump-log.sh --files {}{flag}", paths.join(","))
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
-        self.paths
-            .iter()
-            .map(|path| dump(path, self.depth, simulation))
-            .collect()
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
+        let mut reply = Reply::default();
+        for path in &self.paths {
+            dump(path, self.depth, simulation, &mut reply)?;
+        }
+        Ok(reply)
     }
 
     fn inspection(&self) -> Option<Inspection> {
@@ -120,8 +122,13 @@ fn written(path: &LogPath, names: &Names) -> String {
     format!("{disk}/{}/{file}.log", names.partition_name(path.partition))
 }
 
-/// The files that a path names, or why there are none.
-fn dump(path: &LogPath, depth: DumpDepth, simulation: &Simulation) -> Result<String, String> {
+/// Prints the files that a path names, or says why there are none.
+fn dump(
+    path: &LogPath,
+    depth: DumpDepth,
+    simulation: &Simulation,
+    reply: &mut Reply,
+) -> Result<(), String> {
     let names = Names::of(simulation.config());
     let missing = || {
         format!(
@@ -140,9 +147,8 @@ fn dump(path: &LogPath, depth: DumpDepth, simulation: &Simulation) -> Result<Str
     let mut files = simulation.segment_files(index, broker.ok_or_else(missing)?);
     files.retain(|file| path.base_offset.is_none_or(|it| it == file.base_offset));
     let first = files.first().ok_or_else(missing)?;
-    let mut text = String::new();
     if path.base_offset.is_none() && view.log_start_offset < first.base_offset {
-        text.push_str(CLEANED);
+        reply.stderr += CLEANED;
     }
     let dump = Dump {
         simulation,
@@ -158,16 +164,13 @@ fn dump(path: &LogPath, depth: DumpDepth, simulation: &Simulation) -> Result<Str
             ..*path
         };
         let path = written(&path, &names);
-        append(
-            &mut text,
-            format_args!("Dumping {path}\nLog starting offset: {offset}\n"),
-        );
-        dump.file(file, from, &mut text);
+        reply.print(&format!("Dumping {path}\nLog starting offset: {offset}\n"));
+        dump.file(file, from, reply);
     }
     if depth != DumpDepth::Batches && !simulation.remembers_records(view.topic) {
-        text.push_str(NO_RECORDS);
+        reply.stderr += NO_RECORDS;
     }
-    Ok(text)
+    Ok(())
 }
 
 /// One partition, as deep as was asked for.
@@ -189,22 +192,22 @@ impl Dump<'_> {
         first.map_or(0, |batch| batch.base_offset)
     }
 
-    fn file(&self, file: &SegmentFile, from: u64, text: &mut String) {
+    fn file(&self, file: &SegmentFile, from: u64, reply: &mut Reply) {
         if file.folded_bytes > 0 {
-            text.push_str(FOLDED);
+            reply.stderr += FOLDED;
         }
         let cut = file.batches.partition_point(|it| it.base_offset < from);
         if cut > 0 {
             append(
-                text,
+                &mut reply.stderr,
                 format_args!("# kdrill: {cut} earlier batches omitted\n"),
             );
         }
         let mut position = file.folded_bytes;
         for batch in &file.batches {
             if from <= batch.base_offset {
-                text.push_str(&self.header(batch, position));
-                text.extend(self.records(batch));
+                reply.print(&self.header(batch, position));
+                reply.stdout.extend(self.records(batch));
             }
             position += u64::from(batch.bytes);
         }

@@ -6,6 +6,7 @@
 
 use super::query::Query;
 use crate::command::names::Names;
+use crate::command::reply::Reply;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::Simulation;
 use crate::sim::command::Inspection;
@@ -44,11 +45,8 @@ impl Query for Describe {
         "kafka-features.sh describe".to_owned()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
-        Ok(describe(
-            simulation.config(),
-            simulation.quorum()?.high_watermark,
-        ))
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
+        Ok(describe(simulation.config(), simulation.quorum()?.high_watermark).into())
     }
 
     fn inspection(&self) -> Option<Inspection> {

@@ -3,6 +3,7 @@
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::reference::{argument, usage};
+use crate::command::reply::Reply;
 use crate::sim::Simulation;
 use crate::text::strings::append;
 
@@ -61,9 +62,9 @@ impl Query for Help {
         self.line.clone()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let version = || format!("{}\n", simulation.config().kafka);
-        Ok(self.text.clone().unwrap_or_else(version))
+        Ok(self.text.clone().unwrap_or_else(version).into())
     }
 
     fn is_admin_request(&self) -> bool {

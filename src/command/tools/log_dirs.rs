@@ -9,6 +9,7 @@ use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::compact::Sort;
 use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
@@ -81,7 +82,7 @@ impl Query for LogDirs {
         )
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let id = |broker: &BrokerIndex| broker_id(simulation, *broker);
         let mut brokers = listed_brokers(simulation);
         let absent = self.brokers.iter().copied();
@@ -107,7 +108,8 @@ impl Query for LogDirs {
              {{\"brokers\":[{}],\"version\":1}}\n",
             joined(brokers.iter().map(id)),
             entries.join(",")
-        ))
+        )
+        .into())
     }
 }
 

@@ -14,6 +14,7 @@ use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::sim::command::Inspection;
 
 /// A controller listens on this port and its id.
@@ -86,12 +87,12 @@ impl Query for Describe {
         format!("kafka-metadata-quorum.sh describe {flag}")
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let quorum = simulation.quorum()?;
-        Ok(match self {
+        Ok(Reply::from(match self {
             Self::Status => status(&quorum, simulation),
             Self::Replication => replication(&quorum, simulation),
-        })
+        }))
     }
 
     fn inspection(&self) -> Option<Inspection> {

@@ -1,6 +1,8 @@
 //! Routes a [`Command`] to the tool that prints its output.
 
-use crate::command::problem::CommandProblem;
+mod compat;
+
+use crate::command::{CommandProblem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::BrokerIndex;
@@ -10,19 +12,21 @@ use super::configs::{output as configs, quotas};
 use super::consumer_groups::{output as groups, several};
 use super::reassign_partitions::{self, proposal};
 use super::topics::{create, output as topics};
-use super::{acls, console_consumer, get_offsets, leader_election, query, transactions, writer};
+use super::{acls, get_offsets, leader_election, query, transactions, writer};
 
 pub use super::topics::output::refusal;
+pub use compat::outcome;
 
 /// The output or error of a tool invocation that can fail; `None` for other commands.
-pub fn outcome(
+pub(crate) fn command_outcome(
     command: &Command,
     line: &str,
     simulation: &Simulation,
-) -> Option<Result<String, CommandProblem>> {
-    let result = match check_reachable(line, simulation) {
-        Ok(()) => command_result(command, simulation)?,
-        Err(exception) => Err(exception),
+) -> Option<Result<Reply, CommandProblem>> {
+    let result = match (check_reachable(line, simulation), command) {
+        (Err(exception), _) => Err(exception),
+        (_, Command::Inquire(Inquiry::Inspect(it))) => query::of(it).output(simulation),
+        _ => command_result(command, simulation)?.map(Reply::from),
     };
     Some(result.map_err(|text| failure(&text, line)))
 }
@@ -32,7 +36,7 @@ pub(super) fn operation_outcome(
     operation: &Operation,
     line: &str,
     simulation: &Simulation,
-) -> Option<Result<String, CommandProblem>> {
+) -> Option<Result<Reply, CommandProblem>> {
     let result = match operation.steps.first()? {
         Step::Deploy(deploy) => {
             let why = simulation.deployed(deploy).err()?;
@@ -44,15 +48,14 @@ pub(super) fn operation_outcome(
                 writer::output(operation, tool, simulation).map_err(|it| failure(&it, line)),
             );
         }
-        Step::ResetGroups(reset) => {
-            several::planned(reset, operation.line.contains(" --export"), simulation)
-        }
+        Step::ResetGroups(reset) => several::planned(reset, simulation),
         Step::StoreQuota(entity, ..) => Ok(quotas::altered(operation, entity, simulation)),
         Step::Command(Command::ElectLeaders { election, .. }) => {
             leader_election::outcome_of_steps(*election, &operation.steps, simulation)
+                .map(Reply::from)
         }
-        Step::AddAcls(added) => acls::added(added, simulation),
-        Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| String::new()),
+        Step::AddAcls(added) => acls::added(added, simulation).map(Reply::from),
+        Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| Reply::default()),
         Step::Credential(credential, _) => Err(simulation.check_credential(credential).err()?),
         _ => return None,
     };
@@ -73,7 +76,7 @@ pub(crate) fn run(
     query: &dyn query::Query,
     line: &str,
     simulation: &Simulation,
-) -> Result<String, CommandProblem> {
+) -> Result<Reply, CommandProblem> {
     check_reachable(line, simulation)
         .or_else(|why| {
             if query.is_admin_request() {
@@ -84,22 +87,6 @@ pub(crate) fn run(
         })
         .and_then(|()| query.output(simulation))
         .map_err(|text| failure(&text, line))
-}
-
-/// Splits a tool's output into standard output and the closing remarks on standard error.
-pub(crate) fn split_remarks(text: &str) -> (&str, &str) {
-    const STARTS: [&str; 3] = [
-        "# kdrill: ",
-        "% Reached end of topic ",
-        "Processed a total of ",
-    ];
-    let remarks = text.split_inclusive('\n').rev().take_while(|line| {
-        STARTS.iter().any(|start| line.starts_with(start))
-            || console_consumer::TIMED_OUT
-                .split_inclusive('\n')
-                .any(|it| it == *line)
-    });
-    text.split_at(text.len() - remarks.map(str::len).sum::<usize>())
 }
 
 fn failure(text: &str, line: &str) -> CommandProblem {
@@ -145,8 +132,7 @@ fn command_result(command: &Command, simulation: &Simulation) -> Option<Result<S
             inquiry @ (Inquiry::Transactions(_)
             | Inquiry::Groups(_)
             | Inquiry::ProposeMoves { .. }
-            | Inquiry::DescribeBrokerConfigs(_)
-            | Inquiry::Inspect(_)),
+            | Inquiry::DescribeBrokerConfigs(_)),
         ) => inquiry_result(inquiry, simulation),
         Command::Inquire(..)
         | Command::Broker(..)
@@ -182,7 +168,7 @@ fn inquiry_result(inquiry: &Inquiry, simulation: &Simulation) -> Result<String, 
         Inquiry::ProposeMoves { topics, brokers } => proposal::answer(topics, brokers, simulation),
         Inquiry::Transactions(inquiry) => transactions::answer(inquiry, simulation),
         Inquiry::Groups(inquiry) => groups::answer(inquiry, simulation),
-        Inquiry::Inspect(inspection) => query::of(inspection).output(simulation),
+        Inquiry::Inspect(inspection) => query::of(inspection).output(simulation).map(Reply::text),
         Inquiry::Offsets(inquiry) => Ok(get_offsets::answer(inquiry, simulation)),
     }
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::writer::{Records, Trial, described};
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::compact::SortedMap;
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, KeyChoice, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing,
@@ -15,10 +16,8 @@ use crate::sim::config::{
 };
 use crate::sim::fact::Acknowledged;
 use crate::sim::ids::TopicIndex;
-use crate::sim::operation::Operation;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tool::{Report, ToolProducer};
-use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-producer-perf-test.sh --topic TOPIC --num-records N \
                      --record-size BYTES --throughput N|-1 [--command-property KEY=VALUE…]";
@@ -93,7 +92,10 @@ impl Resolver<'_> {
         let mut properties = self.properties(&tool.command_property)?;
         let client_id = properties.entry("client.id".to_owned());
         client_id.or_insert_with(|| "perf-producer-client".to_owned());
-        let report = Report::Performance(SimSpan::from_millis(tool.reporting_interval.into()));
+        let report = Report::Performance {
+            interval: SimSpan::from_millis(tool.reporting_interval.into()),
+            prints_metrics: tool.print_metrics,
+        };
         self.produce(
             report,
             &tool.topic,
@@ -182,12 +184,7 @@ impl Latencies {
     }
 }
 
-pub(super) fn report(
-    operation: &Operation,
-    tool: &ToolProducer,
-    trial: &Trial,
-    interval: SimSpan,
-) -> String {
+pub(super) fn report(tool: &ToolProducer, trial: &Trial, interval: SimSpan) -> Reply {
     let bytes = tool
         .load
         .as_ref()
@@ -198,7 +195,7 @@ pub(super) fn report(
         _ => RATE_MAX * 1_000_000,
     };
     let pace = 1_000_000_000_000_000 / micro_rate;
-    let mut text = errors(trial);
+    let mut reply = errors(trial);
     let (mut all, mut window, mut since) =
         (Latencies::default(), Latencies::default(), trial.started);
     for batch in &trial.acknowledged {
@@ -207,13 +204,10 @@ pub(super) fn report(
         if batch.at.since(since) >= interval {
             let (records, megabytes) = window.rates(batch.at.since(since), bytes);
             let (count, mean, max) = (window.count(), window.mean(), window.max());
-            append(
-                &mut text,
-                format_args!(
-                    "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), \
+            reply.print(&format!(
+                "{count} records sent, {records:.1} records/sec ({megabytes:.2} MB/sec), \
                      {mean:.1} ms avg latency, {max:.1} ms max latency.\n"
-                ),
-            );
+            ));
             (window, since) = (Latencies::default(), batch.at);
         }
     }
@@ -221,32 +215,23 @@ pub(super) fn report(
         let (records, megabytes) = all.rates(trial.ended.since(trial.started), bytes);
         let (count, mean, max) = (all.count(), all.mean(), all.max());
         let [p50, p95, p99, p999] = [500, 950, 990, 999].map(|it| all.percentile(it));
-        append(
-            &mut text,
-            format_args!(
-                "{count} records sent, {records:.6} records/sec ({megabytes:.2} MB/sec), \
+        reply.print(&format!(
+            "{count} records sent, {records:.6} records/sec ({megabytes:.2} MB/sec), \
                  {mean:.2} ms avg latency, {max:.2} ms max latency, {p50} ms 50th, {p95} ms 95th, \
                  {p99} ms 99th, {p999} ms 99.9th.\n"
-            ),
-        );
+        ));
     }
-    if operation.line.contains(" --print-metrics") {
-        text.push_str("# kdrill: --print-metrics is not simulated\n");
-    }
-    text
+    reply
 }
 
 /// The exception of each failed record, up to a limit.
-fn errors(trial: &Trial) -> String {
+fn errors(trial: &Trial) -> Reply {
     let failures = trial.failures.iter();
     let each = failures.flat_map(|it| (0..it.records).map(|_| described(&it.exception) + "\n"));
-    let mut text: String = each.take(ERRORS_MAX as usize).collect();
+    let mut reply = Reply::from(each.take(ERRORS_MAX as usize).collect::<String>());
     let total: u64 = trial.failures.iter().map(|it| it.records).sum();
     if total > ERRORS_MAX {
-        append(
-            &mut text,
-            format_args!("# kdrill: further errors are omitted\n"),
-        );
+        reply.stderr += "# kdrill: further errors are omitted\n";
     }
-    text
+    reply
 }

@@ -11,6 +11,7 @@ use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
 
 use super::{dump_log, features, metadata_quorum};
+use crate::command::reply::Reply;
 
 /// A read-only invocation of a tool, with its arguments resolved.
 pub(crate) trait Query: 'static {
@@ -18,7 +19,7 @@ pub(crate) trait Query: 'static {
     fn line(&self, names: &Names) -> String;
 
     /// The tool's output, or its error message.
-    fn output(&self, simulation: &Simulation) -> Result<String, String>;
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String>;
 
     /// What a playbook matches. By default, any invocation meets a step that requires this query.
     fn meaning(&self, _config: &Config) -> Meaning {

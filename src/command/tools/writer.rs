@@ -10,6 +10,7 @@ use super::{console_producer, kcat, perf_test};
 use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::command::units::show_duration;
 use crate::compact::SortedMap;
 use crate::kafka::config::catalog::Component;
@@ -76,7 +77,7 @@ impl Resolver<'_> {
         let (name, last) = match report {
             Report::Console => ("console-producer", Call::Close(None)),
             Report::Kcat => ("kcat", Call::Flush),
-            Report::Performance(_) => ("perf-producer", Call::Close(None)),
+            Report::Performance { .. } => ("perf-producer", Call::Close(None)),
         };
         let (load, calls) = match records {
             Records::Generated(load) => (Some(*load), Vec::new()),
@@ -158,13 +159,16 @@ pub(super) fn output(
     operation: &Operation,
     tool: &ToolProducer,
     simulation: &Simulation,
-) -> Result<String, String> {
+) -> Result<Reply, String> {
     let trial = Trial::run(operation, tool, simulation)?;
-    let text = match tool.report {
-        Report::Console => console_producer::report(tool, &trial),
-        Report::Kcat => kcat::report(&trial),
-        Report::Performance(interval) => perf_test::report(operation, tool, &trial, interval),
+    let mut reply = match tool.report {
+        Report::Console => console_producer::report(tool, &trial).into(),
+        Report::Kcat => kcat::report(&trial).into(),
+        Report::Performance { interval, .. } => perf_test::report(tool, &trial, interval),
     };
+    if matches!(tool.report, Report::Performance { prints_metrics, .. } if prints_metrics) {
+        reply.stderr += "# kdrill: --print-metrics is not simulated\n";
+    }
     let took = trial.ended.since(trial.started);
     let took_text = show_duration(SimSpan::from_millis(took.as_millis()));
     let note = if !trial.has_exited {
@@ -177,7 +181,8 @@ pub(super) fn output(
     } else {
         String::new()
     };
-    Ok(text + &note)
+    reply.stderr += &note;
+    Ok(reply)
 }
 
 impl Trial {

@@ -75,7 +75,7 @@ impl Machine<'_> {
     fn read_sources(&mut self, sources: &[String], selection: &Selection) -> Result<String, Stop> {
         let mut lines = Vec::new();
         for source in sources {
-            let text = self.ask(&tool::join(&["logs", source]))?;
+            let text = self.ask(&tool::join(&["logs", source]))?.stdout;
             work::spend(text.len(), work::BYTE)?;
             let label = match self.backend.names().broker(source) {
                 _ if sources.len() == 1 => String::new(),

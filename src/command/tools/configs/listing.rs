@@ -5,6 +5,7 @@ use super::{ERROR, KafkaConfigs, NOT_TOGETHER, named, quotas};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::query::Query;
@@ -160,9 +161,9 @@ impl Query for Listing {
         })
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
-        let topics = existing_topics(simulation);
-        Ok(match self {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
+        let (topics, mut stderr) = (existing_topics(simulation), String::new());
+        let stdout = match self {
             Self::Topics => topics.map(|it| describe_topic(it, simulation)).collect(),
             Self::TopicKeys(only) => topics
                 .filter(|it| only.is_none_or(|only| only == *it))
@@ -171,8 +172,8 @@ impl Query for Listing {
             Self::BrokerKeys(only) => {
                 let brokers = only.map_or_else(|| listed_brokers(simulation), |it| vec![it]);
                 let texts = brokers.into_iter().map(|it| broker_keys(it, simulation));
-                texts.collect::<Result<String, _>>()?
-                    + "# kdrill: keys that are neither simulated nor set are omitted\n"
+                stderr += "# kdrill: keys that are neither simulated nor set are omitted\n";
+                texts.collect::<Result<_, _>>()?
             }
             Self::Quotas(user, client) => quotas::describe(
                 |it| user.selects(it.user.as_ref()) && client.selects(it.client_id.as_ref()),
@@ -186,7 +187,8 @@ impl Query for Listing {
                 known.map(|(_, group)| line(&group.name)).collect()
             }
             Self::Nothing(_) => String::new(),
-        })
+        };
+        Ok(Reply { stdout, stderr })
     }
 }
 

@@ -4,6 +4,7 @@ use super::{ERROR, PRODUCER_BYTE_RATE, output::completed};
 use crate::command::faults::PERMANENT;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
@@ -80,21 +81,22 @@ pub(crate) fn altered(
     operation: &Operation,
     entity: &QuotaEntity,
     simulation: &Simulation,
-) -> String {
+) -> Reply {
     let command = Command::SetQuota {
         entity: entity.clone(),
         producer_byte_rate: None,
     };
-    let mut text = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
+    let stdout = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
+    let mut stderr = String::new();
     for step in &operation.steps {
         if let Step::StoreQuota(_, key, Some(_)) = step {
             append(
-                &mut text,
+                &mut stderr,
                 format_args!("# kdrill: {key} is stored, but not simulated\n"),
             );
         }
     }
-    text
+    Reply { stdout, stderr }
 }
 
 /// A line for each selected entity that has quotas.

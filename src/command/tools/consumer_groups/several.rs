@@ -10,6 +10,7 @@ use super::{KafkaConsumerGroups, USAGE, line, scope_flags, target_flag};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupsInquiry};
@@ -135,7 +136,6 @@ impl Resolver<'_> {
 pub(super) struct PlanReset {
     pub(super) reset: GroupReset,
     pub(super) dry_run: DryRun,
-    pub(super) exports: bool,
 }
 
 fn group_flags(groups: &[GroupIndex], names: &Names) -> String {
@@ -175,31 +175,23 @@ impl Query for PlanReset {
         };
         let (scope, export) = (
             scope_flags(&reset.scope, names),
-            if self.exports { " --export" } else { "" },
+            if reset.exports { " --export" } else { "" },
         );
         format!("kafka-consumer-groups.sh --reset-offsets{groups}{scope} {to} --dry-run{export}")
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         // The real warning goes to standard error, and must not end up in an exported file.
-        let note = if self.dry_run == DryRun::Assumed && !self.exports {
-            NO_ACTION
-        } else {
-            ""
-        };
-        Ok(format!(
-            "{note}{}",
-            planned(&self.reset, self.exports, simulation)?
-        ))
+        let mut reply = planned(&self.reset, simulation)?;
+        if self.dry_run == DryRun::Assumed && !self.reset.exports {
+            reply.stdout.insert_str(0, NO_ACTION);
+        }
+        Ok(reply)
     }
 }
 
 /// The new offsets, and an error for each active group. Fails if every group is refused.
-pub(crate) fn planned(
-    reset: &GroupReset,
-    exports: bool,
-    simulation: &Simulation,
-) -> Result<String, String> {
+pub(crate) fn planned(reset: &GroupReset, simulation: &Simulation) -> Result<Reply, String> {
     let (config, now) = (simulation.config(), simulation.now());
     let (mut text, mut rows, mut errors) = (String::new(), Vec::new(), Vec::new());
     let groups = simulation.groups_to_reset(reset);
@@ -216,7 +208,7 @@ pub(crate) fn planned(
     for (group, row) in &rows {
         let (name, offset) = (row.partition.name(), row.offset);
         let (topic, number) = (&config.topics[name.topic.index()].name, name.number);
-        if exports {
+        if reset.exports {
             let is_one = reset.groups.len() == 1 && !reset.is_all;
             text.extend((!is_one).then(|| format!("{},", config.groups[group.index()].name)));
             append(&mut text, format_args!("{topic},{number},{offset}\n"));
@@ -230,31 +222,33 @@ pub(crate) fn planned(
             );
         }
     }
-    if !exports {
+    if !reset.exports {
         let cells = rows
             .iter()
             .map(|(group, it)| (*group, it.partition, it.offset));
         text += &reset_table(&cells.collect::<Vec<_>>(), simulation);
     }
+    let mut reply = Reply::from(text);
     if rows
         .iter()
         .any(|(_, it)| it.source == OffsetSource::Estimated)
     {
-        text += "# kdrill: offsets are interpolated; history = \"batches\" makes them exact\n";
+        reply.stderr +=
+            "# kdrill: offsets are interpolated; history = \"batches\" makes them exact\n";
     }
     let now_ms = config
         .start_epoch_ms
         .saturating_add_unsigned(now.as_millis());
     if matches!(reset.to, ResetTarget::Datetime(ms) if ms > now_ms) {
         append(
-            &mut text,
+            &mut reply.stderr,
             format_args!(
                 "# kdrill: that time is in the future; it is now {}\n",
                 datetime(now_ms)
             ),
         );
     }
-    Ok(text)
+    Ok(reply)
 }
 
 /// `--describe` with more than one `--group`.
@@ -270,9 +264,10 @@ impl Query for Describe {
         all.replace(" --all-groups", &group_flags(&self.0, names))
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let one = |&it: &GroupIndex| answer(&GroupsInquiry::Describe(Some(it), self.1), simulation);
-        self.0.iter().map(one).collect()
+        let text: Result<String, _> = self.0.iter().map(one).collect();
+        text.map(Reply::from)
     }
 }
 
@@ -289,7 +284,7 @@ impl Query for ListStates {
         line.trim_end().to_owned()
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let groups = (0..).map(GroupIndex).zip(&simulation.config().groups);
         let rows: Vec<_> = groups
             .filter(|(it, _)| simulation.is_group_known(*it))
@@ -303,6 +298,6 @@ impl Query for ListStates {
         for (group, state) in [("GROUP", "STATE")].into_iter().chain(rows) {
             append(&mut text, format_args!("{group:width$} {state:20}\n"));
         }
-        Ok(text)
+        Ok(text.into())
     }
 }

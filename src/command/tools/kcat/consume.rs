@@ -7,6 +7,7 @@ use super::{Kcat, NO_BROKER, USAGE, unescaped};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::command::tools::common::{bootstrap_broker, broker_id};
 use crate::command::tools::query::Query;
 use crate::command::tools::reader::{Field, Record, Request, Start, WAIT_MAX, separator};
@@ -125,7 +126,7 @@ impl Query for Consume {
         line
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let (topic, request) = (&self.topic, &self.request);
         let failed = || format!("% ERROR: Failed to query metadata for topic {topic}: {NO_BROKER}");
         bootstrap_broker(simulation).ok_or_else(failed)?;
@@ -147,9 +148,9 @@ impl Query for Consume {
             Some(format) => self.formatted(format, record),
             None => self.json(record, simulation),
         });
-        let mut text: String = lines.collect();
-        if !text.is_empty() && !text.ends_with('\n') {
-            text.push('\n');
+        let (mut stdout, mut stderr) = (lines.collect::<String>(), String::new());
+        if !stdout.is_empty() && !stdout.ends_with('\n') {
+            stdout.push('\n');
         }
         let exits = request.wait == SimSpan::ZERO && !read.has_silent_partitions();
         let ends = read.ends.iter().zip(1..).filter(|_| !self.is_quiet);
@@ -161,11 +162,12 @@ impl Query for Consume {
                 ""
             };
             append(
-                &mut text,
+                &mut stderr,
                 format_args!("% Reached end of topic {topic} [{number}] at offset {end}{last}\n"),
             );
         }
-        Ok(text + &request.notes(&read, !exits && !request.is_satisfied(&read)))
+        stderr += &request.notes(&read, !exits && !request.is_satisfied(&read));
+        Ok(Reply { stdout, stderr })
     }
 }
 

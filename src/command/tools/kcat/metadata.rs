@@ -9,6 +9,7 @@ use super::{NO_BROKER, USAGE};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::reply::Reply;
 use crate::command::tools::common::{
     address, bootstrap_broker, broker_id, existing_topics, listed_brokers,
 };
@@ -45,7 +46,7 @@ impl Query for List {
         format!("kcat -L{}{json}", topic.unwrap_or_default())
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let failed = || format!("% ERROR: Failed to acquire metadata: {NO_BROKER}");
         let from = bootstrap_broker(simulation).ok_or_else(failed)?;
         let topics = existing_topics(simulation).filter_map(|topic| {
@@ -69,11 +70,11 @@ impl Query for List {
             brokers: listed_brokers(simulation),
             topics,
         };
-        Ok(if self.is_json {
+        Ok(Reply::from(if self.is_json {
             metadata.json(self.topic.as_deref().unwrap_or("*"))
         } else {
             metadata.text(self.topic.as_deref().unwrap_or("all topics"))
-        })
+        }))
     }
 }
 
@@ -200,7 +201,7 @@ impl Query for Offsets {
         )
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let failed = |why: &str| format!("% ERROR: offsets_for_times failed: {why}");
         bootstrap_broker(simulation).ok_or_else(|| failed(NO_BROKER))?;
         let mut text = String::new();
@@ -228,6 +229,6 @@ impl Query for Offsets {
                 format_args!("{name} [{number}] offset {offset}\n"),
             );
         }
-        Ok(text)
+        Ok(text.into())
     }
 }

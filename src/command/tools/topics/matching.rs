@@ -3,6 +3,7 @@
 use super::describe_line;
 use super::output::describe_topics;
 use crate::command::names::Names;
+use crate::command::reply::Reply;
 use crate::command::tools::query::Query;
 use crate::compact::Sort;
 use crate::sim::Simulation;
@@ -43,7 +44,7 @@ impl Query for Matching {
         format!("{start} --topic {}", shell_words::quote(&self.pattern))
     }
 
-    fn output(&self, simulation: &Simulation) -> Result<String, String> {
+    fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
         let topics = self.topics.iter();
         let mut parts: Vec<String> = topics
             .map(|&topic| match self.shown {
@@ -54,6 +55,6 @@ impl Query for Matching {
         if matches!(self.shown, Shown::Names) {
             parts.stable_sort();
         }
-        Ok(parts.concat())
+        Ok(parts.concat().into())
     }
 }

@@ -151,9 +151,9 @@ fn configs(settings: &TopicSettings, overrides: &Level) -> String {
         CleanupPolicy::Keep => "",
     };
     let mut shown = Vec::new();
-    let mut show = |key: &str, value: String, default: String| {
+    let mut show = |key, value: String, default: String| {
         if value != default {
-            shown.push(format!("{key}={value}"));
+            shown.push((key, value));
         }
     };
     show("cleanup.policy", policy.to_owned(), "delete".to_owned());
@@ -182,14 +182,15 @@ fn configs(settings: &TopicSettings, overrides: &Level) -> String {
         unclean(settings),
         unclean(&defaults),
     );
-    shown.push(format!(
-        "min.insync.replicas={}",
-        settings.min_insync_replicas
+    shown.push((
+        "min.insync.replicas",
+        settings.min_insync_replicas.to_string(),
     ));
     for (key, value) in overrides {
-        if !shown.iter().any(|it| it.starts_with(&format!("{key}="))) {
-            shown.push(format!("{key}={}", escaped(value)));
+        if !shown.iter().any(|it| it.0 == key) {
+            shown.push((key, escaped(value)));
         }
     }
-    shown.join(",")
+    let pairs = shown.iter().map(|(key, value)| format!("{key}={value}"));
+    pairs.collect::<Vec<_>>().join(",")
 }
