@@ -90,6 +90,13 @@ impl Problem {
         Self { kind, ..self }
     }
 
+    /// The same problem in the words of a tool.
+    #[must_use]
+    pub(crate) fn saying(mut self, message: &str) -> Self {
+        self.detail.message = escaped(message);
+        self
+    }
+
     pub(crate) fn unsupported(message: impl AsRef<str>, range: Range<usize>) -> Self {
         Self::new(message, range).of_kind(Kind::Unsupported)
     }

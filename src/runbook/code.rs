@@ -56,8 +56,6 @@ static STATEMENT: LazyLock<Regex> = LazyLock::new(|| {
         | for \s+ \S+ \s+ in \s | (?: while|until|if ) \s .* ; \s* (?: do|then ) (?-u:\b) )",
     )
 });
-static ASSIGNMENT: LazyLock<Regex> =
-    LazyLock::new(|| compiled(r#"^(export\s+)?[A-Za-z0-9_]+=("[^"]*"|'[^']*'|\S*)\s*(#.*)?$"#));
 /// `$ `, `% `, `❯ `, `user@host:~$ ` and `[root@host ~]# `.
 static PROMPT: LazyLock<Regex> = LazyLock::new(|| {
     compiled(
@@ -145,7 +143,8 @@ pub(super) fn is_unfenced(line: &str) -> bool {
 
 /// Whether it only sets a variable.
 pub(crate) fn is_assignment(input: &str) -> bool {
-    ASSIGNMENT.is_match(input)
+    let assignment = pattern!(r#"^(export\s+)?[A-Za-z0-9_]+=("[^"]*"|'[^']*'|\S*)\s*(#.*)?$"#);
+    assignment.is_match(input)
 }
 
 /// Where a comment after the last line begins, or else the end.

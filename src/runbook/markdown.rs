@@ -26,17 +26,6 @@ static WARNING: LazyLock<Regex> = LazyLock::new(|| {
             (?: `[^`]*` | [^.,;!?`] )* )? [\s:]* $",
     )
 });
-static FRONT_MATTER: LazyLock<Regex> = LazyLock::new(|| {
-    compiled(r"\A(?:---|\+\+\+) *\n[\w-]+ *[:=](?s:.*?)\n(?:---|\+\+\+|\.\.\.) *(?:\n|\z)")
-});
-/// Without an empty line after it, such a line would make the code below it HTML.
-static FOLD: LazyLock<Regex> =
-    LazyLock::new(|| compiled(r"(?m)^( *)(?:</?details[^>\n]*> *|<summary>(.*?)</summary> *)+$"));
-/// The mark of a heading or list item, and a no-break space that would make it ordinary text.
-static BLOCK_MARK: LazyLock<Regex> =
-    LazyLock::new(|| compiled(r"(?m)^( *(?:#{1,6}|[-*+]|[0-9]+[.)]))\u{a0}"));
-static PRE: LazyLock<Regex> =
-    LazyLock::new(|| compiled(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>"));
 static FILE_NAME: LazyLock<Regex> =
     LazyLock::new(|| compiled(r"[A-Za-z0-9_./-]+\.(?:json|properties)(?-u:\b)"));
 /// Bytes of text before a command that are searched for a warning.
@@ -50,9 +39,15 @@ const COMPARED_MAX: usize = 20;
 
 pub(super) fn read(text: &str) -> Vec<Entry> {
     let blank = |found: &Captures<'_>| "\n".repeat(found[0].matches('\n').count());
-    let text = FRONT_MATTER.replace(text, blank);
-    let text = FOLD.replace_all(&text, "$1$2");
-    let text = BLOCK_MARK.replace_all(&text, "$1 ");
+    let front_matter =
+        pattern!(r"\A(?:---|\+\+\+) *\n[\w-]+ *[:=](?s:.*?)\n(?:---|\+\+\+|\.\.\.) *(?:\n|\z)");
+    let text = front_matter.replace(text, blank);
+    // Without an empty line after it, such a line would make the code below it HTML.
+    let fold = pattern!(r"(?m)^( *)(?:</?details[^>\n]*> *|<summary>(.*?)</summary> *)+$");
+    let text = fold.replace_all(&text, "$1$2");
+    // The mark of a heading or list item, and a no-break space that would make it ordinary text.
+    let block_mark = pattern!(r"(?m)^( *(?:#{1,6}|[-*+]|[0-9]+[.)]))\u{a0}");
+    let text = block_mark.replace_all(&text, "$1 ");
     let mut reader = Reader {
         line_ends: text.match_indices('\n').map(|(at, _)| at).collect(),
         ..Reader::default()
@@ -266,7 +261,8 @@ impl Reader {
             self.skipping = Skipping::UpToLine(line + html.lines().count() - 1);
         }
         let (mut line, mut counted) = (line, 0);
-        for found in PRE.captures_iter(html).filter_map(|it| it.get(1)) {
+        let pre = pattern!(r"(?s)<pre[^>]*>(?:<code[^>]*>)?(.*?)(?:</code>)?\s*</pre>");
+        for found in pre.captures_iter(html).filter_map(|it| it.get(1)) {
             line += html[counted..found.start()].matches('\n').count();
             counted = found.start();
             self.block(line, "", &unescaped(found.as_str()));

@@ -18,9 +18,6 @@ static HOLE: LazyLock<Regex> = LazyLock::new(|| {
         | \$\{ [A-Za-z_] [A-Za-z0-9_]* (?: :?[-?=] (?: [^{}] | \{ [^{}]* \} )* )? \}",
     )
 });
-/// The text before a value that kdrill ignores.
-static IGNORED: LazyLock<Regex> =
-    LazyLock::new(|| compiled(r"(--bootstrap-server|--namespace|--command-config)[ =]\S*$"));
 /// The names of such values.
 const IGNORED_NAMES: [&str; 4] = ["namespace", "ns", "kafkahome", "bootstrapserver"];
 /// Bytes before a placeholder that are searched for its flag.
@@ -127,7 +124,9 @@ pub(super) fn fill(
         let name = placeholder(hole).filter(|_| start < comment)?;
         let from = (start.saturating_sub(LOOK_BACK)..start).find(|it| input.is_char_boundary(*it));
         let before = &input[from.unwrap_or(start)..start];
-        if IGNORED.is_match(before) || IGNORED_NAMES.contains(&wanted.as_str()) {
+        // The text before a value that kdrill ignores.
+        let ignored = pattern!(r"(--bootstrap-server|--namespace|--command-config)[ =]\S*$");
+        if ignored.is_match(before) || IGNORED_NAMES.contains(&wanted.as_str()) {
             return Some(wanted);
         }
         if missing.len() < MISSING_MAX && !missing.iter().any(|it| it == name) {

@@ -177,16 +177,8 @@ impl Resolver<'_> {
     }
 
     fn topic_of_configs(&self, name: &str) -> Result<TopicIndex, Problem> {
-        let found = self.names.topic(name);
-        let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
-        found.filter(exists).ok_or_else(|| {
-            let message =
-                format!("The topic '{name}' doesn't exist and doesn't have dynamic config.");
-            let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            let hint = self.unknown("topic", name, &known).detail.hint;
-            let problem = Problem::new(message, self.place.of(name));
-            hint.into_iter().fold(problem, Problem::hint)
-        })
+        let message = format!("The topic '{name}' doesn't exist and doesn't have dynamic config.");
+        self.some_topic(name).map_err(|it| it.saying(&message))
     }
 
     /// What is to be set, and what is to be deleted.

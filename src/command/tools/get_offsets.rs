@@ -83,10 +83,7 @@ impl Resolver<'_> {
             Err(unknown) => unknown,
         };
         let matching = Some(self.matching_topics(name)?).filter(|it| !it.is_empty());
-        matching.ok_or_else(|| {
-            let problem = Problem::new(NO_MATCH, self.place.of(name));
-            unknown.detail.hint.into_iter().fold(problem, Problem::hint)
-        })
+        matching.ok_or_else(|| unknown.saying(NO_MATCH))
     }
 
     /// `T:0-3,U:1,V`: the end of a range is not in it.

@@ -220,19 +220,14 @@ impl Resolver<'_> {
 
     /// A topic that the cluster has.
     pub(crate) fn topic(&self, name: &str) -> Result<TopicIndex, Problem> {
-        let found = self.names.topic(name);
-        let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
-        found.filter(exists).ok_or_else(|| {
-            let message =
-                format!("{TOPICS_COMMAND_ERROR}Topic '{name}' does not exist as expected");
+        self.some_topic(name).map_err(|unknown| {
             if ["__consumer_offsets", "__transaction_state"].contains(&name) {
                 let message = "describing or altering internal topics is not simulated";
                 return Problem::unsupported(message, self.place.of(name));
             }
-            let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            let hint = self.unknown("topic", name, &known).detail.hint;
-            let problem = Problem::new(message, self.place.of(name));
-            hint.into_iter().fold(problem, Problem::hint)
+            unknown.saying(&format!(
+                "{TOPICS_COMMAND_ERROR}Topic '{name}' does not exist as expected"
+            ))
         })
     }
 

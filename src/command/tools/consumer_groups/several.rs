@@ -1,10 +1,6 @@
 //! The invocations of `kafka-consumer-groups.sh` that a released `Command` cannot express: several
 //! groups, resets to a time or from a file, `--export` and `--list --state`.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::output::{NO_ACTION, answer, reset_table};
 use super::{KafkaConsumerGroups, USAGE, line, scope_flags, target_flag};
 use crate::command::names::Names;
@@ -21,22 +17,15 @@ use crate::sim::operation::meaning::Meaning;
 use crate::sim::simulation::tools::OffsetSource;
 use crate::sim::time::SimSpan;
 use crate::sim::tool::{GroupReset, ResetTarget};
+use crate::text::pattern::pattern;
 use crate::text::strings::append;
-
-/// A date and time, its fraction, and the sign, hours and minutes of its zone.
-static DATETIME: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^([0-9-]{10}T[0-9:]{8}(?:\.[0-9]{1,9})?)(?:Z|([+-])([0-9]{2}):?([0-9]{2})?)?$";
-    Regex::new(pattern).expect("the pattern is valid")
-});
-/// `java.time.Duration`: days, hours, minutes and seconds.
-static DURATION: LazyLock<Regex> = LazyLock::new(|| {
-    let pattern = r"^P(?:([0-9]+)D)?(?:T(?:([0-9]+)H)?(?:([0-9]+)M)?(?:([0-9]+(?:\.[0-9]+)?)S)?)?$";
-    Regex::new(pattern).expect("the pattern is valid")
-});
 
 /// Milliseconds since the Unix epoch; UTC unless the text has a zone.
 fn epoch_ms(text: &str) -> Option<i64> {
-    let parts = DATETIME.captures(text)?;
+    // A date and time, its fraction, and the sign, hours and minutes of its zone.
+    let datetime =
+        pattern!(r"^([0-9-]{10}T[0-9:]{8}(?:\.[0-9]{1,9})?)(?:Z|([+-])([0-9]{2}):?([0-9]{2})?)?$");
+    let parts = datetime.captures(text)?;
     let local = humantime::parse_rfc3339(&format!("{}Z", &parts[1])).ok()?;
     let local = local
         .duration_since(std::time::UNIX_EPOCH)
@@ -62,7 +51,10 @@ fn datetime(epoch_ms: i64) -> String {
 
 fn duration(text: &str) -> Option<SimSpan> {
     let upper = text.to_ascii_uppercase();
-    let parts = DURATION
+    // `java.time.Duration`: days, hours, minutes and seconds.
+    let duration =
+        pattern!(r"^P(?:([0-9]+)D)?(?:T(?:([0-9]+)H)?(?:([0-9]+)M)?(?:([0-9]+(?:\.[0-9]+)?)S)?)?$");
+    let parts = duration
         .captures(&upper)
         .filter(|_| !upper.ends_with(['P', 'T']))?;
     let amounts = parts.iter().skip(1).zip([86_400.0, 3_600.0, 60.0, 1.0]);
