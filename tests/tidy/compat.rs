@@ -36,7 +36,7 @@ fn uses(sources: &[(&Path, String)]) -> Vec<String> {
     for (path, code) in adapters {
         let module = path.iter().rev().nth(1).unwrap().to_str().unwrap();
         for name in captures(r"(?m)^pub(?:\(crate\))? (?:const )?\w+ (\w+)", code) {
-            patterns.push(format!(r"\b{module}::(?:\{{[^}}]*\b)?{name}\b"));
+            patterns.push(format!(r"\b{module}::(?:\{{[^}}]*\b)?{name}[^\w:]"));
         }
         for name in captures(&format!(r"pub(?:\(crate\))? (?:const )?{ITEM}"), code) {
             if name.starts_with(char::is_lowercase) && !items.contains(&name) {
