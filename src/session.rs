@@ -29,7 +29,7 @@ pub(crate) mod until;
 
 use std::sync::Arc;
 
-use crate::command::tools::output;
+use crate::command::tools::{ToolOutput, output};
 use crate::command::{self, CommandProblem, Names, Problem, Reply, completed};
 use crate::insight::Insight;
 use crate::insight::events::action;
@@ -322,8 +322,8 @@ impl Session {
         {
             return Ok(output?.into());
         }
-        let operation = match command::parse_line(line, &self.names)? {
-            command::Parsed::Operation(operation) => operation,
+        let (operation, output) = match command::parse_line(line, &self.names)? {
+            command::Parsed::Operation(operation, output) => (operation, output),
             command::Parsed::Query(query) => {
                 self.record_read(line, query.meaning(self.simulation.config()));
                 return Ok(output::run(&*query, line, &self.simulation)?);
@@ -336,11 +336,16 @@ impl Session {
             command::render_action(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
-        Ok(self.run_operation(operation, &line)?)
+        Ok(self.run_operation(operation, output, &line)?)
     }
 
-    fn run_operation(&mut self, operation: Operation, line: &str) -> Result<Reply, CommandProblem> {
-        let reply = command::tools::action_output(&operation, line, &self.simulation);
+    fn run_operation(
+        &mut self,
+        operation: Operation,
+        output: Option<ToolOutput>,
+        line: &str,
+    ) -> Result<Reply, CommandProblem> {
+        let reply = output::of_operation(&operation, output, line, &self.simulation);
         let reply = reply.unwrap_or_else(|| match operation.command() {
             Some(command) => self.reply(command, line).map(Reply::from),
             None => Ok(line.to_owned().into()),

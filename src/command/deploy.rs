@@ -100,11 +100,12 @@ impl Resolver<'_> {
             settings: settings.into_iter().collect(),
             application,
         };
-        Ok(Parsed::Operation(Operation {
+        let operation = Operation {
             line: words.join(" "),
             steps: vec![Step::Deploy(deploy)],
             duration: None,
-        }))
+        };
+        Ok(Parsed::Operation(operation, None))
     }
 }
 

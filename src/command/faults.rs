@@ -55,11 +55,12 @@ impl Resolver<'_> {
             }
         }
         let line = kept.join(" ");
-        Ok(Parsed::Operation(Operation {
+        let operation = Operation {
             line,
             steps,
             duration,
-        }))
+        };
+        Ok(Parsed::Operation(operation, None))
     }
 
     pub(super) fn lasting(&self, command: Command, lasting: Lasting) -> Resolved {

@@ -22,6 +22,7 @@ use super::names::Names;
 use super::problem::{CommandProblem, Kind, Problem, Resembles};
 use super::reference::usage;
 use super::setting;
+use super::tools::ToolOutput;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
 use super::words::{self, Word};
@@ -42,20 +43,21 @@ thread_local! {
 
 /// A valid command line.
 pub(crate) enum Parsed {
-    Operation(Operation),
+    /// With its output, if it is a tool that has its own.
+    Operation(Operation, Option<ToolOutput>),
     Query(Box<dyn Query>),
 }
 
 impl From<Command> for Parsed {
     fn from(command: Command) -> Self {
-        Self::Operation(command.into())
+        Self::Operation(command.into(), None)
     }
 }
 
 /// Parses one line of a timeline.
 pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
     match parse_line(line, names)? {
-        Parsed::Operation(action) => Ok(action),
+        Parsed::Operation(action, _) => Ok(action),
         Parsed::Query(query) => {
             let message = format!("`{}` is only available at the prompt", query.line(names));
             Err(CommandProblem::new(message, 0..line.len()))

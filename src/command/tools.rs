@@ -1,7 +1,7 @@
 //! Kafka's command-line tools. Each module has one tool's flags, parser, rendering and output.
 //!
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
-//! [`query::Query`]. A tool that changes state resolves to an [`Operation`].
+//! [`query::Query`]. A tool that changes state resolves to steps, with `Resolver::change`.
 
 mod acls;
 mod api_versions;
@@ -31,15 +31,39 @@ pub(super) mod topics;
 pub(super) mod transactions;
 
 use crate::sim::Simulation;
-use crate::sim::operation::Operation;
+use crate::sim::operation::{Operation, Step};
 
+use super::faults::PERMANENT;
 use super::names::Names;
 use super::parse::{Parsed, Resolver};
-use super::problem::{CommandProblem, Problem};
+use super::problem::Problem;
 use super::render::render;
 use super::reply::Reply;
 
 pub(crate) use writer::FOREGROUND_MAX;
+
+/// What a tool prints for a change that is about to be applied, or its error message.
+pub(crate) type ToolOutput = Box<dyn Fn(&Simulation) -> Result<Reply, String>>;
+
+/// The scripts of Kafka that are not in [`Tool`].
+const NOT_SIMULATED: &[&str] = &[
+    "kafka-client-metrics",
+    "kafka-console-share-consumer",
+    "kafka-consumer-perf-test",
+    "kafka-delegation-tokens",
+    "kafka-delete-records",
+    "kafka-e2e-latency",
+    "kafka-groups",
+    "kafka-jmx",
+    "kafka-metadata-shell",
+    "kafka-replica-verification",
+    "kafka-share-groups",
+    "kafka-storage",
+    "kafka-streams-application-reset",
+    "kafka-streams-groups",
+    "kafka-verifiable-consumer",
+    "kafka-verifiable-producer",
+];
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Tool {
@@ -134,20 +158,23 @@ impl Tool {
     }
 }
 
+impl Resolver<'_> {
+    /// A tool's change. If `output` fails, the steps are not applied.
+    fn change(
+        &self,
+        steps: Vec<Step>,
+        output: impl Fn(&Simulation) -> Result<Reply, String> + 'static,
+    ) -> Result<Parsed, Problem> {
+        let mut parsed = self.operation(steps, PERMANENT)?;
+        if let Parsed::Operation(_, own) = &mut parsed {
+            *own = Some(Box::new(output));
+        }
+        Ok(parsed)
+    }
+}
+
 /// The line that parses to this action.
 pub(crate) fn render_action(action: &Operation, names: &Names) -> String {
     let line = || action.line.clone();
     action.command().map_or_else(line, |it| render(it, names))
-}
-
-/// What a tool prints for an action that is about to be applied, or why it rejects the action.
-pub(crate) fn action_output(
-    action: &Operation,
-    line: &str,
-    simulation: &Simulation,
-) -> Option<Result<Reply, CommandProblem>> {
-    match action.command() {
-        Some(command) => output::command_outcome(command, line, simulation),
-        None => output::operation_outcome(action, line, simulation),
-    }
 }

@@ -309,20 +309,23 @@ fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Playe
     }
 }
 
-/// Why a command is unsupported whatever its placeholders stand for. It is tried on a copy of the
-/// run, with a value that also names a broker's host.
+/// Why a command is unsupported whatever its placeholders stand for. It is tried on copies of the
+/// run with two values, each of which also names a broker's host.
 fn unsupported(session: &Session, command: &Command) -> Option<String> {
-    let value = format!("placeholder-{}", session.names().brokers().next()?);
-    let mut input = command.input.clone();
-    for name in &command.missing {
-        for (open, close) in [("<", ">"), ("{{", "}}"), ("{{ ", " }}")] {
-            input = input.replace(&format!("{open}{name}{close}"), &value);
+    let broker = session.names().brokers().next()?;
+    let problem_with = |word: &str| {
+        let (mut input, value) = (command.input.clone(), format!("{word}-{broker}"));
+        for name in &command.missing {
+            for (open, close) in [("<", ">"), ("{{", "}}"), ("{{ ", " }}")] {
+                input = input.replace(&format!("{open}{name}{close}"), &value);
+            }
         }
-    }
-    let problem = session.clone().run_input(&input).err()?;
+        session.clone().run_input(&input).err()
+    };
+    let problem = problem_with("placeholder")?;
     let (status, message) = explained(&problem);
-    let is_about_value = problem.detail.message.to_lowercase().contains(&value);
-    message.filter(|_| status == Status::Unsupported && !is_about_value)
+    message
+        .filter(|_| status == Status::Unsupported && problem_with("replacement") == Some(problem))
 }
 
 fn explained(problem: &Problem) -> (Status, Option<String>) {

@@ -6,7 +6,6 @@
 use std::fmt::Write as _;
 
 use super::query::Query;
-use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::{Kind, Problem};
@@ -269,7 +268,8 @@ impl Resolver<'_> {
             .into());
         }
         if flags.remove {
-            return self.operation(vec![Step::RemoveAcls(filter)], PERMANENT);
+            let steps = vec![Step::RemoveAcls(filter)];
+            return self.change(steps, |it| authorizer(it).map(|_| Reply::default()));
         }
         let acls = filter.patterns.into_iter().flat_map(|it| {
             let kind = if it.matching == Matching::Prefixed {
@@ -291,7 +291,9 @@ impl Resolver<'_> {
                     permission,
                 })
         });
-        self.operation(vec![Step::AddAcls(acls.collect())], PERMANENT)
+        let acls: Vec<_> = acls.collect();
+        let steps = vec![Step::AddAcls(acls.clone())];
+        self.change(steps, move |it| added(&acls, it).map(Reply::from))
     }
 }
 
@@ -328,7 +330,7 @@ impl Query for List {
 }
 
 /// What `--add` prints before these ACLs are added.
-pub(super) fn added(acls: &[Acl], simulation: &Simulation) -> Result<String, String> {
+fn added(acls: &[Acl], simulation: &Simulation) -> Result<String, String> {
     let known = &authorizer(simulation)?.acls;
     let (old, new): (SortedSet<&Acl>, SortedSet<&Acl>) =
         acls.iter().partition(|it| known.contains(it));
@@ -344,7 +346,7 @@ pub(super) fn added(acls: &[Acl], simulation: &Simulation) -> Result<String, Str
         + &by_pattern(new.into_iter(), heading))
 }
 
-pub(super) fn authorizer(simulation: &Simulation) -> Result<&Authorizer, String> {
+fn authorizer(simulation: &Simulation) -> Result<&Authorizer, String> {
     simulation.authorizer().ok_or_else(|| {
         format!("Error while executing ACL command: org.apache.kafka.common.errors.SecurityDisabledException: {NO_AUTHORIZER}")
     })

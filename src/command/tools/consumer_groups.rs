@@ -13,7 +13,6 @@ use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::sim::operation::Step;
 use crate::sim::tool::{GroupReset, ResetTarget};
 
-use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
@@ -202,7 +201,9 @@ impl Resolver<'_> {
             });
         }
         match dry_run {
-            None => self.operation(vec![Step::ResetGroups(reset)], PERMANENT),
+            None => self.change(vec![Step::ResetGroups(reset.clone())], move |it| {
+                several::planned(&reset, it)
+            }),
             Some(dry_run) => Ok(several::PlanReset { reset, dry_run }.into()),
         }
     }

@@ -13,7 +13,6 @@ use crate::sim::ids::TopicPartition;
 use crate::sim::operation::Step;
 use crate::sim::view::ElectionOutcome;
 
-use crate::command::faults::PERMANENT;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
@@ -121,7 +120,9 @@ impl Resolver<'_> {
         if steps.is_empty() {
             return Err(invalid("no partition is listed"));
         }
-        self.operation(steps, PERMANENT)
+        self.change(steps.clone(), move |it| {
+            outcome_of_steps(election, &steps, it).map(Into::into)
+        })
     }
 
     fn partition_to_elect(
@@ -176,7 +177,7 @@ pub(crate) fn outcome(
 }
 
 /// The same for the elections of `--path-to-json-file`.
-pub(super) fn outcome_of_steps(
+fn outcome_of_steps(
     election: ElectionType,
     steps: &[Step],
     simulation: &Simulation,

@@ -1,5 +1,6 @@
 //! Tools that Kafka has removed, tools that are not simulated, and `kafka-run-class.sh`.
 
+use super::NOT_SIMULATED;
 use crate::command::problem::{Kind, Problem};
 use crate::command::words::Word;
 
@@ -25,25 +26,6 @@ const REMOVED: [(&str, &str); 14] = [
     ("zookeeper-server-start", "KRaft controllers"),
     ("zookeeper-server-stop", "KRaft controllers"),
     ("zookeeper-security-migration", "KRaft controllers"),
-];
-
-const NOT_SIMULATED: [&str; 16] = [
-    "kafka-client-metrics",
-    "kafka-console-share-consumer",
-    "kafka-consumer-perf-test",
-    "kafka-delegation-tokens",
-    "kafka-delete-records",
-    "kafka-e2e-latency",
-    "kafka-groups",
-    "kafka-jmx",
-    "kafka-metadata-shell",
-    "kafka-replica-verification",
-    "kafka-share-groups",
-    "kafka-storage",
-    "kafka-streams-application-reset",
-    "kafka-streams-groups",
-    "kafka-verifiable-consumer",
-    "kafka-verifiable-producer",
 ];
 
 /// Main classes and their scripts.

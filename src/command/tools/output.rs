@@ -9,16 +9,16 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Operation, Step};
 
 use super::configs::{output as configs, quotas};
-use super::consumer_groups::{output as groups, several};
+use super::consumer_groups::output as groups;
 use super::reassign_partitions::{self, proposal};
 use super::topics::{create, output as topics};
-use super::{acls, get_offsets, leader_election, query, transactions, writer};
+use super::{ToolOutput, get_offsets, leader_election, query, transactions, writer};
 
 pub use super::topics::output::refusal;
 pub use compat::outcome;
 
 /// The output or error of a tool invocation that can fail; `None` for other commands.
-pub(crate) fn command_outcome(
+fn command_outcome(
     command: &Command,
     line: &str,
     simulation: &Simulation,
@@ -31,39 +31,22 @@ pub(crate) fn command_outcome(
     Some(result.map_err(|text| failure(&text, line)))
 }
 
-/// The same for an operation.
-pub(super) fn operation_outcome(
+/// The same for an operation that is about to be applied, with the output of its tool.
+pub(crate) fn of_operation(
     operation: &Operation,
+    output: Option<ToolOutput>,
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<Reply, CommandProblem>> {
-    let result = match operation.steps.first()? {
-        Step::Deploy(deploy) => {
-            let why = simulation.deployed(deploy).err()?;
-            return Some(Err(CommandProblem::new(why, 0..line.trim_end().len())));
-        }
+    let result = match (output, operation.steps.first()?) {
+        (Some(output), _) => check_reachable(line, simulation).and_then(|()| output(simulation)),
         // A producer reports an unreachable cluster in its own way.
-        Step::Produce(tool) => {
-            return Some(
-                writer::output(operation, tool, simulation).map_err(|it| failure(&it, line)),
-            );
-        }
-        Step::ResetGroups(reset) => several::planned(reset, simulation),
-        Step::StoreQuota(entity, ..) => Ok(quotas::altered(operation, entity, simulation)),
-        Step::Command(Command::ElectLeaders { election, .. }) => {
-            leader_election::outcome_of_steps(*election, &operation.steps, simulation)
-                .map(Reply::from)
-        }
-        Step::AddAcls(added) => acls::added(added, simulation).map(Reply::from),
-        Step::RemoveAcls(_) => acls::authorizer(simulation).map(|_| Reply::default()),
-        Step::Credential(credential, _) => Err(simulation.check_credential(credential).err()?),
-        _ => return None,
+        (_, Step::Produce(tool)) => writer::output(operation, tool, simulation),
+        (_, Step::Deploy(deploy)) => Err(simulation.deployed(deploy).err()?),
+        (_, Step::Credential(it, _)) => Err(simulation.check_credential(it).err()?),
+        _ => return command_outcome(operation.command()?, line, simulation),
     };
-    Some(
-        check_reachable(line, simulation)
-            .and(result)
-            .map_err(|text| failure(&text, line)),
-    )
+    Some(result.map_err(|text| failure(&text, line)))
 }
 
 /// The output of a read-only invocation, or its error message.

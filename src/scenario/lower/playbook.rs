@@ -75,7 +75,7 @@ fn parse_into(
             Some(logs) => Meaning::read(Verb::Logs).on(logs?.source),
             None => match command::parse_line(line, names)? {
                 Parsed::Query(query) => query.meaning(config),
-                Parsed::Operation(operation) => {
+                Parsed::Operation(operation, _) => {
                     script.meanings.extend(operation.meanings(config));
                     script.operations.push(operation);
                     return Ok(());

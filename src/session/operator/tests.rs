@@ -28,7 +28,7 @@ fn open() -> Session {
 fn meanings(session: &Session, line: &str) -> Vec<Meaning> {
     let config = session.simulation.config();
     match command::parse_line(line, &session.names).expect(line) {
-        Parsed::Operation(operation) => operation.meanings(config),
+        Parsed::Operation(operation, _) => operation.meanings(config),
         Parsed::Query(query) => vec![query.meaning(config)],
     }
 }

@@ -9,7 +9,7 @@ use crate::compact::SortedSet;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::sim::Simulation;
 use crate::sim::command::Command;
-use crate::sim::operation::{Operation, Step};
+use crate::sim::operation::Step;
 use crate::text::strings::{append, escaped, listed};
 
 /// In the order in which the tool prints them.
@@ -49,8 +49,12 @@ impl Resolver<'_> {
                 ));
             }
         }
+        if steps.is_empty() {
+            return self.operation(Vec::from_iter(simulated), PERMANENT);
+        }
         steps.extend(simulated);
-        self.operation(steps, PERMANENT)
+        let entity = entity.clone();
+        self.change(steps.clone(), move |it| Ok(altered(&steps, &entity, it)))
     }
 
     fn quota_value(&self, key: &str, text: &str) -> Result<f64, Problem> {
@@ -77,18 +81,14 @@ impl Resolver<'_> {
 }
 
 /// The output of an `--alter` that includes stored quotas.
-pub(crate) fn altered(
-    operation: &Operation,
-    entity: &QuotaEntity,
-    simulation: &Simulation,
-) -> Reply {
+fn altered(steps: &[Step], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
     let command = Command::SetQuota {
         entity: entity.clone(),
         producer_byte_rate: None,
     };
     let stdout = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
     let mut stderr = String::new();
-    for step in &operation.steps {
+    for step in steps {
         if let Step::StoreQuota(_, key, Some(_)) = step {
             append(
                 &mut stderr,
