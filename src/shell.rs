@@ -28,6 +28,7 @@ use brush_parser::ast::CompoundCommand;
 
 use crate::command::{Names, Problem, Reply};
 use crate::compact::SortedMap;
+use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
 use crate::sim::Simulation;
@@ -49,6 +50,8 @@ pub(crate) trait Backend {
     fn execute(&mut self, line: &str) -> Result<Reply, Problem>;
     /// Reports a read that has no grammar line, such as `df 2`.
     fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>);
+    /// Reads a log: its lines, oldest first, and whether older ones are omitted.
+    fn logs(&mut self, source: Peer) -> (Vec<Line>, bool);
     /// Applies the commands that were given at this moment.
     fn settle(&mut self);
     /// The number of commands that have changed the run.

@@ -6,6 +6,10 @@ use super::{COMPLETIONS_MAX, CommandProblem, Names};
 use crate::sim::config::Peer;
 use crate::text::strings::nearest;
 
+/// What stands for an empty log, and for its dropped lines.
+pub(crate) const NO_LINES: &str = "-- no lines --";
+pub(crate) const OMITTED: &str =
+    "-- older lines are omitted; `kdrill run --logs DIR` writes all --";
 const USAGE: &str = "usage: logs [NAME] [--tail N] [--follow]; `logs` lists the names";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::log_event::{LISTED_MAX, LogEntry, LogEvent, Member, Process};
+use crate::sim::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member, Process};
 use crate::sim::time::SimTime;
 use crate::text::strings::{append, escaped};
 
@@ -36,6 +36,14 @@ pub(crate) struct Line {
     pub(crate) text: String,
     /// Where `text` goes on after the timestamp.
     pub(crate) body: usize,
+    /// Milliseconds since the Unix epoch.
+    pub(crate) epoch_ms: i64,
+    /// The syslog severity, from 0 (emergency) to 7 (debug).
+    pub(crate) severity: usize,
+    /// Empty for an exception.
+    pub(crate) logger: &'static str,
+    /// Whether it reports that a broker is starting.
+    pub(crate) is_start: bool,
 }
 
 impl Line {
@@ -140,16 +148,28 @@ impl Writer<'_> {
                 format_args!("{logger}|{client}#producer-1| {message}"),
             );
         }
-        let level = match level {
-            "INFO" | "5" | "6" => Level::Info,
-            "WARN" | "4" => Level::Warn,
+        let severity = match level {
+            "INFO" => 6,
+            "WARN" => 4,
+            number => number.parse().unwrap_or(3),
+        };
+        let level = match severity {
+            5.. => Level::Info,
+            4 => Level::Warn,
             _ => Level::Error,
         };
-        let exception = (!exception.is_empty()).then(|| (exception.to_owned(), 0));
-        for (text, body) in std::iter::once((text, body)).chain(exception) {
-            let label = String::new();
+        let is_start = matches!(
+            self.entry.event,
+            LogEvent::Broker(BrokerEvent::Starting { .. })
+        );
+        let exception = (!exception.is_empty()).then(|| (exception.to_owned(), 0, ""));
+        for (text, body, logger) in std::iter::once((text, body, logger)).chain(exception) {
             self.lines.push(Line {
-                label,
+                label: String::new(),
+                epoch_ms: millis as i64,
+                severity,
+                logger,
+                is_start,
                 level,
                 text,
                 body,

@@ -2,7 +2,7 @@
 
 use super::Session;
 use crate::command::CommandProblem;
-use crate::command::logs::{LogsCommand, parse};
+use crate::command::logs::{LogsCommand, NO_LINES, OMITTED, parse};
 use crate::logs::{self, Line, Logs};
 use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
@@ -35,28 +35,29 @@ impl Session {
                 .iter()
                 .fold(self.log_sources(), |text, it| it.filter(&text));
         };
+        let (lines, is_cut) = self.log_lines(source, command);
+        let notes = [(is_cut, OMITTED), (lines.is_empty(), NO_LINES)];
+        let notes = notes.iter().filter(|it| it.0).map(|it| it.1.to_owned());
+        let lines = notes.chain(lines.iter().map(Line::labelled));
+        lines.map(|it| it + "\n").collect()
+    }
+
+    /// The selected lines, oldest first, and whether older ones are omitted.
+    pub(super) fn log_lines(&mut self, source: Peer, command: &LogsCommand) -> (Vec<Line>, bool) {
         self.record_logs_read(source);
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
-        let mut lines: Vec<String> = entries
+        let mut lines: Vec<Line> = entries
             .flat_map(|lines| lines.into_iter().rev())
             .take(command.tail.unwrap_or(usize::MAX))
-            .map(|line: Line| line.labelled() + "\n")
-            .filter(|line| command.greps.iter().all(|it| it.passes(line)))
+            .filter(|line| command.greps.iter().all(|it| it.passes(&line.labelled())))
             .take(LINES_MAX + 1)
             .collect();
         let mut processes = logs::processes(self.simulation.config(), source);
         let is_cut = lines.len() > LINES_MAX
             || command.tail.is_none() && processes.any(|it| self.logs.counts(it).1 > 0);
         lines.truncate(LINES_MAX);
-        if lines.is_empty() {
-            lines.push("-- no lines --\n".to_owned());
-        }
-        if is_cut {
-            lines.push(
-                "-- older lines are omitted; `kdrill run --logs DIR` writes all --\n".to_owned(),
-            );
-        }
-        lines.into_iter().rev().collect()
+        lines.reverse();
+        (lines, is_cut)
     }
 
     fn log_sources(&self) -> String {

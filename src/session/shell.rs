@@ -4,7 +4,9 @@ use std::mem;
 use std::path::Path;
 
 use super::Session;
+use crate::command::logs::LogsCommand;
 use crate::command::{CommandProblem, Names, Problem, Reply};
+use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
@@ -93,6 +95,11 @@ impl Backend for Session {
         let name = host.map(|it| shell_words::quote(&self.names.peer_name(it)).into_owned());
         let line = format!("{tool} {}", name.unwrap_or_default());
         self.record_read(&line, Meaning::read(verb).on(host));
+    }
+
+    fn logs(&mut self, source: Peer) -> (Vec<Line>, bool) {
+        self.settle();
+        self.log_lines(source, &LogsCommand::default())
     }
 
     fn settle(&mut self) {

@@ -1,16 +1,18 @@
-//! `journalctl`, container logs and log files, all read through the `logs` command.
+//! `journalctl`, container logs and log files, all read from the logs of the run.
 
+use crate::command::logs::{NO_LINES, OMITTED};
 use crate::compact::Sort;
+use crate::logs::Line;
 use crate::shell::files::base_name;
 use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{clock, filters, tool, work};
+use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
 
 const JOURNALCTL: &str = "u,unit= n,lines= # S,since= U,until= f,follow p,priority= g,grep= \
     o,output= r,reverse no-pager x,catalog e,pager-end b,boot q,quiet l,full a,all utc no-hostname";
-const NO_LINES: &str = "-- no lines --";
 
 /// Which lines to show.
 #[derive(Default)]
@@ -24,8 +26,7 @@ pub(super) struct Selection {
     pub(super) is_one_process: bool,
     /// The least syslog severity, from 0 (emergency) to 7 (debug).
     pub(super) priority: Option<usize>,
-    /// A text that every line contains.
-    pub(super) containing: &'static str,
+    pub(super) logger: Option<&'static str>,
 }
 
 /// Whether a path names a log that a process writes.
@@ -40,72 +41,51 @@ fn is_broker_log(name: &str) -> bool {
     is_in(name, names)
 }
 
-/// The time and severity of a line in the layout of Log4j or librdkafka.
-fn stamp(line: &str) -> Option<(i64, usize)> {
-    let labelled = line
-        .split_once(" | ")
-        .filter(|_| !line.starts_with(['[', '%']));
-    let line = labelled.map_or(line, |it| it.1);
-    if let Some(rest) = line.strip_prefix('%') {
-        let mut fields = rest.split('|');
-        let level = fields.next()?.parse().ok()?;
-        return Some((fields.next()?.replace('.', "").parse().ok()?, level));
-    }
-    let (time, rest) = line.strip_prefix('[')?.split_once("] ")?;
-    let level = match rest.split(' ').next()? {
-        "INFO" => 6,
-        "WARN" => 4,
-        _ => 3,
-    };
-    Some((clock::absolute(time)?, level))
-}
-
 impl Machine<'_> {
     /// The selected lines of these processes, in time order.
     fn read_logs(&mut self, processes: &[Process], selection: &Selection) -> Result<String, Stop> {
         let sources = if processes.len() > 1 && processes == self.everything() {
-            vec!["all".to_owned()]
+            vec![Peer::Any]
         } else {
-            let names = self.grammar_names(processes).into_iter();
-            names.map(|it| it.1).collect()
+            self.hosts_of(processes)
+                .into_iter()
+                .map(|it| it.1)
+                .collect()
         };
         self.read_sources(&sources, selection)
     }
 
-    fn read_sources(&mut self, sources: &[String], selection: &Selection) -> Result<String, Stop> {
+    fn read_sources(&mut self, sources: &[Peer], selection: &Selection) -> Result<String, Stop> {
         let mut lines = Vec::new();
-        for source in sources {
-            let text = self.ask(&tool::join(&["logs", source]))?.stdout;
-            work::spend(text.len(), work::BYTE)?;
-            let label = match self.backend.names().broker(source) {
+        for &source in sources {
+            self.step()?;
+            let (all, is_cut) = self.backend.logs(source);
+            work::spend(all.iter().map(|it| it.text.len()).sum(), work::BYTE)?;
+            if is_cut && selection.tail.is_none() {
+                self.note(OMITTED);
+            }
+            let label = match source {
                 _ if sources.len() == 1 => String::new(),
-                Some(broker) => self.host_name(Process::Broker(broker)) + " | ",
-                None => format!("{source} | "),
+                Peer::Broker(broker) => self.host_name(Process::Broker(broker)) + " | ",
+                _ => self.backend.names().peer_name(source) + " | ",
             };
-            // An exception has the time and level of the line before it.
-            let mut last = (0, 6);
-            for line in text.lines().filter(|it| *it != NO_LINES) {
-                if line.starts_with("-- ") && line.ends_with(" --") {
-                    if selection.tail.is_none() {
-                        self.note(line);
-                    }
-                    continue;
-                }
-                last = stamp(line).unwrap_or(last);
-                let is_wanted = selection.since.is_none_or(|it| it <= last.0)
-                    && selection.until.is_none_or(|it| last.0 <= it)
-                    && selection.priority.is_none_or(|it| last.1 <= it);
-                if is_wanted && line.contains(selection.containing) {
-                    lines.push((last.0, format!("{label}{line}")));
+            for mut line in all {
+                if selection.since.is_none_or(|it| it <= line.epoch_ms)
+                    && selection.until.is_none_or(|it| line.epoch_ms <= it)
+                    && selection.priority.is_none_or(|it| line.severity <= it)
+                    && selection.logger.is_none_or(|it| line.logger == it)
+                {
+                    line.label.insert_str(0, &label);
+                    lines.push(line);
                 }
             }
         }
-        lines.stable_sort_by_key(|it| it.0);
+        lines.stable_sort_by_key(|it| it.epoch_ms);
         if selection.is_one_process {
             // A broker can start in the millisecond in which its predecessor ends.
-            let start_at = |lines: &[(i64, String)], at| {
+            let start_at = |lines: &[Line], at| {
                 let mut lines = lines.iter();
-                lines.position(|it| Some(it.0) == at && it.1.contains(" to STARTING"))
+                lines.position(|it| Some(it.epoch_ms) == at && it.is_start)
             };
             lines.truncate(start_at(&lines, selection.until).unwrap_or(usize::MAX));
             lines.drain(..start_at(&lines, selection.since).unwrap_or(0));
@@ -113,12 +93,14 @@ impl Machine<'_> {
         // What was written since following began is never cut.
         let began = self.watching.as_ref().and_then(|it| it.follows_from);
         let began = began.map(|it| clock::epoch_ms(self.backend.simulation(), it));
-        let earlier = lines.partition_point(|it| began.is_none_or(|began| it.0 <= began));
+        let earlier = lines.partition_point(|it| began.is_none_or(|began| it.epoch_ms <= began));
         let skipped = selection.tail.map_or(0, |it| earlier.saturating_sub(it));
         if selection.follows {
             self.follow();
         }
-        Ok(filters::unlines(lines[skipped..].iter().map(|it| &it.1)))
+        Ok(filters::unlines(
+            lines[skipped..].iter().map(Line::labelled),
+        ))
     }
 
     pub(super) fn print_logs(&mut self, processes: &[Process], selection: &Selection) -> Status {
@@ -163,8 +145,7 @@ impl Machine<'_> {
             follows: command.follows,
             ..Selection::default()
         };
-        let name = crate::logs::source_name(self.backend.simulation().config(), source);
-        let text = self.read_sources(&[name], &selection)?;
+        let text = self.read_sources(&[source], &selection)?;
         self.print_lines(&text)
     }
 
@@ -199,10 +180,10 @@ impl Machine<'_> {
         let selection = Selection {
             tail: followed,
             follows: followed.is_some(),
-            containing: match name {
-                "state-change.log" => "state.change.logger",
-                "kafka-authorizer.log" => "kafka.authorizer.logger",
-                _ => "",
+            logger: match name {
+                "state-change.log" => Some("state.change.logger"),
+                "kafka-authorizer.log" => Some("kafka.authorizer.logger"),
+                _ => None,
             },
             ..Selection::default()
         };
