@@ -159,10 +159,10 @@ impl Runbook {
 
     /// Teaches `secrets`, and masks what they know in the text of every entry. If there are too
     /// many values to mask, nothing is shown or played.
-    pub(crate) fn mask(&mut self, secrets: &mut Secrets) {
-        let is_learned = self.teach(secrets).is_ok();
+    pub(crate) fn mask(&mut self, secrets: &mut Secrets) -> Result<(), TooMany> {
+        let learned = self.teach(secrets);
         for entry in &mut self.entries {
-            entry.text = if is_learned {
+            entry.text = if learned.is_ok() {
                 secrets.mask(&entry.text)
             } else {
                 if let Kind::Command(command) = &mut entry.kind {
@@ -171,6 +171,7 @@ impl Runbook {
                 MASK.to_owned()
             };
         }
+        learned
     }
 
     /// Where the files that its commands name are.

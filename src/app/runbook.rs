@@ -11,7 +11,6 @@ use super::monitor_options::MonitorOptions;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
 use super::{refuse, unwritten};
 use crate::command::units;
-use crate::os::interrupt::Interrupted;
 use crate::os::progress::{supervise, termination_flag};
 use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
 use crate::rehearsal::Mode;
@@ -174,8 +173,7 @@ impl RunbookOptions {
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
         let destination = open_output(self.output.as_deref(), inputs)?;
         let supervision = supervise(&scenario.name, Some(termination_flag()));
-        let report =
-            play::play(runbook, scenario, self).map_err(|Interrupted| Exit::Interrupted)?;
+        let report = play::play(runbook, scenario, self)?;
         drop(supervision);
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;

@@ -281,7 +281,7 @@ fn a_runbook_with_too_many_secrets_is_not_played() {
         "r.md",
         format!("```ini\n{listing}```\n```sh\necho a\n```\n"),
     );
-    let printed = sandbox.run("runbook r.md base.toml", 3);
+    let printed = sandbox.run("runbook r.md base.toml", 2);
     printed.has("too many secret values to mask");
 }
 

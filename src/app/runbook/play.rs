@@ -5,6 +5,7 @@ use std::ops::Range;
 use serde::Serialize;
 
 use super::RunbookOptions;
+use crate::app::refuse;
 use crate::command::{self, Problem, Resembles};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
@@ -13,6 +14,7 @@ use crate::rehearsal::Verdict;
 use crate::rehearsal::grade::needless_disruptions;
 use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment};
 use crate::scenario::Loaded;
+use crate::secrets::TooMany;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -111,14 +113,15 @@ pub(super) fn play(
     mut runbook: Runbook,
     scenario: Loaded,
     options: &RunbookOptions,
-) -> Result<Report, Interrupted> {
+) -> Result<Report, Exit> {
     let last_fault = scenario.setup.timeline.iter().map(|(at, _)| *at).max();
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(options.mode);
     if let Some(folder) = runbook.folder() {
         session.allow_folder(folder);
     }
-    runbook.mask(session.secrets());
+    let masked = runbook.mask(session.secrets());
+    masked.map_err(|_| refuse(format!("error: {}", TooMany::MESSAGE)))?;
     session.prepare_queries(runbook.commands().map(|(_, it)| it.input.as_str()));
     let mut player = Player { session };
     match options.at {
@@ -350,4 +353,10 @@ fn shortened(mut output: String) -> String {
         output.push_str("\n[output truncated]");
     }
     output
+}
+
+impl From<Interrupted> for Exit {
+    fn from(_: Interrupted) -> Self {
+        Self::Interrupted
+    }
 }

@@ -10,8 +10,9 @@ scenario = { title = "names that resemble each other", duration = "60s" }
 cluster = { brokers = 3 }
 topic = [{ name = "orders", partitions = 3 }, { name = "unclean", partitions = 1 }]
 producer = [
-    { name = "shop", config.transactional.id = "id", load = [{ topic = "orders", rate = 1 }] },
+    { name = "shop", load = [{ topic = "orders", rate = 1 }] },
     { name = "shop-7", load = [{ topic = "orders", rate = 1 }] },
+    { name = "payer", config.transactional.id = "id", script = [{ at = "0s", do = "init_transactions" }] },
     { name = "till", count = 2, load = [{ topic = "orders", rate = 1 }] },
 ]
 consumer = [

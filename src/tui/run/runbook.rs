@@ -101,7 +101,8 @@ impl Run {
             if let Some(folder) = checklist.runbook.folder() {
                 self.session.allow_folder(folder);
             }
-            Arc::make_mut(&mut checklist.runbook).mask(self.session.secrets());
+            let _shown_at_each_command =
+                Arc::make_mut(&mut checklist.runbook).mask(self.session.secrets());
         }
     }
 
