@@ -142,6 +142,19 @@ pub enum DefaultValue {
     Text(&'static str),
 }
 
+pub(super) const AT_LEAST_0: Valid = Valid::AtLeast(0);
+pub(super) const AT_LEAST_1: Valid = Valid::AtLeast(1);
+
+/// [`ConfigKey::new`], for the tables of the Java clients.
+pub(super) const fn key(
+    name: &'static str,
+    kind: ValueKind,
+    default: &'static str,
+    help: &'static str,
+) -> ConfigKey {
+    ConfigKey::new(name, kind, default, help)
+}
+
 impl ConfigKey {
     /// A modelled key of low importance that every version knows and that admits everything.
     pub(super) const fn new(

@@ -13,16 +13,17 @@ use super::super::settings::{
 };
 use super::super::version::KafkaVersion;
 use super::catalog::Component;
-use super::definition::{ConfigKey, Valid, ValueKind};
+use super::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, Valid, ValueKind};
 use super::values::Values;
 use super::{ConfigError, ConfigProblem, Note, RaisedIn, all_but_modelled, nearest};
 
 use ValueKind::{Boolean, Double, Int, List, Long, String as Text};
 
 /// The largest number of milliseconds, where a default means "never".
-const FOREVER_MS: &str = "9223372036854775807";
+pub(super) const FOREVER_MS: &str = "9223372036854775807";
 
-const fn key(
+/// A key of a topic or a broker.
+pub(super) const fn key(
     name: &'static str,
     kind: ValueKind,
     default: &'static str,
@@ -31,9 +32,43 @@ const fn key(
     ConfigKey::new(name, kind, default, help).medium()
 }
 
-const AT_LEAST_0: Valid = Valid::AtLeast(0);
-const AT_LEAST_1: Valid = Valid::AtLeast(1);
-const CODECS: Valid = Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]);
+/// Milliseconds as a 64-bit number, from 0.
+pub(super) const fn long_ms(
+    name: &'static str,
+    default: &'static str,
+    help: &'static str,
+) -> ConfigKey {
+    key(name, Long, default, help).valid(AT_LEAST_0)
+}
+
+pub(super) const CODECS: Valid =
+    Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]);
+
+// Keys that a broker has under the same name.
+pub(super) const GZIP_LEVEL: ConfigKey = key(
+    "compression.gzip.level",
+    Int,
+    "-1",
+    "Compression level for gzip.",
+)
+.valid(Valid::GzipLevel)
+.since(3, 8);
+pub(super) const LZ4_LEVEL: ConfigKey = key(
+    "compression.lz4.level",
+    Int,
+    "9",
+    "Compression level for LZ4.",
+)
+.valid(Valid::Between(1, 17))
+.since(3, 8);
+pub(super) const ZSTD_LEVEL: ConfigKey = key(
+    "compression.zstd.level",
+    Int,
+    "3",
+    "Compression level for Zstandard.",
+)
+.valid(Valid::Between(-131_072, 22))
+.since(3, 8);
 
 const KEYS: &[ConfigKey] = &[
     key(
@@ -58,9 +93,7 @@ const KEYS: &[ConfigKey] = &[
     )
     .valid(AT_LEAST_1)
     .ignored(),
-    key("flush.ms", Long, FOREVER_MS, "Time between log flushes.")
-        .valid(AT_LEAST_0)
-        .ignored(),
+    long_ms("flush.ms", FOREVER_MS, "Time between log flushes.").ignored(),
     key(
         "retention.bytes",
         Long,
@@ -89,20 +122,16 @@ const KEYS: &[ConfigKey] = &[
     )
     .valid(AT_LEAST_0)
     .ignored(),
-    key(
+    long_ms(
         "delete.retention.ms",
-        Long,
         "86400000",
         "Tombstone retention time after compaction.",
-    )
-    .valid(AT_LEAST_0),
-    key(
+    ),
+    long_ms(
         "min.compaction.lag.ms",
-        Long,
         "0",
         "Minimum time before a record can be compacted.",
-    )
-    .valid(AT_LEAST_0),
+    ),
     key(
         "max.compaction.lag.ms",
         Long,
@@ -110,13 +139,11 @@ const KEYS: &[ConfigKey] = &[
         "Maximum time before a record is eligible for compaction.",
     )
     .valid(AT_LEAST_1),
-    key(
+    long_ms(
         "file.delete.delay.ms",
-        Long,
         "60000",
         "Delay before a deleted segment is removed from disk.",
     )
-    .valid(AT_LEAST_0)
     .ignored(),
     key(
         "min.cleanable.dirty.ratio",
@@ -152,30 +179,9 @@ const KEYS: &[ConfigKey] = &[
         "Codec of stored batches; producer keeps the original codec.",
     )
     .valid(CODECS),
-    key(
-        "compression.gzip.level",
-        Int,
-        "-1",
-        "Compression level for gzip.",
-    )
-    .valid(Valid::GzipLevel)
-    .since(3, 8),
-    key(
-        "compression.lz4.level",
-        Int,
-        "9",
-        "Compression level for LZ4.",
-    )
-    .valid(Valid::Between(1, 17))
-    .since(3, 8),
-    key(
-        "compression.zstd.level",
-        Int,
-        "3",
-        "Compression level for Zstandard.",
-    )
-    .valid(Valid::Between(-131_072, 22))
-    .since(3, 8),
+    GZIP_LEVEL,
+    LZ4_LEVEL,
+    ZSTD_LEVEL,
     key(
         "preallocate",
         Boolean,
@@ -191,21 +197,17 @@ const KEYS: &[ConfigKey] = &[
     )
     .valid(Valid::OneOf(&["CreateTime", "LogAppendTime"]))
     .ignored(),
-    key(
+    long_ms(
         "message.timestamp.before.max.ms",
-        Long,
         FOREVER_MS,
         "Maximum time a record timestamp may be behind the broker clock.",
     )
-    .valid(AT_LEAST_0)
     .ignored(),
-    key(
+    long_ms(
         "message.timestamp.after.max.ms",
-        Long,
         "3600000",
         "Maximum time a record timestamp may be ahead of the broker clock.",
     )
-    .valid(AT_LEAST_0)
     .ignored(),
 ];
 

@@ -1,22 +1,10 @@
 //! The table of a broker's configuration keys, those of its controller and coordinators
 //! included.
 
-use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
+use super::super::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind};
+use super::super::topic::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL, key, long_ms};
 
 use ValueKind::{Boolean, Double, Int, List, Long, Short, String};
-
-const FOREVER_MS: &str = "9223372036854775807";
-const AT_LEAST_0: Valid = Valid::AtLeast(0);
-const AT_LEAST_1: Valid = Valid::AtLeast(1);
-
-const fn key(
-    name: &'static str,
-    kind: ValueKind,
-    default: &'static str,
-    help: &'static str,
-) -> ConfigKey {
-    ConfigKey::new(name, kind, default, help).medium()
-}
 
 /// A positive number of something.
 const fn count(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
@@ -26,11 +14,6 @@ const fn count(name: &'static str, default: &'static str, help: &'static str) ->
 /// Milliseconds as a 32-bit number, from 1.
 const fn int_ms(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
     key(name, Int, default, help).valid(AT_LEAST_1)
-}
-
-/// Milliseconds as a 64-bit number, from 0.
-const fn long_ms(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
-    key(name, Long, default, help).valid(AT_LEAST_0)
 }
 
 /// A replication factor.
@@ -380,13 +363,11 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Delay before a new group's first rebalance.",
     ),
     // What topics get that do not say otherwise.
-    key(
+    count(
         "min.insync.replicas",
-        Int,
         "1",
         "Minimum ISR size for acks=all writes.",
     )
-    .valid(AT_LEAST_1)
     .high(),
     key(
         "unclean.leader.election.enable",
@@ -545,37 +526,9 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "producer",
         "Codec of stored batches; producer keeps the original codec.",
     )
-    .valid(Valid::OneOf(&[
-        "uncompressed",
-        "zstd",
-        "lz4",
-        "snappy",
-        "gzip",
-        "producer",
-    ]))
+    .valid(CODECS)
     .high(),
-    key(
-        "compression.gzip.level",
-        Int,
-        "-1",
-        "Compression level for gzip.",
-    )
-    .valid(Valid::GzipLevel)
-    .since(3, 8),
-    key(
-        "compression.lz4.level",
-        Int,
-        "9",
-        "Compression level for LZ4.",
-    )
-    .valid(Valid::Between(1, 17))
-    .since(3, 8),
-    key(
-        "compression.zstd.level",
-        Int,
-        "3",
-        "Compression level for Zstandard.",
-    )
-    .valid(Valid::Between(-131_072, 22))
-    .since(3, 8),
+    GZIP_LEVEL,
+    LZ4_LEVEL,
+    ZSTD_LEVEL,
 ];

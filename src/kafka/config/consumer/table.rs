@@ -3,21 +3,11 @@
 //! Invariants: the keys stand in the order in which the client defines, and so checks, them;
 //! defaults and validators are those of `ConsumerConfig`, with the defaults' history.
 
-use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
+use super::super::definition::{
+    AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key,
+};
 
 use ValueKind::{Boolean, Int, List, Long, String};
-
-const AT_LEAST_0: Valid = Valid::AtLeast(0);
-const AT_LEAST_1: Valid = Valid::AtLeast(1);
-
-const fn key(
-    name: &'static str,
-    kind: ValueKind,
-    default: &'static str,
-    help: &'static str,
-) -> ConfigKey {
-    ConfigKey::new(name, kind, default, help)
-}
 
 /// The keys that the client defines before those of security.
 pub(super) const CONSUMER: &[ConfigKey] = &[

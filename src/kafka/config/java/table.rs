@@ -4,20 +4,15 @@
 //! defaults and validators are those of `ProducerConfig`, with the defaults' history.
 
 use super::super::class_names::{BYTE_ARRAY_SERIALIZER, DEFAULT_PARTITIONER};
-use super::super::definition::{ConfigKey, DefaultValue, Valid, ValueKind};
+use super::super::definition::{
+    AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key,
+};
 
 use ValueKind::{Boolean, Class, Int, List, Long, String};
 
-const AT_LEAST_0: Valid = Valid::AtLeast(0);
-const AT_LEAST_1: Valid = Valid::AtLeast(1);
-
-const fn key(
-    name: &'static str,
-    kind: ValueKind,
-    default: &'static str,
-    help: &'static str,
-) -> ConfigKey {
-    ConfigKey::new(name, kind, default, help)
+/// Milliseconds as a 64-bit number, from 0.
+const fn long_ms(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
+    key(name, Long, default, help).valid(AT_LEAST_0)
 }
 
 /// The keys that the client defines before those of security.
@@ -118,13 +113,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Send more null-key records to partitions with short queues.",
     )
     .since(3, 3),
-    key(
+    long_ms(
         "partitioner.availability.timeout.ms",
-        Long,
         "0",
         "Time before an unavailable broker's partitions are avoided; 0 disables it.",
     )
-    .valid(AT_LEAST_0)
     .since(3, 3),
     key(
         "partitioner.ignore.keys",
@@ -134,13 +127,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .medium()
     .since(3, 3),
-    key(
+    long_ms(
         "linger.ms",
-        Long,
         "5",
         "Time to wait for more records before sending a batch.",
     )
-    .valid(AT_LEAST_0)
     .medium()
     .before(4, 0, DefaultValue::Text("0")),
     key(
@@ -183,29 +174,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .valid(AT_LEAST_0)
     .medium(),
-    key(
-        "reconnect.backoff.ms",
-        Long,
-        "50",
-        "Initial reconnect backoff.",
-    )
-    .valid(AT_LEAST_0),
-    key(
+    long_ms("reconnect.backoff.ms", "50", "Initial reconnect backoff."),
+    long_ms(
         "reconnect.backoff.max.ms",
-        Long,
         "1000",
         "Maximum reconnect backoff.",
-    )
-    .valid(AT_LEAST_0),
-    key("retry.backoff.ms", Long, "100", "Initial retry backoff.").valid(AT_LEAST_0),
-    key(
-        "retry.backoff.max.ms",
-        Long,
-        "1000",
-        "Maximum retry backoff.",
-    )
-    .valid(AT_LEAST_0)
-    .since(3, 7),
+    ),
+    long_ms("retry.backoff.ms", "100", "Initial retry backoff."),
+    long_ms("retry.backoff.max.ms", "1000", "Maximum retry backoff.").since(3, 7),
     key(
         "enable.metrics.push",
         Boolean,
@@ -214,13 +190,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .since(3, 7)
     .ignored(),
-    key(
+    long_ms(
         "max.block.ms",
-        Long,
         "60000",
         "Maximum time send() and transactional calls may block.",
     )
-    .valid(AT_LEAST_0)
     .medium(),
     key(
         "request.timeout.ms",
@@ -230,13 +204,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .valid(AT_LEAST_0)
     .medium(),
-    key(
+    long_ms(
         "metadata.max.age.ms",
-        Long,
         "300000",
         "Metadata refresh interval.",
-    )
-    .valid(AT_LEAST_0),
+    ),
     key(
         "metadata.max.idle.ms",
         Long,
@@ -245,13 +217,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .valid(Valid::AtLeast(5000))
     .since(2, 5),
-    key(
+    long_ms(
         "metrics.sample.window.ms",
-        Long,
         "30000",
         "Duration of one metric sample.",
-    )
-    .valid(AT_LEAST_0),
+    ),
     key(
         "metrics.num.samples",
         Int,
@@ -336,13 +306,11 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     key("interceptor.classes", List, "", "Interceptor classes.")
         .valid(Valid::DistinctItems)
         .ignored(),
-    key(
+    long_ms(
         "bootstrap.resolve.timeout.ms",
-        Long,
         "0",
         "DNS resolution timeout for bootstrap servers.",
     )
-    .valid(AT_LEAST_0)
     .high()
     .since(4, 4)
     .ignored(),
@@ -414,13 +382,11 @@ pub(super) const TRANSACTIONS: &[ConfigKey] = &[
     .valid(Valid::OneOfIgnoringCase(&["REBOOTSTRAP", "NONE"]))
     .since(3, 8)
     .before(4, 0, DefaultValue::Text("none")),
-    key(
+    long_ms(
         "metadata.recovery.rebootstrap.trigger.ms",
-        Long,
         "300000",
         "Time without metadata before the client rebootstraps.",
     )
-    .valid(AT_LEAST_0)
     .since(4, 0),
     key(
         "config.providers",
