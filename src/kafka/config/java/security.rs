@@ -16,6 +16,11 @@ const fn key(
     ConfigKey::new(name, kind, default, help).ignored()
 }
 
+/// A key that is null by default.
+const fn optional(name: &'static str, kind: ValueKind, help: &'static str) -> ConfigKey {
+    key(name, kind, "", help).null()
+}
+
 /// A key of OAuth against an issuer of tokens, which came with KIP-768.
 const fn oauth(
     name: &'static str,
@@ -42,18 +47,9 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     ]))
     .medium()
     .modelled(),
-    key(
-        "security.providers",
-        String,
-        "",
-        "Security provider classes.",
-    )
-    .null()
-    .since(2, 4),
+    optional("security.providers", String, "Security provider classes.").since(2, 4),
     key("ssl.protocol", String, "TLSv1.3", "TLS protocol version.").medium(),
-    key("ssl.provider", String, "", "Security provider for TLS.")
-        .null()
-        .medium(),
+    optional("ssl.provider", String, "Security provider for TLS.").medium(),
     key("ssl.cipher.suites", List, "", "Allowed TLS cipher suites.")
         .valid(Valid::DistinctItems)
         .before(4, 2, DefaultValue::Null),
@@ -66,56 +62,25 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     .valid(Valid::DistinctItems)
     .medium(),
     key("ssl.keystore.type", String, "JKS", "Keystore format.").medium(),
-    key("ssl.keystore.location", String, "", "Path to the keystore.")
-        .null()
-        .high(),
-    key("ssl.keystore.password", Password, "", "Keystore password.")
-        .null()
-        .high(),
-    key("ssl.key.password", Password, "", "Private key password.")
-        .null()
-        .high(),
-    key(
-        "ssl.keystore.key",
-        Password,
-        "",
-        "Private key in PEM format.",
-    )
-    .null()
-    .high(),
-    key(
+    optional("ssl.keystore.location", String, "Path to the keystore.").high(),
+    optional("ssl.keystore.password", Password, "Keystore password.").high(),
+    optional("ssl.key.password", Password, "Private key password.").high(),
+    optional("ssl.keystore.key", Password, "Private key in PEM format.").high(),
+    optional(
         "ssl.keystore.certificate.chain",
         Password,
-        "",
         "Certificate chain in PEM format.",
     )
-    .null()
     .high(),
-    key(
+    optional(
         "ssl.truststore.certificates",
         Password,
-        "",
         "CA certificates in PEM format.",
     )
-    .null()
     .high(),
     key("ssl.truststore.type", String, "JKS", "Truststore format.").medium(),
-    key(
-        "ssl.truststore.location",
-        String,
-        "",
-        "Path to the truststore.",
-    )
-    .null()
-    .high(),
-    key(
-        "ssl.truststore.password",
-        Password,
-        "",
-        "Truststore password.",
-    )
-    .null()
-    .high(),
+    optional("ssl.truststore.location", String, "Path to the truststore.").high(),
+    optional("ssl.truststore.password", Password, "Truststore password.").high(),
     key(
         "ssl.keymanager.algorithm",
         String,
@@ -134,27 +99,21 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "https",
         "Broker hostname verification algorithm.",
     ),
-    key(
+    optional(
         "ssl.secure.random.implementation",
         String,
-        "",
         "SecureRandom implementation for TLS.",
-    )
-    .null(),
-    key(
+    ),
+    optional(
         "ssl.engine.factory.class",
         Class,
-        "",
         "SSL engine factory class.",
-    )
-    .null(),
-    key(
+    ),
+    optional(
         "sasl.kerberos.service.name",
         String,
-        "",
         "Kerberos service name of the brokers.",
     )
-    .null()
     .medium(),
     key(
         "sasl.kerberos.kinit.cmd",
@@ -212,47 +171,30 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .medium()
     .modelled(),
-    key(
-        "sasl.jaas.config",
-        Password,
-        "",
-        "JAAS login configuration.",
-    )
-    .null()
-    .medium(),
-    key(
+    optional("sasl.jaas.config", Password, "JAAS login configuration.").medium(),
+    optional(
         "sasl.client.callback.handler.class",
         Class,
-        "",
         "SASL client callback handler class.",
     )
-    .null()
     .medium(),
-    key(
+    optional(
         "sasl.login.callback.handler.class",
         Class,
-        "",
         "SASL login callback handler class.",
     )
-    .null()
     .medium(),
-    key("sasl.login.class", Class, "", "SASL login class.")
-        .null()
-        .medium(),
-    key(
+    optional("sasl.login.class", Class, "SASL login class.").medium(),
+    optional(
         "sasl.login.connect.timeout.ms",
         Int,
-        "",
         "Connect timeout for the authentication provider.",
-    )
-    .null(),
-    key(
+    ),
+    optional(
         "sasl.login.read.timeout.ms",
         Int,
-        "",
         "Read timeout for the authentication provider.",
-    )
-    .null(),
+    ),
     key(
         "sasl.login.retry.backoff.max.ms",
         Long,
@@ -265,7 +207,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "100",
         "Initial login retry backoff.",
     ),
-    oauth(
+    key(
         "sasl.oauthbearer.jwt.retriever.class",
         Class,
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
@@ -273,7 +215,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .medium()
     .since(4, 1),
-    oauth(
+    key(
         "sasl.oauthbearer.jwt.validator.class",
         Class,
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
@@ -281,34 +223,24 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .medium()
     .since(4, 1),
-    oauth(
-        "sasl.oauthbearer.scope",
-        String,
-        "",
-        "OAuth scope to request.",
-    )
-    .null()
-    .medium()
-    .since(4, 1),
-    oauth(
+    optional("sasl.oauthbearer.scope", String, "OAuth scope to request.")
+        .medium()
+        .since(4, 1),
+    optional(
         "sasl.oauthbearer.client.credentials.client.id",
         String,
-        "",
         "OAuth client id.",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.client.credentials.client.secret",
         Password,
-        "",
         "OAuth client secret.",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    key(
         "sasl.oauthbearer.assertion.algorithm",
         String,
         "RS256",
@@ -317,16 +249,14 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     .valid(Valid::OneOfIgnoringCase(&["ES256", "RS256"]))
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.claim.aud",
         String,
-        "",
         "Assertion audience (aud).",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    key(
         "sasl.oauthbearer.assertion.claim.exp.seconds",
         Int,
         "300",
@@ -334,16 +264,14 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .valid(Valid::Between(0, 86_400))
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.claim.iss",
         String,
-        "",
         "Assertion issuer (iss).",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    key(
         "sasl.oauthbearer.assertion.claim.jti.include",
         Boolean,
         "false",
@@ -351,7 +279,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .medium()
     .since(4, 1),
-    oauth(
+    key(
         "sasl.oauthbearer.assertion.claim.nbf.seconds",
         Int,
         "60",
@@ -359,49 +287,39 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
     )
     .valid(Valid::Between(0, 3600))
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.claim.sub",
         String,
-        "",
         "Assertion subject (sub).",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.file",
         String,
-        "",
         "Path to a pre-generated assertion.",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.private.key.file",
         String,
-        "",
         "Path to the assertion signing key.",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.private.key.passphrase",
         Password,
-        "",
         "Passphrase of the assertion signing key.",
     )
-    .null()
     .medium()
     .since(4, 1),
-    oauth(
+    optional(
         "sasl.oauthbearer.assertion.template.file",
         String,
-        "",
         "Path to the assertion template.",
     )
-    .null()
     .medium()
     .since(4, 1),
     oauth(
