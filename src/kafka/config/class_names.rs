@@ -96,7 +96,6 @@ pub(super) fn partitioner(class: &str, version: KafkaVersion) -> Option<Partitio
 
 /// The class that could be meant by one that does not exist, compared by simple names.
 pub(super) fn nearest_class(class: &str, version: KafkaVersion) -> Option<String> {
-    let simple = class.trim().rsplit('.').next().unwrap_or_default();
     let partitioners = [
         ROUND_ROBIN_PARTITIONER,
         UNIFORM_STICKY_PARTITIONER,
@@ -109,15 +108,19 @@ pub(super) fn nearest_class(class: &str, version: KafkaVersion) -> Option<String
         .iter()
         .map(|name| format!("org.apache.kafka.common.serialization.{name}Serializer"));
     let known: Vec<String> = partitioners.chain(serializers).collect();
-    let simple_of = |name: &'_ str| {
-        name.rsplit('.')
-            .next()
-            .map(str::to_owned)
-            .unwrap_or_default()
-    };
-    let simple_names: Vec<String> = known.iter().map(|name| simple_of(name)).collect();
-    let nearest = nearest_name(simple, simple_names.iter().map(String::as_str))?;
-    known.iter().find(|name| name.ends_with(nearest)).cloned()
+    let known: Vec<&str> = known.iter().map(String::as_str).collect();
+    nearest_of(class.trim(), &known).map(str::to_owned)
+}
+
+/// The class of `known` whose simple name is nearest to that of `class`.
+pub(super) fn nearest_of<'a>(class: &str, known: &[&'a str]) -> Option<&'a str> {
+    let mut known = known.iter().copied();
+    let near = nearest_name(simple_name(class), known.clone().map(simple_name))?;
+    known.find(|name| simple_name(name) == near)
+}
+
+fn simple_name(class: &str) -> &str {
+    class.rsplit('.').next().unwrap_or(class)
 }
 
 fn is_serializer(class: &str) -> bool {

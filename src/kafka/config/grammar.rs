@@ -96,10 +96,7 @@ fn validate(
         {
             Ok(())
         }
-        (Valid::AtLeast(min), Value::Integer(number)) if *number < min => {
-            refuse(&format!("Value must be at least {min}"))
-        }
-        (Valid::Between(min, _), Value::Integer(number)) if *number < min => {
+        (Valid::AtLeast(min) | Valid::Between(min, _), Value::Integer(number)) if *number < min => {
             refuse(&format!("Value must be at least {min}"))
         }
         (Valid::Between(_, max), Value::Integer(number)) if *number > max => {

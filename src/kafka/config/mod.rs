@@ -23,6 +23,8 @@ mod values;
 use std::fmt;
 
 use super::exception::ExceptionClass;
+use super::version::KafkaVersion;
+use catalog::Component;
 
 pub use definition::{ConfigKey, DefaultValue, Importance, Line, Modelling, Valid, ValueKind};
 pub use secrets::{is_secret, shown};
@@ -118,6 +120,12 @@ impl ConfigProblem {
             hint: None,
         }
     }
+
+    /// Sets the hint to "did you mean …" when there is something near.
+    fn maybe(mut self, nearest: Option<&str>) -> Self {
+        self.hint = nearest.map(|near| format!("did you mean {near}?"));
+        self
+    }
 }
 
 impl fmt::Display for ConfigProblem {
@@ -182,6 +190,28 @@ impl Note {
             text,
         }
     }
+}
+
+/// A note about a key that means nothing to a Java client. `table` lists the client's keys.
+fn key_note<T: Iterator<Item = &'static ConfigKey>>(
+    client: Component,
+    table: fn() -> T,
+    version: KafkaVersion,
+    name: &str,
+) -> Option<Note> {
+    let text = match table().find(|key| key.name == name) {
+        None if client.recorded().any(|key| key.name == name) => return Some(without_effect(name)),
+        None => match nearest(name, table().filter(|key| key.is_known_to(version))) {
+            Some(near) => format!("unknown key, ignored by the client; did you mean {near}?"),
+            None => "unknown key, ignored by the client".to_owned(),
+        },
+        Some(key) if !key.is_known_to(version) => {
+            let (major, minor) = key.since;
+            format!("ignored by a {version} client; added in {major}.{minor}")
+        }
+        Some(_) => return None,
+    };
+    Some(Note::new(name, NoteKind::Unknown, text))
 }
 
 /// Notes about the keys that a table accepts without effect.

@@ -236,10 +236,8 @@ pub fn validate(
             .iter()
             .filter(|(key, _)| !Component::Topic.accepts(key))
             .map(|(key, _)| {
-                let mut problem =
-                    ConfigProblem::new(key, format!("Unknown topic config name: {key}"));
-                problem.hint = nearest(key, table()).map(|known| format!("did you mean {known}?"));
-                problem
+                ConfigProblem::new(key, format!("Unknown topic config name: {key}"))
+                    .maybe(nearest(key, table()))
             }),
     );
     for problem in &mut problems {

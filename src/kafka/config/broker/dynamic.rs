@@ -81,10 +81,8 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
     fixed.retain(|name| find(name).is_some() || !catalog::Component::Broker.accepts(name));
     if let Some(name) = fixed.iter().find(|name| find(name).is_none()) {
         let near = nearest(name, table().chain(THROTTLES));
-        return Err(ConfigProblem {
-            hint: near.map(|known| format!("did you mean {known}?")),
-            ..ConfigProblem::new(name, format!("unknown broker configuration {name}"))
-        });
+        let text = format!("unknown broker configuration {name}");
+        return Err(ConfigProblem::new(name, text).maybe(near));
     }
     if let Some(first) = fixed.first() {
         let text = format!(

@@ -74,10 +74,8 @@ pub fn validate(
             .iter()
             .filter(|(key, _)| !Component::Broker.accepts(key))
             .map(|(key, _)| {
-                let mut problem =
-                    ConfigProblem::new(key, format!("unknown broker configuration {key}"));
-                problem.hint = nearest(key, table()).map(|known| format!("did you mean {known}?"));
-                problem
+                ConfigProblem::new(key, format!("unknown broker configuration {key}"))
+                    .maybe(nearest(key, table()))
             }),
     );
     if problems.is_empty() {

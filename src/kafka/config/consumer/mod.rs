@@ -14,11 +14,12 @@ use super::super::settings::{
 };
 use super::super::version::KafkaVersion;
 use super::catalog::Component;
+use super::class_names::nearest_of;
 use super::definition::ConfigKey;
 use super::java::SECURITY;
 use super::values::Values;
 use super::{
-    ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, nearest, nearest_name, not_modelled,
+    ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, key_note, nearest_name, not_modelled,
 };
 
 const AUTO_COMMIT: &str = "enable.auto.commit";
@@ -51,13 +52,13 @@ pub fn validate(
     let (values, mut problems) = Values::read(table(), version, pairs);
     let mut notes: Vec<Note> = pairs
         .iter()
-        .filter_map(|(key, _)| key_note(version, key))
+        .filter_map(|(key, _)| key_note(Component::Consumer, table, version, key))
         .collect();
     notes.extend(not_modelled(pairs, |name| {
         find(name).filter(|key| key.is_known_to(version))
     }));
     let mut settings = settings(version, &values);
-    offset_reset(&values, &mut settings, (&mut problems, &mut notes));
+    offset_reset(&values, &mut settings, &mut problems, &mut notes);
     assignors(&values, &mut settings, &mut problems);
     group_protocol(&values, &mut problems, &mut notes);
     heartbeat_below_session(&values, &settings, &mut problems);
@@ -66,24 +67,6 @@ pub fn validate(
     } else {
         Err(problems)
     }
-}
-
-/// A note about a key that means nothing to this client.
-fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
-    let ignores = "unknown key, ignored by the client";
-    let text = match find(name) {
-        None if Component::Consumer.accepts(name) => return Some(super::without_effect(name)),
-        None => match nearest(name, table().filter(|key| key.is_known_to(version))) {
-            Some(known) => format!("{ignores}; did you mean {known}?"),
-            None => ignores.to_owned(),
-        },
-        Some(key) if !key.is_known_to(version) => {
-            let (major, minor) = key.since;
-            format!("ignored by a {version} client; added in {major}.{minor}")
-        }
-        Some(_) => return None,
-    };
-    Some(Note::new(name, NoteKind::Unknown, text))
 }
 
 /// The settings before any rule of their own.
@@ -164,7 +147,8 @@ fn reconnect(values: &Values<'_>, default: ExponentialBackoff) -> ExponentialBac
 fn offset_reset(
     values: &Values<'_>,
     settings: &mut ConsumerSettings,
-    (problems, notes): (&mut Vec<ConfigProblem>, &mut Vec<Note>),
+    problems: &mut Vec<ConfigProblem>,
+    notes: &mut Vec<Note>,
 ) {
     let Some(text) = values.text(OFFSET_RESET) else {
         return;
@@ -184,10 +168,8 @@ fn offset_reset(
                  for configuration {OFFSET_RESET}. The value must be either 'earliest', 'latest', \
                  'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'."
             );
-            let mut problem = ConfigProblem::new(OFFSET_RESET, text);
-            problem.hint = nearest_name(other, ["earliest", "latest", "none"])
-                .map(|near| format!("did you mean {near}?"));
-            problems.push(problem);
+            let near = nearest_name(other, ["earliest", "latest", "none"]);
+            problems.push(ConfigProblem::new(OFFSET_RESET, text).maybe(near));
             return;
         }
     };
@@ -212,9 +194,8 @@ fn assignors(
             continue;
         }
         let text = format!("{class} ClassNotFoundException exception occurred");
-        let mut problem = raised(ExceptionClass::Kafka, STRATEGY, text);
-        problem.hint = nearest_assignor(class);
-        problems.push(problem);
+        let near = nearest_of(class, &Assignor::ALL.map(Assignor::class));
+        problems.push(raised(ExceptionClass::Kafka, STRATEGY, text).maybe(near));
     }
     if values.list(STRATEGY).is_empty() {
         let text = format!(
@@ -224,15 +205,6 @@ fn assignors(
         problems.push(raised(ExceptionClass::IllegalState, STRATEGY, text));
     }
     settings.assignors = chosen;
-}
-
-fn nearest_assignor(class: &str) -> Option<String> {
-    let simple = class.rsplit('.').next().unwrap_or(class);
-    let known = Assignor::ALL.map(Assignor::class);
-    let simple_names = known.map(|class| class.rsplit('.').next().unwrap_or(class));
-    let near = nearest_name(simple, simple_names)?;
-    let at = simple_names.iter().position(|name| *name == near)?;
-    Some(format!("did you mean {}?", known[at]))
 }
 
 /// `ConsumerConfig.checkUnsupportedConfigsPostProcess`; the new protocol (KIP-848) is not

@@ -25,7 +25,7 @@ use super::catalog::Component;
 use super::class_names;
 use super::definition::ConfigKey;
 use super::values::Values;
-use super::{ConfigProblem, Note, NoteKind, nearest, not_modelled};
+use super::{ConfigProblem, Note, NoteKind, key_note, not_modelled};
 
 pub use custom_partitioner::{CUSTOM_CLASSES, CustomClass};
 
@@ -58,7 +58,7 @@ pub fn validate(
     let mut notes: Vec<Note> = pairs
         .iter()
         .filter(|(key, _)| !is_of_partitioner(&values, key))
-        .filter_map(|(key, _)| key_note(version, key))
+        .filter_map(|(key, _)| key_note(Component::Producer, table, version, key))
         .collect();
     notes.extend(not_modelled(pairs, |name| {
         find(name).filter(|key| key.is_known_to(version))
@@ -69,33 +69,12 @@ pub fn validate(
         problems,
         notes,
     };
-    rules::apply(version, (&values, pairs), &mut outcome);
+    rules::apply(version, &values, pairs, &mut outcome);
     if outcome.problems.is_empty() {
         Ok((outcome.settings, outcome.notes))
     } else {
         Err(outcome.problems)
     }
-}
-
-/// A note about a key that means nothing to this client.
-fn key_note(version: KafkaVersion, name: &str) -> Option<Note> {
-    let Some(key) = find(name) else {
-        if Component::Producer.recorded().any(|key| key.name == name) {
-            return Some(super::without_effect(name));
-        }
-        let suggestion = nearest(name, table().filter(|key| key.is_known_to(version)));
-        let text = suggestion.map_or_else(
-            || "unknown key, ignored by the client".to_owned(),
-            |known| format!("unknown key, ignored by the client; did you mean {known}?"),
-        );
-        return Some(Note::new(name, NoteKind::Unknown, text));
-    };
-    if !key.is_known_to(version) {
-        let (major, minor) = key.since;
-        let text = format!("ignored by a {version} client; added in {major}.{minor}");
-        return Some(Note::new(name, NoteKind::Unknown, text));
-    }
-    None
 }
 
 /// Whether the key is for the class in `partitioner.class`.

@@ -64,7 +64,8 @@ impl Outcome {
 /// Applies all rules.
 pub(super) fn apply(
     version: KafkaVersion,
-    (values, pairs): (&Values, &[(String, String)]),
+    values: &Values,
+    pairs: &[(String, String)],
     outcome: &mut Outcome,
 ) {
     sasl_needs_a_mechanism(values, outcome);
@@ -78,7 +79,7 @@ pub(super) fn apply(
         }
     }
     two_phase_commit(values, outcome);
-    custom_partitioner_is_configured(version, (values, pairs), outcome);
+    custom_partitioner_is_configured(version, values, pairs, outcome);
     classes_play_their_roles(version, values, outcome);
     delivery_timeout(values, outcome);
     bootstrap_addresses(values, outcome);
@@ -141,10 +142,7 @@ fn idempotence(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
     if outcome.settings.idempotence {
         let mut obstacles = Vec::new();
         if outcome.settings.retries == 0 {
-            obstacles.push((
-                RETRIES,
-                "Must set retries to non-zero when using the idempotent producer.",
-            ));
+            obstacles.push((RETRIES, MUST_SET_RETRIES));
         }
         if outcome.settings.acks != Acks::All {
             obstacles.push((ACKS, MUST_SET_ACKS));
@@ -182,17 +180,14 @@ fn idempotence(version: KafkaVersion, values: &Values, outcome: &mut Outcome) {
 /// The rules up to 2.8, and of the two releases that only meant to be idempotent: idempotence is
 /// on if it or transactions are asked for, and then brings `acks=all` along.
 fn idempotence_on_demand(values: &Values, outcome: &mut Outcome) {
-    let asked_for = values.is_set(IDEMPOTENCE) && values.flag(IDEMPOTENCE) == Some(true);
+    let asked_for = values.is_set(IDEMPOTENCE) && values.is_true(IDEMPOTENCE);
     let refused = values.is_set(IDEMPOTENCE) && !asked_for;
     outcome.settings.idempotence = asked_for || (values.is_set(TRANSACTIONAL_ID) && !refused);
     if !outcome.settings.idempotence {
         return transactions_need_idempotence(values, outcome);
     }
     if outcome.settings.retries == 0 {
-        outcome.refuse(
-            RETRIES,
-            "Must set retries to non-zero when using the idempotent producer.",
-        );
+        outcome.refuse(RETRIES, MUST_SET_RETRIES);
     }
     if outcome.settings.acks != Acks::All {
         if values.is_set(ACKS) {
@@ -215,6 +210,7 @@ fn idempotence_on_demand(values: &Values, outcome: &mut Outcome) {
     }
 }
 
+const MUST_SET_RETRIES: &str = "Must set retries to non-zero when using the idempotent producer.";
 const MUST_SET_ACKS: &str = "Must set acks to all in order to use the idempotent producer. \
      Otherwise we cannot guarantee idempotence.";
 const MUST_SET_IN_FLIGHT: &str = "Must set max.in.flight.requests.per.connection to at most 5 to \
@@ -230,7 +226,7 @@ fn transactions_need_idempotence(values: &Values, outcome: &mut Outcome) {
 
 /// V9.
 fn two_phase_commit(values: &Values, outcome: &mut Outcome) {
-    let is_two_phase = values.flag("transaction.two.phase.commit.enable") == Some(true);
+    let is_two_phase = values.is_true("transaction.two.phase.commit.enable");
     if is_two_phase && values.is_set(TRANSACTION_TIMEOUT) {
         let text = "Cannot set transaction.timeout.ms when transaction.two.phase.commit.enable is \
                     set to true. Transactions will not expire with two-phase commit enabled.";
@@ -242,7 +238,8 @@ fn two_phase_commit(values: &Values, outcome: &mut Outcome) {
 /// looks at all that the producer was given.
 fn custom_partitioner_is_configured(
     version: KafkaVersion,
-    (values, pairs): (&Values, &[(String, String)]),
+    values: &Values,
+    pairs: &[(String, String)],
     outcome: &mut Outcome,
 ) {
     let Some(class) = values
@@ -330,7 +327,7 @@ fn bootstrap_addresses(values: &Values, outcome: &mut Outcome) {
 fn rack_aware_needs_a_rack(values: &Values, outcome: &mut Outcome) {
     const RACK_AWARE: &str = "partitioner.rack.aware";
     let rack = values.text("client.rack").unwrap_or_default();
-    if values.flag(RACK_AWARE) == Some(true) && rack.is_empty() {
+    if values.is_true(RACK_AWARE) && rack.is_empty() {
         let text = "client.rack must be provided if partitioner.rack.aware is enabled";
         outcome.refuse_in_constructor(RACK_AWARE, ExceptionClass::Config, text);
     }
