@@ -123,6 +123,11 @@ impl<'a> Values<'a> {
         self.unsigned(name).unwrap_or_default()
     }
 
+    /// [`Self::unsigned`], or `default` where that gives nothing.
+    pub(super) fn unsigned_or<T: TryFrom<i64>>(&self, name: &str, default: T) -> T {
+        self.unsigned(name).unwrap_or(default)
+    }
+
     /// Whether a boolean key is true.
     pub(super) fn is_true(&self, name: &str) -> bool {
         self.flag(name) == Some(true)

@@ -119,9 +119,7 @@ fn requests(values: &Values) -> RequestSettings {
         queued_max_requests: values.or_zero("queued.max.requests"),
         socket_request_max_bytes: values.or_zero("socket.request.max.bytes"),
         request_timeout_ms: values.or_zero("request.timeout.ms"),
-        connections_max_idle_ms: values
-            .unsigned("connections.max.idle.ms")
-            .unwrap_or(u64::MAX),
+        connections_max_idle_ms: values.unsigned_or("connections.max.idle.ms", u64::MAX),
         quota_window_num: values.or_zero("quota.window.num"),
         quota_window_size_seconds: values.or_zero("quota.window.size.seconds"),
     }

@@ -9,14 +9,14 @@ mod table;
 use super::super::backoff::ExponentialBackoff;
 use super::super::exception::ExceptionClass;
 use super::super::settings::{
-    Assignor, ConsumerSettings, FetchSettings, IsolationLevel, MetricsSettings, OffsetReset,
-    TopicCreation,
+    Assignor, ConsumerSettings, FetchSettings, IsolationLevel, OffsetReset, TopicCreation,
 };
 use super::super::version::KafkaVersion;
 use super::catalog::Component;
 use super::class_names::nearest_of;
 use super::definition::ConfigKey;
 use super::java::SECURITY;
+use super::java::effective::{backoff, metrics};
 use super::values::Values;
 use super::{
     ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, key_note, nearest_name, not_modelled,
@@ -81,9 +81,7 @@ fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
         session_timeout_ms: ms(SESSION, default.session_timeout_ms).max(1),
         heartbeat_interval_ms: ms(HEARTBEAT, default.heartbeat_interval_ms).max(1),
         max_poll_interval_ms: ms("max.poll.interval.ms", default.max_poll_interval_ms),
-        max_poll_records: values
-            .unsigned("max.poll.records")
-            .unwrap_or(default.max_poll_records),
+        max_poll_records: values.unsigned_or("max.poll.records", default.max_poll_records),
         fetch: fetch(values, default.fetch),
         auto_commit_interval_ms: values
             .is_true(AUTO_COMMIT)
@@ -103,34 +101,23 @@ fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
             "socket.connection.setup.timeout",
             default.connection_setup_timeout,
         ),
-        metrics: MetricsSettings {
-            num_samples: values.unsigned("metrics.num.samples").unwrap_or(2),
-            sample_window_ms: ms("metrics.sample.window.ms", 30_000),
-        },
+        metrics: metrics(values, default.metrics),
     }
 }
 
 fn fetch(values: &Values<'_>, default: FetchSettings) -> FetchSettings {
-    let bytes = |name: &str, default: u32| values.unsigned(name).unwrap_or(default);
     FetchSettings {
-        min_bytes: bytes("fetch.min.bytes", default.min_bytes),
-        max_bytes: bytes("fetch.max.bytes", default.max_bytes),
+        min_bytes: values.unsigned_or("fetch.min.bytes", default.min_bytes),
+        max_bytes: values.unsigned_or("fetch.max.bytes", default.max_bytes),
         max_wait_ms: values
             .clamped("fetch.max.wait.ms")
             .unwrap_or(default.max_wait_ms),
-        max_partition_bytes: bytes("max.partition.fetch.bytes", default.max_partition_bytes),
+        max_partition_bytes: values
+            .unsigned_or("max.partition.fetch.bytes", default.max_partition_bytes),
         isolation: match values.text("isolation.level") {
             Some("read_committed") => IsolationLevel::ReadCommitted,
             _ => IsolationLevel::ReadUncommitted,
         },
-    }
-}
-
-fn backoff(values: &Values<'_>, prefix: &str, default: ExponentialBackoff) -> ExponentialBackoff {
-    let ms = |suffix: &str| values.clamped(&format!("{prefix}.{suffix}"));
-    ExponentialBackoff {
-        initial_ms: ms("ms").unwrap_or(default.initial_ms),
-        max_ms: ms("max.ms").unwrap_or(default.max_ms),
     }
 }
 

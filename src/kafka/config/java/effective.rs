@@ -28,26 +28,20 @@ pub(super) fn settings(version: KafkaVersion, values: &Values) -> JavaProducerSe
             .unwrap_or(default.idempotence),
         transactional_id: text(values, "transactional.id"),
         transaction_timeout_ms: ms("transaction.timeout.ms", default.transaction_timeout_ms),
-        max_in_flight: values
-            .unsigned("max.in.flight.requests.per.connection")
-            .unwrap_or(default.max_in_flight),
-        retries: values.unsigned("retries").unwrap_or(default.retries),
+        max_in_flight: values.unsigned_or(
+            "max.in.flight.requests.per.connection",
+            default.max_in_flight,
+        ),
+        retries: values.unsigned_or("retries", default.retries),
         retry_backoff_ms: retry.initial_ms,
         retry_backoff: ExponentialBackoff::for_retries(version, retry.initial_ms, retry.max_ms),
         delivery_timeout_ms: ms("delivery.timeout.ms", default.delivery_timeout_ms),
         request_timeout_ms: ms("request.timeout.ms", default.request_timeout_ms),
         max_block_ms: ms("max.block.ms", default.max_block_ms),
         linger_ms: ms("linger.ms", default.linger_ms),
-        batch_size: values
-            .unsigned("batch.size")
-            .unwrap_or(default.batch_size)
-            .max(1),
-        buffer_memory: values
-            .unsigned("buffer.memory")
-            .unwrap_or(default.buffer_memory),
-        max_request_size: values
-            .unsigned("max.request.size")
-            .unwrap_or(default.max_request_size),
+        batch_size: values.unsigned_or("batch.size", default.batch_size).max(1),
+        buffer_memory: values.unsigned_or("buffer.memory", default.buffer_memory),
+        max_request_size: values.unsigned_or("max.request.size", default.max_request_size),
         compression: compression(values),
         partitioner: partitioner(values, &default),
         metadata: metadata(values, default.metadata),
@@ -55,9 +49,7 @@ pub(super) fn settings(version: KafkaVersion, values: &Values) -> JavaProducerSe
         connection_setup_timeout: default
             .connection_setup_timeout
             .map(|timeout| backoff(values, "socket.connection.setup.timeout", timeout)),
-        connections_max_idle_ms: values
-            .unsigned("connections.max.idle.ms")
-            .unwrap_or(u64::MAX),
+        connections_max_idle_ms: values.unsigned_or("connections.max.idle.ms", u64::MAX),
         metrics: metrics(values, default.metrics),
     }
 }
@@ -82,7 +74,11 @@ fn client_id(values: &Values) -> Option<String> {
 }
 
 /// The pair of keys `PREFIX.ms` and `PREFIX.max.ms`.
-fn backoff(values: &Values, prefix: &str, default: ExponentialBackoff) -> ExponentialBackoff {
+pub(in super::super) fn backoff(
+    values: &Values,
+    prefix: &str,
+    default: ExponentialBackoff,
+) -> ExponentialBackoff {
     ExponentialBackoff {
         initial_ms: values
             .clamped(&format!("{prefix}.ms"))
@@ -93,14 +89,10 @@ fn backoff(values: &Values, prefix: &str, default: ExponentialBackoff) -> Expone
     }
 }
 
-fn metrics(values: &Values, default: MetricsSettings) -> MetricsSettings {
+pub(in super::super) fn metrics(values: &Values, default: MetricsSettings) -> MetricsSettings {
     MetricsSettings {
-        num_samples: values
-            .unsigned("metrics.num.samples")
-            .unwrap_or(default.num_samples),
-        sample_window_ms: values
-            .unsigned("metrics.sample.window.ms")
-            .unwrap_or(default.sample_window_ms),
+        num_samples: values.unsigned_or("metrics.num.samples", default.num_samples),
+        sample_window_ms: values.unsigned_or("metrics.sample.window.ms", default.sample_window_ms),
     }
 }
 
@@ -130,7 +122,7 @@ fn partitioner(values: &Values, default: &JavaProducerSettings) -> PartitionerSe
         .and_then(|class| class_names::partitioner(class, default.version))
         .unwrap_or_else(|| default.partitioner.class.clone());
     let is_built_in = class == PartitionerClass::BuiltIn;
-    let flag = |name| is_built_in && values.flag(name) == Some(true);
+    let flag = |name| is_built_in && values.is_true(name);
     let rack = values
         .text("client.rack")
         .filter(|_| flag("partitioner.rack.aware"));
@@ -138,9 +130,7 @@ fn partitioner(values: &Values, default: &JavaProducerSettings) -> PartitionerSe
         class,
         ignore_keys: flag("partitioner.ignore.keys"),
         adaptive: flag("partitioner.adaptive.partitioning.enable"),
-        availability_timeout_ms: values
-            .unsigned("partitioner.availability.timeout.ms")
-            .unwrap_or_default(),
+        availability_timeout_ms: values.or_zero("partitioner.availability.timeout.ms"),
         preferred_rack: rack.map(str::to_owned),
     }
 }
@@ -152,12 +142,8 @@ fn metadata(values: &Values, default: MetadataSettings) -> MetadataSettings {
         None => default.recovery,
     };
     MetadataSettings {
-        max_age_ms: values
-            .unsigned("metadata.max.age.ms")
-            .unwrap_or(default.max_age_ms),
-        max_idle_ms: values
-            .unsigned("metadata.max.idle.ms")
-            .unwrap_or(default.max_idle_ms),
+        max_age_ms: values.unsigned_or("metadata.max.age.ms", default.max_age_ms),
+        max_idle_ms: values.unsigned_or("metadata.max.idle.ms", default.max_idle_ms),
         recovery,
         rebootstrap_trigger_ms: values.unsigned("metadata.recovery.rebootstrap.trigger.ms"),
     }

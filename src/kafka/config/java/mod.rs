@@ -12,7 +12,7 @@
 
 mod bootstrap;
 mod custom_partitioner;
-mod effective;
+pub(super) mod effective;
 mod rules;
 mod security;
 mod table;
