@@ -167,14 +167,7 @@ impl ExceptionClass {
 
     /// Whether this is `other` or descends from it.
     pub fn is_a(self, other: Self) -> bool {
-        let mut class = Some(self);
-        while let Some(current) = class {
-            if current == other {
-                return true;
-            }
-            class = current.superclass();
-        }
-        false
+        std::iter::successors(Some(self), |class| class.superclass()).any(|class| class == other)
     }
 
     /// Whether the client may send again what failed with this.

@@ -125,7 +125,9 @@ fn json(text: &str, key: &mut Vec<u8>) {
 
 fn hex(text: &[u8], key: &mut Vec<u8>) -> Result<(), Unfit> {
     let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
-    let (pairs, rest) = text.as_chunks::<2>();
+    let (pairs, []) = text.as_chunks::<2>() else {
+        return Err(Unfit::NotHex);
+    };
     let before = key.len();
     for [high, low] in pairs {
         let (Some(high), Some(low)) = (digit(*high), digit(*low)) else {
@@ -134,12 +136,7 @@ fn hex(text: &[u8], key: &mut Vec<u8>) -> Result<(), Unfit> {
         };
         key.push(high << 4 | low);
     }
-    if rest.is_empty() {
-        Ok(())
-    } else {
-        key.truncate(before);
-        Err(Unfit::NotHex)
-    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -176,7 +176,6 @@ fn listed_row(listed: &ListedTransaction) -> Vec<String> {
 }
 
 fn described_row(described: &DescribedTransaction) -> Vec<String> {
-    let (started, took) = (described.started_ms, described.started_ms);
     vec![
         described.coordinator.to_string(),
         described.transactional_id.clone(),
@@ -184,8 +183,8 @@ fn described_row(described: &DescribedTransaction) -> Vec<String> {
         described.producer.1.to_string(),
         described.state.name().to_owned(),
         described.timeout_ms.to_string(),
-        or_none(started.map(|(at, _)| at)),
-        or_none(took.map(|(_, span)| span)),
+        or_none(described.started_ms.map(|(at, _)| at)),
+        or_none(described.started_ms.map(|(_, span)| span)),
         described.partitions.join(","),
     ]
 }
@@ -203,14 +202,13 @@ fn producer_row(producer: &ActiveProducer) -> Vec<String> {
 
 fn hanging_row(hanging: &HangingTransaction) -> Vec<String> {
     let producer = &hanging.producer;
-    let start = producer.start_offset;
     vec![
         hanging.topic.clone(),
         hanging.partition.to_string(),
         producer.producer.0.to_string(),
         producer.producer.1.to_string(),
         or_minus_one(producer.coordinator_epoch),
-        start.map_or_else(|| "-1".to_owned(), |start| start.to_string()),
+        or_minus_one(producer.start_offset),
         producer.last_timestamp_ms.to_string(),
         hanging.minutes.to_string(),
     ]
@@ -220,7 +218,7 @@ fn or_none(value: Option<u64>) -> String {
     value.map_or_else(|| "None".to_owned(), |value| value.to_string())
 }
 
-fn or_minus_one(value: Option<u32>) -> String {
+fn or_minus_one(value: Option<impl ToString>) -> String {
     value.map_or_else(|| "-1".to_owned(), |value| value.to_string())
 }
 
