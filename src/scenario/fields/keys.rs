@@ -6,13 +6,16 @@ use crate::sim::config::KEYS_MAX;
 /// The largest value of a record, in bytes.
 pub(crate) const VALUE_BYTES_MAX: u32 = 256 << 20;
 
+const KEY_COUNT: Kind = Kind::Whole(1, KEYS_MAX as i128);
+const VALUE_BYTES: Kind = Kind::Bytes(VALUE_BYTES_MAX);
+
 pub(crate) static KEY: TableSpec = TableSpec {
     name: "key = { … }",
     help: "Key distribution. Set exactly one of `uniform`, `zipf`, `cycle`, `weighted` and `file`",
     fields: &[
         optional(
             "uniform",
-            Kind::Whole(1, KEYS_MAX as i128),
+            KEY_COUNT,
             "number of keys, chosen uniformly at random",
         ),
         optional(
@@ -20,11 +23,7 @@ pub(crate) static KEY: TableSpec = TableSpec {
             Kind::Number(0.0, 20.0),
             "Zipf exponent s: key n has weight n^-s; requires `count`",
         ),
-        optional(
-            "cycle",
-            Kind::Whole(1, KEYS_MAX as i128),
-            "number of keys, used round robin",
-        ),
+        optional("cycle", KEY_COUNT, "number of keys, used round robin"),
         optional(
             "weighted",
             Kind::List(&WEIGHTED_KEY),
@@ -45,11 +44,7 @@ pub(crate) static KEY: TableSpec = TableSpec {
             Kind::Payload,
             "text in `file` that represents a null key",
         ),
-        optional(
-            "count",
-            Kind::Whole(1, KEYS_MAX as i128),
-            "number of keys for `zipf`",
-        ),
+        optional("count", KEY_COUNT, "number of keys for `zipf`"),
         default(
             "format",
             Kind::Payload,
@@ -81,7 +76,7 @@ pub(crate) static SALT: TableSpec = TableSpec {
     fields: &[
         required(
             "hottest",
-            Kind::Whole(1, KEYS_MAX as i128),
+            KEY_COUNT,
             "number of keys to salt, highest weight first",
         ),
         required(
@@ -104,7 +99,7 @@ pub(crate) static SUB_KEYS: TableSpec = TableSpec {
     fields: &[
         required(
             "count",
-            Kind::Whole(1, KEYS_MAX as i128),
+            KEY_COUNT,
             "number of sub-keys per key, chosen uniformly unless `zipf` is set",
         ),
         optional(
@@ -114,7 +109,7 @@ pub(crate) static SUB_KEYS: TableSpec = TableSpec {
         ),
         optional(
             "hottest",
-            Kind::Whole(1, KEYS_MAX as i128),
+            KEY_COUNT,
             "number of keys to split, highest weight first; all by default",
         ),
         default(
@@ -149,17 +144,9 @@ pub(crate) static VALUE: TableSpec = TableSpec {
     name: "value = { … }",
     help: "Record values. Set `bytes`, both `min` and `max`, or `sample`",
     fields: &[
-        optional("bytes", Kind::Bytes(VALUE_BYTES_MAX), "fixed value size"),
-        optional(
-            "min",
-            Kind::Bytes(VALUE_BYTES_MAX),
-            "minimum size of a uniform distribution",
-        ),
-        optional(
-            "max",
-            Kind::Bytes(VALUE_BYTES_MAX),
-            "maximum size of a uniform distribution",
-        ),
+        optional("bytes", VALUE_BYTES, "fixed value size"),
+        optional("min", VALUE_BYTES, "minimum size of a uniform distribution"),
+        optional("max", VALUE_BYTES, "maximum size of a uniform distribution"),
         optional(
             "sample",
             Kind::Path,

@@ -166,6 +166,11 @@ pub(crate) const fn default(
     }
 }
 
+/// An optional array of tables, which replaces that of a base scenario.
+const fn tables(name: &'static str, spec: &'static TableSpec, help: &'static str) -> Field {
+    optional(name, Kind::Tables(spec, Merge::Replace), help)
+}
+
 pub(crate) const DURATION: Kind = Kind::Quantity(Quantity::Duration);
 pub(crate) const BYTE_RATE: Kind = Kind::Quantity(Quantity::ByteRate);
 pub(crate) const RECORD_RATE: Kind = Kind::Quantity(Quantity::RecordRate);

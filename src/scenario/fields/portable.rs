@@ -1,7 +1,7 @@
 //! The keys of `[portable]`, which `kdrill rehearse --on` reads.
 
 use super::scenario::TIMELINE;
-use super::{CLUSTER, Kind, Merge, TableSpec, VICTORY, optional};
+use super::{CLUSTER, Kind, TableSpec, VICTORY, optional, tables};
 use crate::scenario::transplant::NEED_NAMES;
 
 const NUMBER: Kind = Kind::Whole(0, i32::MAX as i128);
@@ -77,15 +77,7 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
             Kind::Table(&CLUSTER),
             "values that are assumed if the other scenario's `[cluster]` does not set them",
         ),
-        optional(
-            "timeline",
-            Kind::Tables(&TIMELINE, Merge::Replace),
-            "additional faults",
-        ),
-        optional(
-            "victory",
-            Kind::Tables(&VICTORY, Merge::Replace),
-            "additional recovery conditions",
-        ),
+        tables("timeline", &TIMELINE, "additional faults"),
+        tables("victory", &VICTORY, "additional recovery conditions"),
     ],
 };

@@ -2,8 +2,8 @@
 
 use super::host::{HOST_BANDWIDTH, PRINCIPAL};
 use super::{
-    CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, LOAD, Merge,
-    TableSpec, default, optional, required,
+    CONFIG_FILE, CONFIG_FORMAT, CONFIG_PROFILE, CONFIG_SECTION, DURATION, Kind, LOAD, TableSpec,
+    default, optional, required, tables,
 };
 use crate::sim::config::PRODUCERS_MAX;
 
@@ -73,14 +73,10 @@ pub(crate) static PRODUCER: TableSpec = TableSpec {
             "Java only: a monitoring agent that reads the client's metrics; none by default, \
              and kdrill's own sampling does not affect them",
         ),
-        optional(
-            "load",
-            Kind::Tables(&LOAD, Merge::Replace),
-            "generated workloads",
-        ),
-        optional(
+        tables("load", &LOAD, "generated workloads"),
+        tables(
             "script",
-            Kind::Tables(&SCRIPT, Merge::Replace),
+            &SCRIPT,
             "client calls made in order by an additional application thread",
         ),
     ],

@@ -1,7 +1,7 @@
 //! What makes a scenario a rehearsal: alerts, the playbook, what has to be reached.
 
 use super::expect::{ACROSS, ANY, COUNT, MESSAGE, PRODUCER};
-use super::{DURATION, Field, Kind, Merge, SHARE, TableSpec, default, optional, required};
+use super::{DURATION, Field, Kind, SHARE, TableSpec, default, optional, required, tables};
 
 const METRIC: Field = optional(
     "metric",
@@ -87,9 +87,9 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             Kind::Table(&OBJECTIVE),
             "service level objective, which sets the error budget",
         ),
-        optional(
+        tables(
             "vary",
-            Kind::Tables(&VARY, Merge::Replace),
+            &VARY,
             "values randomized by the seed, so that attempts differ",
         ),
     ],

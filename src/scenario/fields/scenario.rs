@@ -10,9 +10,11 @@ use super::shell::SHELL;
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, ESCALATION,
     EXPECT, Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default,
-    optional, required,
+    optional, required, tables,
 };
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
+
+const BROKER_ID: Kind = Kind::Whole(0, i32::MAX as i128);
 
 /// What can stand at the top of a file.
 pub(crate) static ROOT: TableSpec = TableSpec {
@@ -61,49 +63,29 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             Kind::Tables(&CONSUMER, Merge::By("name")),
             "consumer group members",
         ),
-        optional(
-            "quota",
-            Kind::Tables(&QUOTA, Merge::Replace),
-            "producer quotas",
-        ),
-        optional(
-            "acl",
-            Kind::Tables(&ACL, Merge::Replace),
-            "access control lists",
-        ),
-        optional(
+        tables("quota", &QUOTA, "producer quotas"),
+        tables("acl", &ACL, "access control lists"),
+        tables(
             "timeline",
-            Kind::Tables(&TIMELINE, Merge::Replace),
+            &TIMELINE,
             "scheduled faults and operator commands",
         ),
-        optional(
-            "expect",
-            Kind::Tables(&EXPECT, Merge::Replace),
-            "assertions about the run",
-        ),
+        tables("expect", &EXPECT, "assertions about the run"),
         optional(
             "rehearsal",
             Kind::Table(&REHEARSAL),
             "briefing, root cause and solution of a rehearsal",
         ),
-        optional(
-            "alert",
-            Kind::Tables(&ALERT, Merge::Replace),
-            "alerting rules",
-        ),
-        optional(
-            "step",
-            Kind::Tables(&STEP, Merge::Replace),
-            "playbook steps, shown during a rehearsal",
-        ),
-        optional(
+        tables("alert", &ALERT, "alerting rules"),
+        tables("step", &STEP, "playbook steps, shown during a rehearsal"),
+        tables(
             "escalation",
-            Kind::Tables(&ESCALATION, Merge::Replace),
+            &ESCALATION,
             "what other teams do when the operator of a rehearsal asks them",
         ),
-        optional(
+        tables(
             "victory",
-            Kind::Tables(&VICTORY, Merge::Replace),
+            &VICTORY,
             "recovery conditions that win a rehearsal",
         ),
         optional(
@@ -122,11 +104,7 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             "host names, variables and aliases",
         ),
         optional("view", Kind::Table(&VIEW), "how the dashboard opens"),
-        optional(
-            "narration",
-            Kind::Tables(&NARRATION, Merge::Replace),
-            "captions that explain the run",
-        ),
+        tables("narration", &NARRATION, "captions that explain the run"),
     ],
 };
 
@@ -235,7 +213,7 @@ pub(crate) static CLUSTER: TableSpec = TableSpec {
         ),
         optional(
             "controllers",
-            Kind::List(&Kind::Whole(0, i32::MAX as i128)),
+            Kind::List(&BROKER_ID),
             "ids of brokers with process.roles=broker,controller; the first starts as the \
              active controller. By default, controllers are dedicated nodes that never fail",
         ),
@@ -252,11 +230,7 @@ static BROKER: TableSpec = TableSpec {
     name: "[[broker]]",
     help: "One broker. Omitted keys default to those of [cluster]",
     fields: &[
-        required(
-            "id",
-            Kind::Whole(0, i32::MAX as i128),
-            "the broker's `node.id`",
-        ),
+        required("id", BROKER_ID, "the broker's `node.id`"),
         optional("rack", Kind::Name, "the broker's `broker.rack`"),
         optional("append-rate", BYTE_RATE, "disk write throughput"),
         optional(
@@ -311,10 +285,7 @@ static LINK: TableSpec = TableSpec {
     fields: &[
         required(
             "between",
-            Kind::List(&Kind::Either(&[
-                Kind::Text,
-                Kind::Whole(0, i32::MAX as i128),
-            ])),
+            Kind::List(&Kind::Either(&[Kind::Text, BROKER_ID])),
             "two endpoints, each a producer, a consumer group, a broker id, \"controller\" or \
              \"*\"",
         ),
@@ -349,17 +320,17 @@ static TOPIC: TableSpec = TableSpec {
         ),
         optional(
             "leaders",
-            Kind::List(&Kind::Whole(0, i32::MAX as i128)),
+            Kind::List(&BROKER_ID),
             "the preferred leader of each partition by broker id; a shorter list repeats",
         ),
         optional(
             "replicas",
-            Kind::List(&Kind::List(&Kind::Whole(0, i32::MAX as i128))),
+            Kind::List(&Kind::List(&BROKER_ID)),
             "each partition's broker ids, preferred leader first; further partitions are placed round robin",
         ),
         optional(
             "initial-leaders",
-            Kind::List(&Kind::Whole(0, i32::MAX as i128)),
+            Kind::List(&BROKER_ID),
             "each partition's leader at the start; the preferred leader by default",
         ),
         optional(
