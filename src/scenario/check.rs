@@ -1,17 +1,13 @@
 //! `kdrill check`: files and folders, each with its problems and notes.
 
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use crate::compact::Sort;
 use crate::text::strings::{append, escaped};
 
 use super::problem::Paint;
+use super::select::scenarios_in;
 use super::sources::Source;
 use super::{Overrides, open};
-
-/// Folders inside folders that are looked into at most.
-const FOLDER_DEPTH_MAX: usize = 16;
 
 /// Whether something is fit to run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +36,7 @@ pub fn check(paths: &[PathBuf], paint: Paint) -> Checked {
     let mut files = Vec::new();
     for path in paths {
         if path.is_dir() {
-            let mut found = Vec::new();
-            scenarios_in(path, FOLDER_DEPTH_MAX, &mut found);
-            found.stable_sort();
+            let found = scenarios_in(path);
             if found.is_empty() {
                 let shown = escaped(&path.display().to_string());
                 append(
@@ -78,24 +72,6 @@ fn one(file: PathBuf, paint: Paint, checked: &mut Checked) {
             let count = problems.count();
             let noun = if count == 1 { "problem" } else { "problems" };
             append(&mut checked.text, format_args!("{shown}: {count} {noun}\n"));
-        }
-    }
-}
-
-/// Every scenario file in a folder and those inside it; what cannot be read has none.
-fn scenarios_in(folder: &Path, depth: usize, found: &mut Vec<PathBuf>) {
-    let Ok(entries) = fs::read_dir(folder) else {
-        return;
-    };
-    for path in entries.flatten().map(|entry| entry.path()) {
-        if path.is_dir() && depth > 0 && !path.is_symlink() {
-            scenarios_in(&path, depth - 1, found);
-        } else if path
-            .extension()
-            .is_some_and(|extension| extension == "toml")
-            && path.is_file()
-        {
-            found.push(path);
         }
     }
 }

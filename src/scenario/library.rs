@@ -107,10 +107,7 @@ fn describe(path: &str) -> Option<Entry> {
     let scenario = open(Source::Embedded(name.to_owned()), &Overrides::default()).ok()?;
     Some(Entry {
         name: name.to_owned(),
-        category: path
-            .rsplit_once('/')
-            .map_or("", |(folder, _)| folder)
-            .to_owned(),
+        category: folder(path).to_owned(),
         title: scenario.title.clone(),
         question: if scenario.is_blind() {
             scenario.asks()
@@ -141,7 +138,7 @@ fn paths() -> Vec<String> {
     found
 }
 
-fn folder(path: &str) -> &str {
+pub(super) fn folder(path: &str) -> &str {
     path.rsplit_once('/').map_or("", |(folder, _)| folder)
 }
 

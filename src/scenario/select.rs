@@ -98,9 +98,7 @@ pub fn shown(source: &Source) -> String {
 
 fn select_one(wanted: &Path) -> Vec<Result<Source, NothingThere>> {
     if wanted.is_dir() {
-        let mut files = Vec::new();
-        collect(wanted, FOLDER_DEPTH_MAX, &mut files);
-        files.stable_sort();
+        let files = scenarios_in(wanted);
         if files.is_empty() {
             return vec![Err(nothing(
                 wanted,
@@ -152,6 +150,14 @@ fn nothing(wanted: &Path, problem: &str, hint: &str) -> NothingThere {
         hint: hint.to_owned(),
         wanted,
     }
+}
+
+/// Every scenario file in a folder and those inside it, sorted.
+pub(super) fn scenarios_in(folder: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    collect(folder, FOLDER_DEPTH_MAX, &mut files);
+    files.stable_sort();
+    files
 }
 
 fn collect(folder: &Path, depth: usize, files: &mut Vec<PathBuf>) {

@@ -181,10 +181,8 @@ impl Sources {
                 .map(Location::File)
                 .or_else(|| in_library("", reference))
                 .unwrap_or_else(|| Location::File(start_of(&path).join(reference))),
-            Location::Library(path) => {
-                let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
-                in_library(folder, reference).ok_or_else(|| unknown_name(reference))?
-            }
+            Location::Library(path) => in_library(library::folder(&path), reference)
+                .ok_or_else(|| unknown_name(reference))?,
             // It stands nowhere, so only whole paths lead from it to files.
             Location::Given if Path::new(reference).is_absolute() => {
                 Location::File(PathBuf::from(reference))
