@@ -22,6 +22,7 @@ use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
 
 use super::relocate::{Relocation, reference};
+use super::tree::quoted;
 use super::{Loaded, Scenario, Source, library, secrets};
 
 pub use crate::os::output::folder_of;
@@ -150,8 +151,7 @@ impl Timeline {
                 format_args!("\n# Original timeline:\n{}", self.original),
             );
         }
-        append(&mut text, format_args!("{}", self.typed()));
-        text
+        text + &self.typed()
     }
 
     fn typed(&self) -> String {
@@ -179,10 +179,6 @@ fn moment(at: SimTime) -> String {
     }
     let decimals = format!("{nanos:09}");
     format!("{seconds}.{}s", decimals.trim_end_matches('0'))
-}
-
-fn quoted(text: &str) -> String {
-    toml::Value::from(text).to_string()
 }
 
 /// The ways in which a file in `folder` can name what it extends.

@@ -184,22 +184,12 @@ pub(crate) fn merge(spec: &'static TableSpec, parent: &mut Table, child: Table) 
                     value,
                 };
                 parent.put(Entry {
+                    key: entry.key,
+                    key_place: entry.key_place,
                     node,
-                    ..entry_of(entry.key, entry.key_place)
                 });
             }
         }
-    }
-}
-
-fn entry_of(key: String, key_place: Place) -> Entry {
-    Entry {
-        key,
-        key_place,
-        node: Node {
-            place: key_place,
-            value: Value::Boolean(false),
-        },
     }
 }
 

@@ -175,7 +175,7 @@ impl<'a> Fields<'a> {
     }
 }
 
-fn table_spec(kind: &'static Kind) -> Option<&'static TableSpec> {
+pub(super) fn table_spec(kind: &'static Kind) -> Option<&'static TableSpec> {
     match kind {
         Kind::Table(spec) => Some(spec),
         Kind::Either(kinds) => kinds.iter().find_map(table_spec),

@@ -5,7 +5,6 @@ use std::path::{Component, Path, PathBuf};
 
 use toml::de::{DeTable, DeValue};
 
-use crate::compact::Sort;
 use crate::os::input;
 
 use super::BUILTIN_RULES;
@@ -86,12 +85,7 @@ impl Relocation<'_> {
                 self.collect(&entry.key, &entry.node, &mut edits);
             }
         }
-        edits.stable_sort_by_key(|(range, _)| range.start);
-        let mut text = text.to_owned();
-        for (range, value) in edits.into_iter().rev() {
-            text.replace_range(range, &toml::Value::from(value).to_string());
-        }
-        text
+        tree::with_strings(text, edits)
     }
 
     /// The `PATH=VALUE` of `--set` or of a `set` entry.
@@ -103,7 +97,7 @@ impl Relocation<'_> {
                 let line = self.document(&format!("{key}={value}"));
                 line.split_once('=')?.1.to_owned()
             } else {
-                toml::Value::from(self.path(key, value)?).to_string()
+                tree::quoted(&self.path(key, value)?)
             };
             (moved != value).then(|| format!("{path}={moved}"))
         });

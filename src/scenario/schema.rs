@@ -12,14 +12,10 @@ use super::shape::described;
 pub fn schema() -> String {
     let mut definitions = SortedMap::new();
     let mut schema = table(&ROOT, &mut definitions);
+    schema["$schema"] = "http://json-schema.org/draft-07/schema#".into();
+    schema["title"] = "kdrill scenario".into();
+    schema["definitions"] = Value::Object(definitions.into_iter().collect());
     if let Value::Object(object) = &mut schema {
-        object.insert(
-            "$schema".into(),
-            "http://json-schema.org/draft-07/schema#".into(),
-        );
-        object.insert("title".into(), "kdrill scenario".into());
-        let definitions: Map<String, Value> = definitions.into_iter().collect();
-        object.insert("definitions".into(), Value::Object(definitions));
         // What is absent can come from the scenario that this one extends.
         object.remove("required");
     }
@@ -45,8 +41,8 @@ fn table(spec: &'static TableSpec, definitions: &mut Definitions) -> Value {
         "properties": properties,
         "additionalProperties": false,
     });
-    if let (false, Value::Object(object)) = (required.is_empty(), &mut schema) {
-        object.insert("required".into(), required.into());
+    if !required.is_empty() {
+        schema["required"] = required.into();
     }
     schema
 }
@@ -58,13 +54,11 @@ fn is_inherited(spec: &TableSpec) -> bool {
 
 fn property(field: &'static Field, definitions: &mut Definitions) -> Value {
     let mut schema = kind(&field.kind, definitions);
-    if let Value::Object(object) = &mut schema {
-        let mut help = field.help.to_owned();
-        if let Presence::Default(value) = field.presence {
-            append(&mut help, format_args!(" (default: {value})"));
-        }
-        object.insert("description".into(), help.into());
+    let mut help = field.help.to_owned();
+    if let Presence::Default(value) = field.presence {
+        append(&mut help, format_args!(" (default: {value})"));
     }
+    schema["description"] = help.into();
     schema
 }
 
@@ -81,10 +75,10 @@ fn kind(of: &'static Kind, definitions: &mut Definitions) -> Value {
         Kind::Flag => json!({ "type": "boolean" }),
         Kind::Whole(least, most) => {
             let mut schema = json!({ "type": "integer", "minimum": *least as i64 });
-            if let (Ok(most), Value::Object(object)) = (i64::try_from(*most), &mut schema)
+            if let Ok(most) = i64::try_from(*most)
                 && most < i64::MAX
             {
-                object.insert("maximum".into(), most.into());
+                schema["maximum"] = most.into();
             }
             schema
         }

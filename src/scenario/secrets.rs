@@ -8,13 +8,13 @@ use std::sync::LazyLock;
 
 use toml::de::DeTable;
 
-use crate::compact::{Sort, SortedSet};
+use crate::compact::SortedSet;
 use crate::kafka::config::secrets::{is_plausible_key, suggests_secret};
 use crate::kafka::config::{MASK, is_secret, shown};
 use crate::secrets::masked;
 
 use super::fields::{Kind, ROOT};
-use super::tree::{Node, SourceId, Table, Value, from_toml};
+use super::tree::{Node, SourceId, Table, Value, from_toml, with_strings};
 
 /// The fields that hold commands.
 const COMMAND_FIELDS: &[&str] = &["do", "solution", "trap", "require"];
@@ -202,12 +202,7 @@ fn redact_values(text: &str) -> Option<String> {
     let table = from_toml(DeTable::parse(text).ok()?.get_ref(), SourceId(0));
     let mut edits = Vec::new();
     search("", &table, &mut edits);
-    edits.stable_sort_by_key(|(range, _)| range.start);
-    let mut text = text.to_owned();
-    for (range, safe) in edits.into_iter().rev() {
-        text.replace_range(range, &toml::Value::from(safe).to_string());
-    }
-    Some(text)
+    Some(with_strings(text, edits))
 }
 
 /// A scenario's text without its secrets. It gives the same run.

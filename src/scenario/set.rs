@@ -9,6 +9,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::fields::{Kind, Merge, ROOT, TableSpec};
 use super::problem::{Findings, Problem};
+use super::read::table_spec;
 use super::secrets;
 use super::sources::Sources;
 use super::tree::{Entry, Node, Place, SourceId, Table, Value, node};
@@ -129,7 +130,7 @@ pub(crate) fn put(
             Ok(())
         }
         Some(Kind::Tables(inner, merge)) => put_in_item(inner, *merge, (table, first), rest, node),
-        Some(kind) => match inner_spec(kind) {
+        Some(kind) => match table_spec(kind) {
             Some(inner) => put(inner, table_inside(table, first), rest, node),
             None => Err(Problem::new(format!("`{}` is not a table", first.text))
                 .at(rest[0].place, "unexpected nested key")),
@@ -142,14 +143,6 @@ pub(crate) fn put(
                     .maybe(near),
             )
         }
-    }
-}
-
-fn inner_spec(kind: &'static Kind) -> Option<&'static TableSpec> {
-    match kind {
-        Kind::Table(spec) => Some(spec),
-        Kind::Either(kinds) => kinds.iter().find_map(inner_spec),
-        _ => None,
     }
 }
 

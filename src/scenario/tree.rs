@@ -149,6 +149,21 @@ impl Table {
     }
 }
 
+/// `text` as a TOML string.
+pub(crate) fn quoted(text: &str) -> String {
+    toml::Value::from(text).to_string()
+}
+
+/// `text` with each range replaced by a TOML string.
+pub(crate) fn with_strings(text: &str, mut edits: Vec<(Range<usize>, String)>) -> String {
+    edits.stable_sort_by_key(|(range, _)| range.start);
+    let mut text = text.to_owned();
+    for (range, value) in edits.into_iter().rev() {
+        text.replace_range(range, &quoted(&value));
+    }
+    text
+}
+
 /// Takes over a document that toml has parsed.
 pub(crate) fn from_toml(table: &DeTable<'_>, source: SourceId) -> Table {
     let mut entries: Vec<Entry> = table

@@ -12,7 +12,7 @@ use crate::sim::time::SimSpan;
 use super::fields::ROOT;
 use super::problem::{Findings, Problem};
 use super::set;
-use super::tree::{Node, Table, Value};
+use super::tree::{Node, Table, Value, quoted};
 
 /// Steps of a millisecond are fine enough for people.
 const NANOS_PER_STEP: u64 = 1_000_000;
@@ -86,7 +86,6 @@ fn vary(
 
 /// A value as TOML.
 fn written(value: &Value) -> String {
-    let quoted = |text: &str| toml::Value::from(text).to_string();
     match value {
         Value::Text(text) => quoted(text),
         Value::Integer(number) => number.unwrap_or(i128::MAX).to_string(),
