@@ -19,7 +19,7 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::{escaped, listed, nearest};
 
 use super::settings::Settings;
-use super::{World, config_file, environment};
+use super::{World, config_file, environment, zero};
 
 /// `[cluster] brokers` and the `[[broker]]` tables.
 pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
@@ -96,12 +96,7 @@ fn broker(
     // The broker's own value where it has one, else the cluster's.
     let of = |name: &str| own.filter(|own| own.has(name)).copied().unwrap_or(cluster);
     environment::broker(world, of);
-    let rate = of("append-rate");
-    let append_rate = rate.byte_rate("append-rate");
-    if append_rate == Some(0) {
-        let problem = Problem::new("`append-rate` is zero");
-        world.problem(problem.at(rate.place_of("append-rate"), "must be greater than 0"));
-    }
+    let append_rate = environment::positive_rate(world, &of("append-rate"), "append-rate");
 
     if let Some(own) = own {
         config_file::import(world, own, &Selection::of(Component::Broker), &mut settings);
@@ -251,11 +246,8 @@ fn link(world: &mut World<'_>, fields: Fields<'_>, default: LinkConfig) -> LinkC
         .byte_rate("bandwidth")
         .filter(|_| fields.has("bandwidth"));
     if bandwidth == Some(0) {
-        world.problem(
-            Problem::new("`bandwidth` is zero")
-                .at(fields.place_of("bandwidth"), "must be greater than 0")
-                .hint("to block traffic, add `link cut A B` to the timeline"),
-        );
+        let hint = "to block traffic, add `link cut A B` to the timeline";
+        world.problem(zero(&fields, "bandwidth").hint(hint));
     }
     LinkConfig {
         latency: latency.max(LATENCY_MIN),

@@ -11,7 +11,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
 
-use super::World;
+use super::{World, zero};
 
 /// Round trips in the life of a plaintext Java client that sends one record: TCP, ApiVersions and
 /// Metadata to a bootstrap address; TCP, ApiVersions, InitProducerId and Produce to the leader.
@@ -50,11 +50,10 @@ fn capacity<'a>(
     capacity
 }
 
-fn positive_rate(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<u64> {
+pub(super) fn positive_rate(world: &mut World<'_>, fields: &Fields<'_>, key: &str) -> Option<u64> {
     let rate = fields.byte_rate(key);
     if rate == Some(0) {
-        let problem = Problem::new(format!("`{key}` is zero"));
-        world.problem(problem.at(fields.place_of(key), "must be greater than 0"));
+        world.problem(zero(fields, key));
     }
     rate
 }

@@ -17,7 +17,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, listed, nearest};
 
-use super::{World, metric};
+use super::{World, conflicts_with_at, metric};
 
 /// What each form of an expectation is made of, besides `name`.
 const FORMS: [(&str, &[&str]); 4] = [
@@ -131,12 +131,7 @@ fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)
             .into_iter()
             .find(|name| fields.has(name));
         if let Some(other) = others {
-            let problem = Problem::new(format!("`{other}` cannot be used with `at`"));
-            world.problem(
-                problem
-                    .at(fields.place_of(other), "")
-                    .at(fields.place_of("at"), ""),
-            );
+            world.problem(conflicts_with_at(fields, other));
         }
         let at = world.moment(fields, "at")?;
         return Some((Window::At(at), format!("at {}", shown(at))));

@@ -11,7 +11,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::dialect::Dialect;
-use super::{World, keys, rdkafka, source, values};
+use super::{World, keys, rdkafka, source, values, zero};
 
 /// One `[[producer.load]]`.
 pub(super) fn load(
@@ -161,12 +161,8 @@ fn rate(world: &mut World<'_>, fields: &Fields<'_>) -> Rate {
     let steps = fields.tables("rate");
     if let Some(rate) = fields.record_rate("rate").filter(|_| steps.is_empty()) {
         if rate == 0 {
-            let problem = Problem::new("`rate` is zero");
-            world.problem(
-                problem
-                    .at(fields.place_of("rate"), "must be greater than 0")
-                    .hint("to delay the load, use rate = [{ from = \"10s\", rate = 1000 }]"),
-            );
+            let hint = "to delay the load, use rate = [{ from = \"10s\", rate = 1000 }]";
+            world.problem(zero(fields, "rate").hint(hint));
         }
         return Rate::Steps(vec![RateStep {
             from: SimTime::ZERO,

@@ -237,7 +237,7 @@ impl<'w> World<'w> {
         self.duration = scenario.duration("duration").unwrap_or(DURATION_MAX);
         let place = scenario.place_of("duration");
         if self.duration == SimSpan::ZERO {
-            self.problem(Problem::new("`duration` is zero").at(place, "must be greater than 0"));
+            self.problem(zero(scenario, "duration"));
         }
         if self.duration > DURATION_MAX {
             let days = DURATION_MAX.as_seconds() / 86_400.0;
@@ -353,6 +353,18 @@ impl<'w> World<'w> {
 /// Names that a producer cannot have: they mean something else in commands.
 fn is_reserved(name: &str) -> bool {
     name == "controller" || name.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// The problem of a key whose value is zero.
+fn zero(fields: &Fields<'_>, key: &str) -> Problem {
+    Problem::new(format!("`{key}` is zero")).at(fields.place_of(key), "must be greater than 0")
+}
+
+/// The problem of a key that is set together with `at`.
+fn conflicts_with_at(fields: &Fields<'_>, key: &str) -> Problem {
+    Problem::new(format!("`{key}` cannot be used with `at`"))
+        .at(fields.place_of(key), "")
+        .at(fields.place_of("at"), "")
 }
 
 /// A problem about a limit over all of something.

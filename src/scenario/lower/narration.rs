@@ -16,7 +16,7 @@ use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 use crate::text::strings::nearest;
 
-use super::{World, rehearsal, too_many};
+use super::{World, conflicts_with_at, rehearsal, too_many};
 
 const CAPTIONS_MAX: usize = 200;
 
@@ -152,12 +152,7 @@ fn caption(
         world.problem(Problem::new("`say` is empty").at(fields.place_of("say"), ""));
     }
     if fields.has("at") && fields.has("when") {
-        let problem = Problem::new("`when` cannot be used with `at`");
-        world.problem(
-            problem
-                .at(fields.place_of("when"), "")
-                .at(fields.place_of("at"), ""),
-        );
+        world.problem(conflicts_with_at(fields, "when"));
     }
     let end = SimTime::ZERO + world.duration;
     let trigger = match (fields.table("when"), fields.text("at")) {

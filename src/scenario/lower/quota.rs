@@ -4,7 +4,7 @@ use crate::kafka::quota::{Quota, QuotaEntity, QuotaName};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 
-use super::World;
+use super::{World, zero};
 
 /// What stands for everybody who has no quota by name.
 const DEFAULT: &str = "<default>";
@@ -33,9 +33,7 @@ pub(super) fn quotas(world: &mut World<'_>, root: Fields<'_>) -> Vec<Quota> {
             continue;
         };
         if producer_byte_rate == 0 {
-            let problem = Problem::new("`producer-byte-rate` is zero");
-            let place = fields.place_of("producer-byte-rate");
-            world.problem(problem.at(place, "must be greater than 0"));
+            world.problem(zero(&fields, "producer-byte-rate"));
             continue;
         }
         quotas.retain(|quota| quota.entity != entity);

@@ -194,29 +194,22 @@ pub(super) fn histories(world: &mut World<'_>, root: Fields<'_>, producers: &[Pr
             existing.history = HistoryDetail::Records;
         }
         let compacts = existing.settings.cleanup_policy.compacts();
-        if compacts && existing.history != HistoryDetail::Records {
-            let problem = Problem::new("a compacted topic requires record history");
-            world.findings.problem(problem.at(
-                fields.place_of("history"),
-                "set \"records\" or remove `history`",
-            ));
-        }
         let is_source = sources
             .iter()
             .any(|it| it.source.text("topic") == fields.text("name"));
-        if is_source && existing.history != HistoryDetail::Records {
-            let problem = Problem::new("a `source` topic requires record history");
-            let label = "set \"records\" or remove `history`";
-            world
-                .findings
-                .problem(problem.at(fields.place_of("history"), label));
-        }
-        if is_named && existing.history != HistoryDetail::Records {
-            let problem = Problem::new("a log expectation requires record history for this topic");
-            world.findings.problem(problem.at(
-                fields.place_of("history"),
-                "set \"records\" or remove `history`",
-            ));
+        for (applies, title) in [
+            (compacts, "a compacted topic requires record history"),
+            (is_source, "a `source` topic requires record history"),
+            (
+                is_named,
+                "a log expectation requires record history for this topic",
+            ),
+        ] {
+            if applies && existing.history != HistoryDetail::Records {
+                let label = "set \"records\" or remove `history`";
+                let problem = Problem::new(title).at(fields.place_of("history"), label);
+                world.findings.problem(problem);
+            }
         }
     }
 }
