@@ -34,13 +34,7 @@ pub(super) fn import(
     settings: &mut Settings,
 ) -> Option<Imported> {
     let (path, place) = (fields.text("config-file")?, fields.place_of("config-file"));
-    let option = |name| {
-        fields
-            .spec
-            .field(name)
-            .and_then(|_| fields.text(name))
-            .map(str::to_owned)
-    };
+    let option = |name| fields.text(name).map(str::to_owned);
     let selection = Selection {
         format: option("config-format"),
         profile: option("config-profile"),

@@ -17,7 +17,7 @@ use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 use super::config_file::import;
-use super::settings::{Setting, Settings};
+use super::settings::Settings;
 use super::version::nearest_java;
 use super::{World, environment, is_reserved, source, too_many};
 
@@ -225,28 +225,8 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>, settings: &mut Settings) -
     // The table's `group` wins over the file's, as its `config` does.
     settings.list.retain(|setting| setting.key != "group.id");
     settings.put_table(fields);
-    if let Some(rack) = fields.text("rack")
-        && settings.get("client.rack").is_none()
-    {
-        let place = fields.place_of("rack");
-        settings.put(Setting {
-            key: "client.rack".to_owned(),
-            value: rack.to_owned(),
-            key_place: place,
-            place,
-        });
-    }
-    if let Some(isolation) = fields.text("isolation")
-        && settings.get("isolation.level").is_none()
-    {
-        let place = fields.place_of("isolation");
-        settings.put(Setting {
-            key: "isolation.level".to_owned(),
-            value: isolation.to_owned(),
-            key_place: place,
-            place,
-        });
-    }
+    settings.put_field("client.rack", fields, "rack");
+    settings.put_field("isolation.level", fields, "isolation");
     if let Some(id) = settings.get("group.id")
         && Some(id.value.as_str()) != fields.text("group")
     {

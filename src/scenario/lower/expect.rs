@@ -322,9 +322,7 @@ fn producer(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Pr
     }
     let near = nearest(name, world.producers.iter().map(String::as_str));
     let problem = Problem::unknown(format!("producer `{name}`")).maybe(near);
-    world
-        .findings
-        .problem(problem.at(fields.place_of("producer"), ""));
+    world.problem(problem.at(fields.place_of("producer"), ""));
     None
 }
 

@@ -32,10 +32,7 @@ pub(super) fn select(
         });
         Vec::new()
     });
-    let written = fields
-        .spec
-        .field("across")
-        .and_then(|_| fields.text("across"));
+    let written = fields.text("across");
     let (across, description) = if path.contains('*') {
         let across = written.and_then(|it| it.parse().ok()).unwrap_or(default);
         (across, format!("{across} of {path}"))

@@ -16,7 +16,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::dialect::{self, Dialect};
-use super::settings::{Setting, Settings};
+use super::settings::Settings;
 use super::{World, config_file, environment, is_reserved, load, rdkafka, script, too_many};
 
 /// The shortest time between two looks of a monitoring agent.
@@ -303,9 +303,9 @@ fn rack(
     settings: &mut Settings,
 ) {
     const KEY: &str = "client.rack";
-    let Some(rack) = fields.text("rack").filter(|_| settings.get(KEY).is_none()) else {
+    if fields.text("rack").is_none() || settings.get(KEY).is_some() {
         return;
-    };
+    }
     let place = fields.place_of("rack");
     let is_known = config::java::find(KEY).is_some_and(|key| key.is_known_to(version));
     if !is_known {
@@ -316,11 +316,5 @@ fn rack(
             .findings
             .note(note.at(place, "the property was added in 4.4"));
     }
-    let (key, value) = (KEY.to_owned(), rack.to_owned());
-    settings.put(Setting {
-        key,
-        value,
-        key_place: place,
-        place,
-    });
+    settings.put_field(KEY, fields, "rack");
 }

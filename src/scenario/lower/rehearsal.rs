@@ -73,12 +73,8 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
     let text = |name| table.text(name).unwrap_or_default().trim().to_owned();
     plan.briefing = text("briefing");
     plan.cause = text("cause");
-    if table.has("begins") {
-        plan.begins = world.moment(table, "begins").unwrap_or(plan.begins);
-    }
-    if table.has("deadline") {
-        plan.deadline = world.moment(table, "deadline");
-    }
+    plan.begins = world.moment(table, "begins").unwrap_or(plan.begins);
+    plan.deadline = world.moment(table, "deadline");
     plan.objective = table.table("objective").map(|objective| Objective {
         share_ppm: objective.share("share").unwrap_or(1_000_000),
         within: objective.duration("within").unwrap_or_default(),

@@ -1,7 +1,5 @@
 //! The scripted application thread: exact calls.
 
-use std::ops::Range;
-
 use crate::command::CommandProblem;
 use crate::command::units;
 use crate::command::words::{self, Word};
@@ -73,7 +71,11 @@ fn call(
     };
     let call = match verb.text.as_str() {
         "produce" => {
-            let topic = topic(world, verb, rest, (fields, dialect))?;
+            let Some(topic) = rest.first() else {
+                let end = verb.range.end..verb.range.end;
+                return Err(CommandProblem::new("the topic is missing", end).hint(USAGE));
+            };
+            let topic = world.topic(&topic.text, fields.place_of("do"), dialect);
             return Ok(Call::Produce(record(topic, rest, dialect)?));
         }
         "poll" if dialect == Dialect::Java => {
@@ -205,19 +207,6 @@ fn timeout(rest: &[Word]) -> Result<Option<SimSpan>, CommandProblem> {
     units::duration(timeout)
         .map(Some)
         .map_err(|error| CommandProblem::new(error.to_string(), first.range.clone()))
-}
-
-fn topic(
-    world: &mut World<'_>,
-    verb: &Word,
-    rest: &[Word],
-    (fields, dialect): (&Fields<'_>, Dialect),
-) -> Result<TopicIndex, CommandProblem> {
-    let Some(topic) = rest.first() else {
-        let end: Range<usize> = verb.range.end..verb.range.end;
-        return Err(CommandProblem::new("the topic is missing", end).hint(USAGE));
-    };
-    Ok(world.topic(&topic.text, fields.place_of("do"), dialect))
 }
 
 fn record(

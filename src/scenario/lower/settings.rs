@@ -53,6 +53,19 @@ impl Settings {
         self.list.push(setting);
     }
 
+    /// Sets `key` from the text of a field, unless it is set already.
+    pub(super) fn put_field(&mut self, key: &str, fields: &Fields<'_>, field: &str) {
+        if let Some(value) = fields.text(field).filter(|_| self.get(key).is_none()) {
+            let place = fields.place_of(field);
+            self.put(Setting {
+                key: key.to_owned(),
+                value: value.to_owned(),
+                key_place: place,
+                place,
+            });
+        }
+    }
+
     /// As the tables of `kafka::config` take them.
     pub(super) fn pairs(&self) -> Vec<(String, String)> {
         self.list

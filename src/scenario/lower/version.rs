@@ -57,7 +57,7 @@ pub(super) fn nearest_java(
     findings: &mut Findings,
 ) -> KafkaVersion {
     let oldest = KafkaVersion::OLDEST_CLIENT;
-    nearest("Java client", (asked, oldest), place, findings)
+    nearest("Java client", asked, oldest, place, findings)
 }
 
 pub(super) fn nearest_rdkafka(
@@ -66,17 +66,14 @@ pub(super) fn nearest_rdkafka(
     findings: &mut Findings,
 ) -> RdkafkaVersion {
     let asked = RdkafkaVersion::new(asked.major, asked.minor, asked.patch);
-    nearest(
-        "librdkafka",
-        (asked, RdkafkaVersion::OLDEST),
-        place,
-        findings,
-    )
+    let oldest = RdkafkaVersion::OLDEST;
+    nearest("librdkafka", asked, oldest, place, findings)
 }
 
 fn nearest<V: Ord + std::fmt::Display>(
     what: &str,
-    (asked, oldest): (V, V),
+    asked: V,
+    oldest: V,
     place: Option<Place>,
     findings: &mut Findings,
 ) -> V {

@@ -104,26 +104,25 @@ fn divided(
     let bytes: usize = hot.map(|(key, _)| around + copies * key.len()).sum();
     world.take_key_bytes(bytes.saturating_mul(division.parts.len()), division.place)?;
     let sum: f64 = division.parts.iter().sum();
-    let mut divided = Texts {
-        keys: Vec::with_capacity(total),
-        choice: KeyChoice::Uniform,
-        place: texts.place,
-    };
+    let mut divided_keys = Vec::with_capacity(total);
     let mut divided_weights = Vec::with_capacity(total);
     for ((text, weight), is_hot) in texts.keys.into_iter().zip(weights).zip(is_hot) {
         if !is_hot {
-            divided.keys.push(text);
+            divided_keys.push(text);
             divided_weights.push(weight);
             continue;
         }
         for (n, part) in (division.first..).zip(&division.parts) {
             let numbered = division.format.replace(NUMBER, &n.to_string());
-            divided.keys.push(numbered.replace(KEY, &text));
+            divided_keys.push(numbered.replace(KEY, &text));
             divided_weights.push(weight * part / sum);
         }
     }
-    divided.choice = super::choice_by(world, divided_weights, divided.place);
-    Some(divided)
+    Some(Texts {
+        keys: divided_keys,
+        choice: super::choice_by(world, divided_weights, texts.place),
+        place: texts.place,
+    })
 }
 
 /// Why keys cannot be divided so.
