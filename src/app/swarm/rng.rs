@@ -53,9 +53,14 @@ impl Random {
         self.below(100) < percent
     }
 
+    /// An element of a list that is not empty.
+    pub(super) fn choose<'a, T>(&mut self, of: &'a [T]) -> &'a T {
+        &of[self.below(of.len() as u64) as usize]
+    }
+
     /// One of a list that is not empty.
     pub(super) fn pick<T: Copy>(&mut self, of: &[T]) -> T {
-        of[self.below(of.len() as u64) as usize]
+        *self.choose(of)
     }
 }
 

@@ -99,11 +99,6 @@ fn lasting(line: &str, (from, to): Period) -> (u64, String) {
     (from, format!("{line} --for {}", show_ms(to - from)))
 }
 
-/// A producer, by name.
-fn any_producer<'a>(rng: &mut Random, world: &'a World) -> &'a str {
-    &world.producers[rng.below(world.producers.len() as u64) as usize].name
-}
-
 /// Longer than most generated request timeouts, so that the request arrives after its retry.
 fn late_request(rng: &mut Random, _: &World, _: &mut Plan, (from, _): Period) -> Episode {
     let (api, by) = (rng.pick(&APIS), rng.pick(&["300ms", "2500ms", "6s"]));
@@ -120,7 +115,7 @@ fn address(rng: &mut Random, world: &World, _: &mut Plan, period: Period) -> Epi
     let address = rng
         .pick(&["bootstrap", "*", &broker.to_string()])
         .to_owned();
-    let producer = any_producer(rng, world);
+    let producer = &rng.choose(&world.producers).name;
     let reset = (period.0, format!("link reset {producer} *"));
     steps(
         &[producer],
@@ -129,7 +124,8 @@ fn address(rng: &mut Random, world: &World, _: &mut Plan, period: Period) -> Epi
 }
 
 fn middlebox(rng: &mut Random, world: &World, _: &mut Plan, period: Period) -> Episode {
-    let (producer, timeout) = (any_producer(rng, world), rng.pick(&["50ms", "400ms"]));
+    let producer = &rng.choose(&world.producers).name;
+    let timeout = rng.pick(&["50ms", "400ms"]);
     let line = format!("link idle-timeout {producer} * {timeout}");
     steps(&[producer], &[lasting(&line, period)])
 }
@@ -161,7 +157,7 @@ fn acls(rng: &mut Random, world: &World, plan: &mut Plan, (from, to): Period) ->
     let class = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     let line = format!("config.authorizer.class.name = \"{class}\"");
     set(&mut plan.cluster, &line);
-    let topic = &world.topics[rng.below(world.topics.len() as u64) as usize].name;
+    let topic = &rng.choose(&world.topics).name;
     let acl = format!("--deny-principal User:* --operation Write --topic {topic}");
     let commands = [
         (from, format!("kafka-acls.sh --add {acl}")),

@@ -152,16 +152,13 @@ fn disk(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
 
 /// A link endpoint, and its part of the plan if it has one.
 fn end(rng: &mut Random, world: &World) -> (String, Option<String>) {
-    let producers = world.producers.len() as u64;
     match rng.below(5) {
         0 | 1 => {
-            let index = rng.below(producers) as usize;
-            let name = world.producers[index].name.clone();
+            let name = rng.choose(&world.producers).name.clone();
             (name.clone(), Some(name))
         }
         2 if !world.groups.is_empty() => {
-            let index = rng.below(world.groups.len() as u64) as usize;
-            let name = world.groups[index].0.clone();
+            let name = rng.choose(&world.groups).0.clone();
             (name.clone(), Some(name))
         }
         3 => ("controller".to_owned(), None),
@@ -209,7 +206,7 @@ fn at_once(rng: &mut Random, world: &World, at: u64) -> Episode {
 }
 
 fn inject(rng: &mut Random, world: &World, at: u64) -> Episode {
-    let topic = &world.topics[rng.below(world.topics.len() as u64) as usize];
+    let topic = rng.choose(&world.topics);
     let partition = rng.below(topic.partitions);
     let (error, count) = (rng.pick(&ERRORS), rng.pick(&[1, 1, 2, 8]));
     let line = format!(
@@ -220,8 +217,7 @@ fn inject(rng: &mut Random, world: &World, at: u64) -> Episode {
 }
 
 fn of_producer(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episode {
-    let index = rng.below(world.producers.len() as u64) as usize;
-    let producer = &world.producers[index];
+    let producer = rng.choose(&world.producers);
     let name = producer.name.as_str();
     let commands = match rng.below(5) {
         0 => vec![(from, format!("producer restart {name}"))],
@@ -246,8 +242,7 @@ fn of_consumer(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episo
     if world.groups.is_empty() {
         return at_once(rng, world, from);
     }
-    let index = rng.below(world.groups.len() as u64) as usize;
-    let (name, members) = &world.groups[index];
+    let (name, members) = rng.choose(&world.groups);
     let member = format!("{name}/{}", rng.between(1, *members));
     let (fault, recovery) = rng.pick(&[
         ("pause", "resume"),
@@ -263,7 +258,7 @@ fn of_consumer(rng: &mut Random, world: &World, (from, to): (u64, u64)) -> Episo
 }
 
 fn grow(rng: &mut Random, world: &World, at: u64) -> Episode {
-    let topic = &world.topics[rng.below(world.topics.len() as u64) as usize];
+    let topic = rng.choose(&world.topics);
     let partitions = topic.partitions + rng.between(1, 3);
     let name = &topic.name;
     let line = format!("kafka-topics.sh --alter --topic {name} --partitions {partitions}");

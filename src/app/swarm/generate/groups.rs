@@ -21,8 +21,7 @@ fn group(rng: &mut Random, world: &mut World, number: u64) -> Part {
             .map(|topic| topic.name.clone())
             .collect()
     } else {
-        let index = rng.below(world.topics.len() as u64) as usize;
-        vec![world.topics[index].name.clone()]
+        vec![rng.choose(&world.topics).name.clone()]
     };
     let members = rng.pick(&[1, 2, 2, 3]);
     let mut lines = Lines::default();

@@ -16,8 +16,7 @@ pub(super) fn generate(
     traits: &ClientTraits,
 ) -> u32 {
     lines.push("\n[[producer.load]]");
-    let topic = rng.below(world.topics.len() as u64) as usize;
-    lines.text("topic", &world.topics[topic].name);
+    lines.text("topic", &rng.choose(&world.topics).name);
     let rate = rng.pick(&[15, 40, 80, 150]);
     lines.set("rate", rate);
     let mut records = rate * rng.pick(&[1, 3, 6, 9]);
