@@ -88,10 +88,7 @@ fn run_plan(plan: &Plan) -> (Verdict, Coverage) {
     };
     match scenario::open(source, &Overrides::default()) {
         Ok(scenario) => judge_run(scenario.setup(), Ending::Healed),
-        Err(problems) => failed(Broken {
-            invariant: Invariant::Loads,
-            text: problems.render(Paint::Plain),
-        }),
+        Err(problems) => failed(Invariant::Loads, problems.render(Paint::Plain)),
     }
 }
 
@@ -109,10 +106,8 @@ fn catch_panic(judge: impl FnOnce() -> (Verdict, Coverage)) -> (Verdict, Coverag
     catch_unwind(AssertUnwindSafe(judge)).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
-        failed(Broken {
-            invariant: Invariant::NoPanic,
-            text: text.unwrap_or_else(|| "the engine panicked".to_owned()),
-        })
+        let text = text.unwrap_or_else(|| "the engine panicked".to_owned());
+        failed(Invariant::NoPanic, text)
     })
 }
 
@@ -139,9 +134,9 @@ fn verdict(run: &drive::Observed, broken: Vec<Broken>) -> Verdict {
     }
 }
 
-fn failed(broken: Broken) -> (Verdict, Coverage) {
+fn failed(invariant: Invariant, text: String) -> (Verdict, Coverage) {
     let verdict = Verdict {
-        broken: vec![broken],
+        broken: vec![Broken { invariant, text }],
         records: 0,
         fates: Vec::new(),
         digest: None,

@@ -205,6 +205,12 @@ impl ProducerAudit {
         counted.count() as u64
     }
 
+    /// Records with a result, including those that were never assigned a partition.
+    pub(super) fn ended(&self) -> u64 {
+        let assigned = self.records().count() as u64 - self.count(Outcome::Pending);
+        assigned + self.failed_unassigned + self.abandoned_unassigned
+    }
+
     /// Copies beyond the first, over all records.
     pub fn duplicates(&self) -> u64 {
         let copies = self

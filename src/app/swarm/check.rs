@@ -127,10 +127,8 @@ fn conservation(run: &Observed, producer: ProducerIndex) -> Option<Broken> {
         format!("{name}: record {ordinal} of partition {partition} has several results: {record:?}")
     } else {
         let sent = run.simulation.producer_totals(producer).records_sent;
-        let known =
-            audit.records().count() as u64 + audit.failed_unassigned + audit.abandoned_unassigned;
         // Records without any event yet are also pending.
-        let ended = known - audit.count(Outcome::Pending);
+        let ended = audit.ended();
         if ended <= sent {
             return None;
         }
@@ -181,10 +179,7 @@ fn callbacks(run: &Observed, producer: ProducerIndex) -> Option<Broken> {
 fn drained(run: &Observed, producer: ProducerIndex) -> Option<Broken> {
     let name = &run.config(producer).name;
     let view = &run.producers[producer.index()];
-    let audit = run.audit.of(producer);
-    let ended = audit.records().count() as u64 - audit.count(Outcome::Pending)
-        + audit.failed_unassigned
-        + audit.abandoned_unassigned;
+    let ended = run.audit.of(producer).ended();
     let pending = view.totals.records_sent.saturating_sub(ended);
     if pending > 0 {
         let sent = view.totals.records_sent;

@@ -50,7 +50,7 @@ pub(super) fn unfinished(
                 );
                 violation(Invariant::EverythingRead, text)
             });
-            let is_shortened = watch.is_truncated || view.log_start_offset != watch.start_offset;
+            let is_shortened = run.is_shortened(view);
             coverage
                 .waive(Exemption::TruncatedLog, is_shortened, unread)
                 .or_else(|| {

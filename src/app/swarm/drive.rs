@@ -35,6 +35,12 @@ impl Observed {
         &self.simulation.config().producers[producer.index()]
     }
 
+    /// Whether truncation or retention removed records from the partition's log.
+    pub(super) fn is_shortened(&self, view: &PartitionView) -> bool {
+        let watch = self.watch.partition(view.index);
+        watch.is_truncated || view.log_start_offset != watch.start_offset
+    }
+
     /// The batches of a log, without transaction markers.
     pub(super) fn data_batches(
         &self,

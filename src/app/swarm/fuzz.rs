@@ -9,7 +9,7 @@ use super::exemption::Coverage;
 use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
-use crate::app::catalog;
+use crate::app::{catalog, unwritten};
 use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
@@ -104,11 +104,7 @@ pub(super) fn report(
             let _written = writeln!(text, "\nseed {seed}: {first}");
             continue;
         }
-        exit = exit.merge(report_failure(
-            output,
-            &mut text,
-            (*seed, broken.as_slice(), first),
-        ));
+        exit = exit.merge(report_failure(output, &mut text, *seed, broken, first));
     }
     if interrupted.load(Ordering::Relaxed) {
         exit = exit.merge(Exit::Interrupted);
@@ -168,9 +164,10 @@ fn summary(first_seed: u64, found: &Totals) -> String {
 fn report_failure(
     output: Option<&Path>,
     text: &mut String,
-    failure: (u64, &[Broken], &Broken),
+    seed: u64,
+    all: &[Broken],
+    first: &Broken,
 ) -> Exit {
-    let (seed, all, first) = failure;
     let _written = writeln!(text, "\nseed {seed}");
     for broken in all {
         let _written = writeln!(text, "  {broken}");
@@ -203,10 +200,7 @@ fn write_file(path: &Path, file: &str, text: &mut String) -> Exit {
             let _written = writeln!(text, "  wrote {path}; check it with: kdrill swarm {path}");
             Exit::Held
         }
-        Err(error) => {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        }
+        Err(error) => unwritten(error),
     }
 }
 

@@ -156,13 +156,11 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
         None => Record::new(run, run_plan(&draw(spec.seed.wrapping_add(run)))),
         Some(source) => Record::new(run, judge_source(source)),
     };
-    let (pool, mut written) = (
-        Pool {
-            jobs: request.jobs,
-            stop: &stop,
-        },
-        Ok(()),
-    );
+    let pool = Pool {
+        jobs: request.jobs,
+        stop: &stop,
+    };
+    let mut written = Ok(());
     pool.run(runs.filter(|it| !resumed.contains(it)), judge, |record| {
         if written.is_ok() {
             written = journal.append(&record);
@@ -190,10 +188,7 @@ pub(super) fn record(request: &Request, part: Option<Shard>, file: &Path) -> Res
 fn judge_source(source: &Source) -> (Verdict, Coverage) {
     match open(source.clone(), &Overrides::default()) {
         Ok(scenario) => judge_run(scenario.setup(), Ending::Open),
-        Err(problems) => super::failed(Broken {
-            invariant: Invariant::Loads,
-            text: problems.to_string(),
-        }),
+        Err(problems) => super::failed(Invariant::Loads, problems.to_string()),
     }
 }
 

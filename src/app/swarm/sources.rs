@@ -56,10 +56,9 @@ pub(super) fn miscopied(
     } else {
         None
     };
-    let is_shortened = partitions(input).chain(partitions(output)).any(|view| {
-        let watch = run.watch.partition(view.index);
-        watch.is_truncated || view.log_start_offset != watch.start_offset
-    });
+    let is_shortened = partitions(input)
+        .chain(partitions(output))
+        .any(|view| run.is_shortened(view));
     let broken = coverage.waive(
         Exemption::LateEndTxn,
         sources.iter().any(|it| has_late_end(run, it.producer)),

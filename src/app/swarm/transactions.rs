@@ -254,9 +254,7 @@ pub(super) fn unfinished(
 
 /// Whether the log may have lost a marker, or a coordinator its decision.
 fn may_lack_markers(run: &Observed, view: &PartitionView) -> bool {
-    let watch = run.watch.partition(view.index);
-    let is_shortened = watch.is_truncated || view.log_start_offset != watch.start_offset;
-    run.watch.is_state_lost || (is_shortened && !is_durable(run, view))
+    run.watch.is_state_lost || (run.is_shortened(view) && !is_durable(run, view))
 }
 
 /// A log's markers match the decisions, in order. A marker may repeat, because a new coordinator
@@ -424,7 +422,7 @@ fn read_too_early(
 }
 
 fn name_of(run: &Observed, producer: ProducerIndex) -> &str {
-    &run.simulation.config().producers[producer.index()].name
+    &run.config(producer).name
 }
 
 fn show((producer_id, epoch): ProducerIdAndEpoch) -> String {
