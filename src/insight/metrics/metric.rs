@@ -96,41 +96,35 @@ impl From<Metric> for MetricId {
     fn from(metric: Metric) -> Self {
         let named = |scope: Scope, subject, name| {
             let index = scope.definitions().iter().position(|it| it.name == name);
-            (
-                scope,
-                subject,
-                index.expect("the scope is built from this enum"),
-            )
+            scope.metric(subject, index.expect("the scope is built from this enum"))
         };
-        let (scope, subject, index) = match metric {
+        match metric {
             Metric::Producer(it, ProducerFigure::Client(metric)) => {
-                (Scope::Java, Subject::Producer(it), metric as usize)
+                Scope::Java.metric(Subject::Producer(it), metric as usize)
             }
             Metric::Producer(it, ProducerFigure::Own(metric)) => {
-                (Scope::Producer, Subject::Producer(it), metric as usize)
+                Scope::Producer.metric(Subject::Producer(it), metric as usize)
             }
-            Metric::ProducerTopic(it, topic, metric) => (
-                Scope::JavaTopic,
-                Subject::JavaTopic(it, topic),
-                metric as usize,
-            ),
-            Metric::ProducerNode(it, node, metric) => (
-                Scope::JavaNode,
-                Subject::JavaNode(it, node),
-                metric as usize,
-            ),
-            Metric::Broker(it, metric) => (Scope::Broker, Subject::Broker(it), metric as usize),
-            Metric::Topic(it, metric) => (Scope::Topic, Subject::Topic(it), metric as usize),
+            Metric::ProducerTopic(it, topic, metric) => {
+                Scope::JavaTopic.metric(Subject::JavaTopic(it, topic), metric as usize)
+            }
+            Metric::ProducerNode(it, node, metric) => {
+                Scope::JavaNode.metric(Subject::JavaNode(it, node), metric as usize)
+            }
+            Metric::Broker(it, metric) => {
+                Scope::Broker.metric(Subject::Broker(it), metric as usize)
+            }
+            Metric::Topic(it, metric) => Scope::Topic.metric(Subject::Topic(it), metric as usize),
             Metric::Partition(it, metric) => {
-                (Scope::Partition, Subject::Partition(it), metric as usize)
+                Scope::Partition.metric(Subject::Partition(it), metric as usize)
             }
-            Metric::GroupClient(it, metric) => (
-                Scope::GroupClient,
-                Subject::GroupClient(it),
-                metric as usize,
-            ),
-            Metric::Group(it, metric) => (Scope::Group, Subject::Group(it), metric as usize),
-            Metric::Member(it, metric) => (Scope::Member, Subject::Member(it), metric as usize),
+            Metric::GroupClient(it, metric) => {
+                Scope::GroupClient.metric(Subject::GroupClient(it), metric as usize)
+            }
+            Metric::Group(it, metric) => Scope::Group.metric(Subject::Group(it), metric as usize),
+            Metric::Member(it, metric) => {
+                Scope::Member.metric(Subject::Member(it), metric as usize)
+            }
 
             Metric::Ledger(field) => named(Scope::Ledger, Subject::Ledger, field.name()),
             Metric::LedgerOf(it, field) => named(
@@ -157,11 +151,6 @@ impl From<Metric> for MetricId {
                 };
                 named(scope, Subject::Rdkafka(producer, object), name)
             }
-        };
-        Self {
-            subject,
-            scope,
-            index,
         }
     }
 }

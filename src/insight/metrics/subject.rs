@@ -57,12 +57,14 @@ impl Subject {
         let path = |parts: &[&str]| parts.iter().map(|part| escaped(part)).collect();
         let name = |producer| names::producer(config, producer);
         let topic = |topic| names::topic(config, topic);
+        let nested =
+            |outer: Self, inner: Self| joined(outer.segments(config), inner.segments(config));
         match self {
             Self::Producer(it) | Self::Rdkafka(it, Statistics::Client) => {
                 path(&["producer", name(it)])
             }
             Self::JavaTopic(it, index) | Self::Rdkafka(it, Statistics::Topic(index)) => {
-                path(&["producer", name(it), "topic", topic(index)])
+                nested(Self::Producer(it), Self::Topic(index))
             }
             Self::JavaNode(it, node) => {
                 path(&["producer", name(it), "node", &names::node(config, node)])
@@ -71,8 +73,7 @@ impl Subject {
                 path(&["producer", name(it), "node", &names::broker(config, broker)])
             }
             Self::Rdkafka(it, Statistics::Partition(partition)) => {
-                let (topic, number) = (topic(partition.topic), partition.number.to_string());
-                path(&["producer", name(it), "topic", topic, &number])
+                nested(Self::Producer(it), Self::Partition(partition))
             }
             Self::Broker(it) => path(&["broker", &names::broker(config, it)]),
             Self::Topic(it) => path(&["topic", topic(it)]),
@@ -89,22 +90,9 @@ impl Subject {
             Self::ProducerLedger(it) => path(&["ledger", name(it)]),
             Self::Transaction(it) => path(&["txn", transactional_id(config, it).unwrap_or("?")]),
             Self::Controller(_) => path(&["controller"]),
-            Self::BrokerTopic(it, index) => {
-                path(&["broker", &names::broker(config, it), "topic", topic(index)])
-            }
-            Self::GroupTopic(it, index) => {
-                path(&["consumer", names::group(config, it), "topic", topic(index)])
-            }
-            Self::GroupPartition(it, partition) => {
-                let (topic, number) = (topic(partition.topic), partition.number.to_string());
-                path(&[
-                    "consumer",
-                    names::group(config, it),
-                    "topic",
-                    topic,
-                    &number,
-                ])
-            }
+            Self::BrokerTopic(it, index) => nested(Self::Broker(it), Self::Topic(index)),
+            Self::GroupTopic(it, index) => nested(Self::Group(it), Self::Topic(index)),
+            Self::GroupPartition(it, name) => nested(Self::Group(it), Self::Partition(name)),
             Self::Replica(it, partition) => {
                 let (topic, number) = (topic(partition.topic), partition.number.to_string());
                 path(&["replica", &names::broker(config, it), topic, &number])
