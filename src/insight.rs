@@ -341,12 +341,8 @@ impl Insight {
 
     /// What became of every record that was sent, now.
     pub fn account(&self, simulation: &Simulation) -> Account {
-        let sent = (0..self.config.producers.len())
-            .map(|index| {
-                simulation
-                    .producer_totals(ProducerIndex(index as u16))
-                    .records_sent
-            })
+        let sent = inventory::producers(&self.config)
+            .map(|producer| simulation.producer_totals(producer).records_sent)
             .sum();
         self.ledger.account(sent)
     }

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use strum::{EnumCount, VariantArray};
 
 use super::metrics::series::Series;
+use super::metrics::subject::transactional_id;
 use crate::compact::SortedMap;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
@@ -306,14 +307,6 @@ fn lane<K: Ord>(lanes: &mut SortedMap<K, Lane>, key: K) -> Option<&mut Lane> {
     } else {
         lanes.get_mut(&key)
     }
-}
-
-fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
-    config
-        .producers
-        .get(producer.index())?
-        .client
-        .transactional_id()
 }
 
 const fn outcome(result: TransactionResult) -> Activity {

@@ -33,6 +33,7 @@ use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
 use super::ledger::Ledger;
+use super::metrics::inventory;
 use super::metrics::reading::of_topic;
 use super::names;
 
@@ -243,16 +244,11 @@ impl Warnings {
 }
 
 fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> {
-    let (producers, brokers) = (config.producers.len() as u16, config.brokers.len() as u16);
     match scope {
-        Scope::Producers => Box::new((0..producers).map(|n| Subject::Producer(ProducerIndex(n)))),
-        Scope::Brokers => Box::new((0..brokers).map(|n| Subject::Broker(BrokerIndex(n)))),
-        Scope::Topics => {
-            Box::new((0..config.topics.len() as u16).map(|n| Subject::Topic(TopicIndex(n))))
-        }
-        Scope::Groups => {
-            Box::new((0..config.groups.len() as u16).map(|n| Subject::Group(GroupIndex(n))))
-        }
+        Scope::Producers => Box::new(inventory::producers(config).map(Subject::Producer)),
+        Scope::Brokers => Box::new(inventory::brokers(config).map(Subject::Broker)),
+        Scope::Topics => Box::new(inventory::topics(config).map(Subject::Topic)),
+        Scope::Groups => Box::new(inventory::groups(config).map(Subject::Group)),
         Scope::Run => Box::new(std::iter::once(Subject::Run)),
     }
 }

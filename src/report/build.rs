@@ -19,6 +19,7 @@ use crate::insight::events::row::Row;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
 use crate::insight::metrics::MetricId;
+use crate::insight::metrics::inventory;
 use crate::insight::metrics::latency::Stage;
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::reported;
@@ -27,7 +28,7 @@ use crate::insight::metrics::subject::Subject;
 use crate::insight::names;
 use crate::session::Session;
 use crate::sim::event_batch::Precedence;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::key_places::KeySpan;
 use crate::sim::view::{PartitionView, TransactionView};
@@ -38,7 +39,6 @@ impl Report {
     pub fn of(session: &Session) -> Self {
         let config = session.simulation().config();
         let by_topic = topics::totals(session);
-        let producers = (0..config.producers.len()).map(|index| ProducerIndex(index as u16));
         Self {
             format: FORMAT,
             scenario: session.scenario().name.clone(),
@@ -49,7 +49,7 @@ impl Report {
             ended: session.is_over(),
             digest: format!("{:016x}", session.digest()),
             totals: totals(session),
-            producers: producers
+            producers: inventory::producers(config)
                 .map(|producer| {
                     (
                         names::producer(config, producer).to_owned(),
@@ -71,8 +71,8 @@ impl Report {
             ledger: ledger::of(session),
             topics: topics::of(session),
             keys: keys(session),
-            consumers: (0..config.groups.len() as u16)
-                .map(|index| of_group(session, GroupIndex(index)))
+            consumers: inventory::groups(config)
+                .map(|group| of_group(session, group))
                 .collect(),
             transactions: transactions(session),
             expectations: expectations(session),
@@ -108,13 +108,8 @@ fn transactions(session: &Session) -> BTreeMap<String, TransactionSummary> {
 fn totals(session: &Session) -> Totals {
     let simulation = session.simulation();
     let account = session.insight().account(simulation);
-    let producers = (0..simulation.config().producers.len()).map(|index| index as u16);
-    let refusals = producers
-        .map(|producer| {
-            simulation
-                .producer_totals(ProducerIndex(producer))
-                .records_refused
-        })
+    let refusals = inventory::producers(simulation.config())
+        .map(|producer| simulation.producer_totals(producer).records_refused)
         .sum();
     Totals {
         refusals,
@@ -205,7 +200,6 @@ fn of_partition(session: &Session, view: &PartitionView, by_topic: &[u64]) -> Pa
 fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
     let simulation = session.simulation();
     let config = simulation.config();
-    let topics = (0..config.topics.len()).map(|place| TopicIndex(place as u16));
     let of_topic = |topic| {
         let split = simulation.split_keys(topic)?;
         let traced = simulation.traced_keys().iter().filter_map(|key| {
@@ -222,7 +216,7 @@ fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
         };
         Some((names::topic(config, topic).to_owned(), summary))
     };
-    topics.filter_map(of_topic).collect()
+    inventory::topics(config).filter_map(of_topic).collect()
 }
 
 fn of_span(span: &KeySpan) -> KeyOnPartition {

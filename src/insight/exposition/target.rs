@@ -1,7 +1,7 @@
 //! The processes that Prometheus scrapes: whether they are up, their labels and their subjects.
 
 use super::{Family, Profile, Reader, Role};
-use crate::insight::metrics::inventory;
+use crate::insight::metrics::inventory::{self, brokers};
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::subject::{Statistics, Subject};
@@ -11,7 +11,7 @@ use crate::kafka::rdkafka_metric::RdkafkaTopicMetric;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex, TopicPartition};
 use crate::sim::simulation::monitoring::{Meters, Voter};
 use crate::sim::view::{ProcessState, RdkafkaFigure};
 
@@ -280,16 +280,11 @@ impl Target {
     }
 }
 
-fn brokers(config: &Config) -> impl Iterator<Item = BrokerIndex> + use<> {
-    (0..config.brokers.len() as u16).map(BrokerIndex)
-}
-
 /// A client has metrics only for the topics that it has used.
 fn of_producer(it: ProducerIndex, scope: Scope, simulation: &Simulation) -> Vec<Subject> {
     let config = simulation.config();
     let is_java = config.producers[it.index()].client.java().is_some();
-    let topics = (0..config.topics.len() as u16).map(TopicIndex);
-    let used = topics.filter(|&topic| {
+    let used = inventory::topics(config).filter(|&topic| {
         let value = if is_java {
             simulation.topic_metric(it, topic, ProducerTopicMetric::RecordSendTotal)
         } else {

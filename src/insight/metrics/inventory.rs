@@ -34,11 +34,11 @@ pub(crate) fn select(
 }
 
 pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject> + '_> {
-    let producers = (0..config.producers.len() as u16).map(ProducerIndex);
+    let producers = producers(config);
     let is_java = move |it: &ProducerIndex| config.producers[it.index()].client.java().is_some();
     let java = producers.clone().filter(is_java);
     let rdkafka = producers.clone().filter(move |it| !is_java(it));
-    let groups = (0..config.groups.len() as u16).map(GroupIndex);
+    let groups = groups(config);
     let members = (0..config.consumers.len() as u16).map(ConsumerIndex);
     match scope {
         Scope::Ledger => Box::new([Subject::Ledger].into_iter()),
@@ -104,12 +104,20 @@ fn subscriptions(config: &Config) -> impl Iterator<Item = (GroupIndex, TopicInde
     all.collect::<SortedSet<_>>().into_iter()
 }
 
-fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> {
+pub(crate) fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> + use<> {
     (0..config.topics.len() as u16).map(TopicIndex)
 }
 
-fn brokers(config: &Config) -> impl Iterator<Item = BrokerIndex> {
+pub(crate) fn brokers(config: &Config) -> impl Iterator<Item = BrokerIndex> + use<> {
     (0..config.brokers.len() as u16).map(BrokerIndex)
+}
+
+pub(crate) fn producers(config: &Config) -> impl Iterator<Item = ProducerIndex> + Clone + use<> {
+    (0..config.producers.len() as u16).map(ProducerIndex)
+}
+
+pub(crate) fn groups(config: &Config) -> impl Iterator<Item = GroupIndex> + use<> {
+    (0..config.groups.len() as u16).map(GroupIndex)
 }
 
 #[cfg(test)]

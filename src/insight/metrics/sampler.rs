@@ -21,10 +21,11 @@ use crate::compact::{Sort, SortedMap};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;
-use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::RdkafkaFigure;
 
+use super::inventory;
 use super::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure};
 use super::reading::Reading;
 use super::registry::{Derivation, MetricId, Scope};
@@ -133,9 +134,8 @@ impl Sampler {
         let shown = shown(config);
         let planned = shown.len() + ASKED_EXPECTED;
         let summed = config.producers.len() <= PRODUCERS_SUMMED_MAX;
-        let producers = if summed { config.producers.len() } else { 0 };
-        let of_producer = |index| reported(config, ProducerIndex(index as u16));
-        let sums = (0..producers).flat_map(of_producer);
+        let producers = inventory::producers(config).filter(|_| summed);
+        let sums = producers.flat_map(|producer| reported(config, producer));
         let mut sampler = Self {
             entries: Vec::with_capacity(planned),
             by_metric: SortedMap::new(),
@@ -439,8 +439,7 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
     }
     let of = |scope: Scope, object| scope.metrics(Subject::Rdkafka(producer, object));
     let mut metrics: Vec<_> = of(Scope::Rdkafka, Statistics::Client).collect();
-    let brokers = config.brokers.len().min(REPORTED_BROKERS_MAX);
-    for broker in (0..brokers).map(|broker| BrokerIndex(broker as u16)) {
+    for broker in inventory::brokers(config).take(REPORTED_BROKERS_MAX) {
         metrics.extend(of(Scope::RdkafkaBroker, Statistics::Broker(broker)));
     }
     let mut topics: Vec<_> = configured.loads.iter().map(|load| load.topic).collect();
@@ -455,11 +454,10 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
 /// What the first screen shows.
 fn shown(config: &Config) -> Vec<Metric> {
     let mut metrics = Vec::new();
-    for producer in 0..config.producers.len().min(PRODUCERS_SHOWN_MAX) {
-        metrics.extend(shown_of_producer(config, ProducerIndex(producer as u16)));
+    for producer in inventory::producers(config).take(PRODUCERS_SHOWN_MAX) {
+        metrics.extend(shown_of_producer(config, producer));
     }
-    for broker in 0..config.brokers.len() {
-        let broker = BrokerIndex(broker as u16);
+    for broker in inventory::brokers(config) {
         let figures = [
             BrokerFigure::AppendRate,
             BrokerFigure::DiskBacklogMs,
@@ -467,16 +465,14 @@ fn shown(config: &Config) -> Vec<Metric> {
         ];
         metrics.extend(figures.map(|figure| Metric::Broker(broker, figure)));
     }
-    let topics = (0..config.topics.len()).map(|topic| TopicIndex(topic as u16));
-    let partitions = topics.flat_map(|topic| {
+    let partitions = inventory::topics(config).flat_map(|topic| {
         let numbers = 0..config.partitions_of(topic);
         numbers.map(move |number| TopicPartition { topic, number })
     });
     for partition in partitions.take(PARTITIONS_SHOWN_MAX) {
         metrics.extend(shown_of(partition));
     }
-    for group in 0..config.groups.len().min(GROUPS_SHOWN_MAX) {
-        let group = GroupIndex(group as u16);
+    for group in inventory::groups(config).take(GROUPS_SHOWN_MAX) {
         let figures = [
             GroupFigure::Lag,
             GroupFigure::ConsumeRate,

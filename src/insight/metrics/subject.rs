@@ -148,7 +148,10 @@ fn joined<T>(mut first: Vec<T>, more: impl IntoIterator<Item = T>) -> Vec<T> {
     first
 }
 
-pub(super) fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
+pub(in crate::insight) fn transactional_id(
+    config: &Config,
+    producer: ProducerIndex,
+) -> Option<&str> {
     config
         .producers
         .get(producer.index())?

@@ -3,8 +3,9 @@
 //! It has no offsets of a partition whose leader is down, nor of a group whose coordinator is.
 
 use super::exported;
+use crate::insight::metrics::inventory;
 use crate::insight::metrics::reading::Reading;
-use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
 
 table! {
@@ -106,10 +107,7 @@ table! {
 
 /// Whether any broker responds to a Metadata request.
 fn has_broker(run: &Reading<'_>) -> bool {
-    let brokers = 0..run.simulation.config().brokers.len() as u16;
-    brokers
-        .map(BrokerIndex)
-        .any(|it| run.simulation.is_serving(it))
+    inventory::brokers(run.simulation.config()).any(|it| run.simulation.is_serving(it))
 }
 
 fn listed<'a>(run: &Reading<'_>, partition: &'a PartitionView) -> Option<&'a PartitionView> {
