@@ -366,34 +366,25 @@ impl Probe {
     }
 
     fn sample(&mut self, reading: &Reading<'_>, interval: SimSpan) {
-        let threads = || match self.metric.subject {
-            Subject::Producer(producer) => reading
-                .producers
-                .get(producer.index())
-                .map_or(1, |view| view.threads.len()),
-            _ => 1,
-        };
-        self.value = self
-            .made
-            .value(self.metric.read(reading), threads, interval);
+        self.value = self.next_value(reading, interval);
     }
-}
 
-impl Made {
-    /// The metric, from what was read one sample time after the last one.
-    fn value(
-        &mut self,
-        raw: Option<f64>,
-        threads: impl Fn() -> usize,
-        sample: SimSpan,
-    ) -> Option<f64> {
-        match self {
-            Self::AsRead => raw,
-            Self::PerSecond(lookback) => lookback.per_second(raw?, sample),
-            Self::WaitShare { before } => {
-                let raw = raw?;
-                let increase = before.replace(raw).map(|before| raw - before)?;
-                Some(increase / (sample.as_nanos() as f64 * threads().max(1) as f64))
+    /// The metric, from what is read one sample time after the last one.
+    fn next_value(&mut self, reading: &Reading<'_>, interval: SimSpan) -> Option<f64> {
+        let raw = self.metric.read(reading)?;
+        match &mut self.made {
+            Made::AsRead => Some(raw),
+            Made::PerSecond(lookback) => lookback.per_second(raw, interval),
+            Made::WaitShare { before } => {
+                let increase = raw - before.replace(raw)?;
+                let threads = match self.metric.subject {
+                    Subject::Producer(producer) => reading
+                        .producers
+                        .get(producer.index())
+                        .map_or(1, |view| view.threads.len()),
+                    _ => 1,
+                };
+                Some(increase / (interval.as_nanos() as f64 * threads.max(1) as f64))
             }
         }
     }
@@ -522,20 +513,12 @@ pub(crate) fn shown_of_producer(config: &Config, producer: ProducerIndex) -> Vec
         RdkafkaMetric::MsgSize,
         RdkafkaMetric::Replyq,
     ];
-    let own = |figures: &[OwnFigure]| -> Vec<Metric> {
-        let figures = figures.iter();
-        figures
-            .map(|&figure| Metric::own(producer, figure))
-            .collect()
-    };
+    let own = |figure| Metric::own(producer, figure);
     if config.producers[producer.index()].client.java().is_some() {
-        let mut metrics = own(&OWN);
-        metrics.extend(CLIENT.map(|metric| Metric::client(producer, metric)));
-        metrics
+        let client = |metric| Metric::client(producer, metric);
+        [&OWN.map(own)[..], &CLIENT.map(client)].concat()
     } else {
         let client = |metric| Metric::Rdkafka(producer, RdkafkaFigure::Client(metric));
-        let mut metrics = own(&RDKAFKA_OWN);
-        metrics.extend(RDKAFKA.map(client));
-        metrics
+        [&RDKAFKA_OWN.map(own)[..], &RDKAFKA.map(client)].concat()
     }
 }
