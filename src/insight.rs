@@ -64,7 +64,7 @@ const FLOWS_AT_ONCE: usize = 128;
 
 pub use expect::judge::{Judgement, Outcome};
 
-use events::log::EventLog;
+use events::log::{EventLog, exception_of, producer_of};
 use expect::judge::Judge;
 use expect::spec::Spec;
 use ledger::{Account, Audit, Ledger};
@@ -407,28 +407,15 @@ impl Insight {
     }
 
     fn count_error(&mut self, fact: &Fact) {
-        let (producer, exception, records) = match fact {
-            Fact::RecordRefused {
-                producer,
-                exception,
-                ..
-            } => (*producer, exception, 1),
-            Fact::BatchFailed {
-                producer,
-                exception,
-                records,
-                ..
-            }
-            | Fact::UnassignedFailed {
-                producer,
-                exception,
-                records,
-                ..
-            } => (*producer, exception, u64::from(*records)),
+        let records = match fact {
+            Fact::RecordRefused { .. } => 1,
+            Fact::BatchFailed { records, .. } | Fact::UnassignedFailed { records, .. } => *records,
             _ => return,
         };
-        if let Some(errors) = self.errors.get_mut(producer.index()) {
-            *errors.entry(exception.class).or_default() += records;
+        if let Some((producer, exception)) = producer_of(fact).zip(exception_of(fact))
+            && let Some(errors) = self.errors.get_mut(producer.index())
+        {
+            *errors.entry(exception.class).or_default() += u64::from(records);
         }
     }
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use strum::{EnumCount, VariantArray};
 
+use super::events::log::{exception_of, producer_of};
 use super::metrics::series::Series;
 use super::metrics::subject::transactional_id;
 use crate::compact::SortedMap;
@@ -16,7 +17,7 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::{TransactionResult, TransactionState};
 use crate::sim::config::{Call, Config};
 use crate::sim::event_batch::EventBatch;
-use crate::sim::fact::{Appended, ErrorClass, Fact, Flow, Stamped};
+use crate::sim::fact::{Appended, Fact, Flow, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProcessState, ProducerView};
@@ -256,8 +257,9 @@ impl TransactionHistory {
                     _ => {}
                 }
             }
+            Fact::UnassignedFailed { .. } => {}
             fact => {
-                let (producer, class) = failure(fact)?;
+                let (producer, class) = (producer_of(fact)?, exception_of(fact)?.class);
                 let lane = self.producer(producer, config)?;
                 let is_fencing = class.is_java(ExceptionClass::ProducerFenced)
                     || class == RdkafkaError::Fenced.into();
@@ -313,39 +315,5 @@ const fn outcome(result: TransactionResult) -> Activity {
     match result {
         TransactionResult::Commit => Activity::Commit,
         TransactionResult::Abort => Activity::Abort,
-    }
-}
-
-fn failure(fact: &Fact) -> Option<(ProducerIndex, ErrorClass)> {
-    match fact {
-        Fact::CallReturned {
-            producer,
-            exception: Some(exception),
-            ..
-        }
-        | Fact::RecordRefused {
-            producer,
-            exception,
-            ..
-        }
-        | Fact::BatchFailed {
-            producer,
-            exception,
-            ..
-        }
-        | Fact::ClientFailed {
-            producer,
-            exception,
-        }
-        | Fact::TransactionFailed {
-            producer,
-            exception,
-        }
-        | Fact::TransactionCallFailed {
-            producer,
-            exception,
-            ..
-        } => Some((*producer, exception.class)),
-        _ => None,
     }
 }

@@ -12,7 +12,7 @@ mod bursts;
 use std::collections::VecDeque;
 
 use crate::sim::extension::Occurrence;
-use crate::sim::fact::{BrokerState, Fact, MemberLoss, Stamped};
+use crate::sim::fact::{BrokerState, Exception, Fact, MemberLoss, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -321,13 +321,27 @@ pub fn producer_of(fact: &Fact) -> Option<ProducerIndex> {
     }
 }
 
+/// The exception that a fact reports, if any.
+pub(crate) fn exception_of(fact: &Fact) -> Option<&Exception> {
+    match fact {
+        Fact::RecordRefused { exception, .. }
+        | Fact::BatchFailed { exception, .. }
+        | Fact::ConsumerFailed { exception, .. }
+        | Fact::UnassignedFailed { exception, .. }
+        | Fact::TransactionCallFailed { exception, .. }
+        | Fact::TransactionFailed { exception, .. }
+        | Fact::ClientFailed { exception, .. } => Some(exception),
+        Fact::CallReturned { exception, .. } => exception.as_deref(),
+        _ => None,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
 
     use super::*;
     use crate::kafka::exception::ExceptionClass;
-    use crate::sim::fact::Exception;
     use crate::sim::ids::{PartitionIndex, TopicIndex};
 
     fn stamped(number: u64, fact: Fact) -> Stamped {

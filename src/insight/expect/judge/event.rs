@@ -1,6 +1,7 @@
 //! Expectations about how often an event occurs and when it first does.
 
 use super::{Decision, Outcome};
+use crate::insight::events::log;
 use crate::insight::events::row::Event;
 use crate::insight::expect::expectation::{EventCheck, EventKind};
 use crate::insight::expect::spec::Options;
@@ -95,27 +96,12 @@ pub(crate) fn matches(
 /// The exception that the application received by this fact. A refused `send()` of a script is
 /// told twice, as a refusal and as its call's return: the second does not count.
 fn exception_of<'a>(fact: &'a Fact, config: &Config) -> Option<&'a Exception> {
-    match fact {
-        Fact::RecordRefused { exception, .. }
-        | Fact::BatchFailed { exception, .. }
-        | Fact::ConsumerFailed { exception, .. }
-        | Fact::UnassignedFailed { exception, .. }
-        | Fact::TransactionCallFailed { exception, .. }
-        | Fact::TransactionFailed { exception, .. }
-        | Fact::ClientFailed { exception, .. } => Some(exception),
-        Fact::CallReturned {
-            producer,
-            call,
-            exception: Some(exception),
-        } => {
-            let script = config
-                .producers
-                .get(producer.index())
-                .map(|producer| &producer.script);
-            let step = script.and_then(|script| script.get(*call as usize));
-            let is_send = step.is_some_and(|step| matches!(step.call, Call::Produce(_)));
-            (!is_send).then_some(exception)
-        }
-        _ => None,
+    if let Fact::CallReturned { producer, call, .. } = fact
+        && let Some(producer) = config.producers.get(producer.index())
+        && let Some(step) = producer.script.get(*call as usize)
+        && matches!(step.call, Call::Produce(_))
+    {
+        return None;
     }
+    log::exception_of(fact)
 }
