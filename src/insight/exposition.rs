@@ -9,6 +9,8 @@ mod target;
 use std::fmt;
 use std::str::FromStr;
 
+use strum::VariantNames;
+
 use super::Insight;
 use super::metrics::subject::Subject;
 use crate::sim::Simulation;
@@ -228,9 +230,9 @@ impl Naming {
 fn check_label(key: &str) -> Result<(), String> {
     let name = match key.split_once(':') {
         None => key,
-        Some((kind, name)) if Target::KINDS.contains(&kind) => name,
+        Some((kind, name)) if Target::VARIANTS.contains(&kind) => name,
         Some((kind, _)) => {
-            let (kind, known) = (escaped(kind), listed(&Target::KINDS, "or"));
+            let (kind, known) = (escaped(kind), listed(Target::VARIANTS, "or"));
             return Err(format!("unknown kind of target `{kind}`; expected {known}"));
         }
     };

@@ -17,38 +17,13 @@ type Alias = (Role, Scope, &'static str, &'static str);
 const DISK_SIZE: &str = "kdrill-disk-size-bytes";
 const DISK_FREE: &str = "kdrill-disk-free-bytes";
 const KUBELET: [Alias; 3] = [
-    (
-        Role::Disk,
-        Scope::Broker,
-        DISK_SIZE,
-        "kubelet_volume_stats_capacity_bytes",
-    ),
-    (
-        Role::Disk,
-        Scope::Broker,
-        DISK_FREE,
-        "kubelet_volume_stats_available_bytes",
-    ),
-    (
-        Role::Disk,
-        Scope::Broker,
-        "kdrill-disk-used-bytes",
-        "kubelet_volume_stats_used_bytes",
-    ),
+    disk(DISK_SIZE, "kubelet_volume_stats_capacity_bytes"),
+    disk(DISK_FREE, "kubelet_volume_stats_available_bytes"),
+    disk("kdrill-disk-used-bytes", "kubelet_volume_stats_used_bytes"),
 ];
 const NODE_EXPORTER: [Alias; 2] = [
-    (
-        Role::Disk,
-        Scope::Broker,
-        DISK_SIZE,
-        "node_filesystem_size_bytes",
-    ),
-    (
-        Role::Disk,
-        Scope::Broker,
-        DISK_FREE,
-        "node_filesystem_avail_bytes",
-    ),
+    disk(DISK_SIZE, "node_filesystem_size_bytes"),
+    disk(DISK_FREE, "node_filesystem_avail_bytes"),
 ];
 const BURROW: [Alias; 2] = [
     (
@@ -79,6 +54,10 @@ const BROKERS: Alias = (
     "ActiveBrokerCount",
     "kafka_brokers",
 );
+
+const fn disk(name: &'static str, series: &'static str) -> Alias {
+    (Role::Disk, Scope::Broker, name, series)
+}
 
 /// The kind of process that reports a family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

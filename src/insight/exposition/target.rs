@@ -18,45 +18,29 @@ use crate::sim::view::{ProcessState, RdkafkaFigure};
 /// The name of the cluster in Strimzi's examples.
 const CLUSTER: &str = "my-cluster";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantNames)]
+#[strum(serialize_all = "kebab-case")]
 pub(crate) enum Target {
+    #[strum(serialize = "kafka-broker")]
     Broker(BrokerIndex),
     /// A dedicated controller; the first is active. With kdrill's own names, the whole quorum.
+    #[strum(serialize = "kafka-controller")]
     Controller(u16),
     Producer(ProducerIndex),
     Consumer(ConsumerIndex),
     KafkaExporter,
     Burrow,
     /// A broker's disk that has a size.
+    #[strum(serialize = "node")]
     Disk(BrokerIndex),
+    #[strum(serialize = "kdrill")]
     Simulator,
 }
 
 impl Target {
-    /// The values of [`Target::kind`].
-    pub(super) const KINDS: [&str; 8] = [
-        "kafka-broker",
-        "kafka-controller",
-        "producer",
-        "consumer",
-        "kafka-exporter",
-        "burrow",
-        "node",
-        "kdrill",
-    ];
-
     /// What a label of the user's can be limited to. It is also the default `job`.
-    pub(super) const fn kind(self) -> &'static str {
-        Self::KINDS[match self {
-            Self::Broker(_) => 0,
-            Self::Controller(_) => 1,
-            Self::Producer(_) => 2,
-            Self::Consumer(_) => 3,
-            Self::KafkaExporter => 4,
-            Self::Burrow => 5,
-            Self::Disk(_) => 6,
-            Self::Simulator => 7,
-        }]
+    pub(super) fn kind(self) -> &'static str {
+        self.into()
     }
 
     /// Every target, and whether a scrape of it succeeds. Clients appear when they first start.
