@@ -12,7 +12,6 @@ use std::str::FromStr;
 use strum::VariantNames;
 
 use super::Insight;
-use super::metrics::subject::Subject;
 use crate::sim::Simulation;
 use crate::text::strings::{escaped, listed};
 
@@ -160,18 +159,13 @@ impl Naming {
                 own.push((JOB, job));
             }
             if is_up {
-                target.read(
-                    self.profile,
-                    &families,
-                    &run,
-                    &mut |family, subject, value| {
-                        let more = family.labels(self.profile, subject, simulation.config());
-                        let mut all = Vec::with_capacity(own.len() + more.len());
-                        all.extend_from_slice(&own);
-                        all.extend(more.iter().map(|(k, v)| (*k, v.as_str())));
-                        out(&family.name, &all, value);
-                    },
-                );
+                for (family, subject, value) in target.read(self.profile, &families, &run) {
+                    let more = family.labels(self.profile, subject, simulation.config());
+                    let mut all = Vec::with_capacity(own.len() + more.len());
+                    all.extend_from_slice(&own);
+                    all.extend(more.iter().map(|(k, v)| (*k, v.as_str())));
+                    out(&family.name, &all, value);
+                }
             }
         }
     }
@@ -252,9 +246,6 @@ fn check_label(key: &str) -> Result<(), String> {
         Ok(())
     }
 }
-
-/// Receives the value of a family for one subject.
-pub(crate) type Reader<'a> = dyn FnMut(&'static Family, Subject, f64) + 'a;
 
 #[cfg(test)]
 mod tests {

@@ -61,15 +61,10 @@ impl Backfill {
             };
             push((UP, Kind::Gauge), &[], is_up.into());
             if is_up {
-                target.read(
-                    profile,
-                    &families,
-                    &reading,
-                    &mut |family, subject, value| {
-                        let more = family.labels(profile, subject, config);
-                        push((&family.name, family.kind), &more, value);
-                    },
-                );
+                for (family, subject, value) in target.read(profile, &families, &reading) {
+                    let more = family.labels(profile, subject, config);
+                    push((&family.name, family.kind), &more, value);
+                }
             }
         }
         let seconds = (session.end().as_millis() / 1000).saturating_mul(samples) / SAMPLES_MAX;

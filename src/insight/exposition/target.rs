@@ -1,6 +1,6 @@
 //! The processes that Prometheus scrapes: whether they are up, their labels and their subjects.
 
-use super::{Family, Profile, Reader, Role};
+use super::{Family, Profile, Role};
 use crate::insight::metrics::inventory::{self, brokers};
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::registry::Scope;
@@ -104,21 +104,22 @@ impl Target {
         profile: Profile,
         families: &[&'static Family],
         run: &Reading<'_>,
-        out: &mut Reader<'_>,
-    ) {
+    ) -> Vec<(&'static Family, Subject, f64)> {
+        let mut values = Vec::new();
         let first = families.partition_point(|it| it.role < self.role());
         let after = families.partition_point(|it| it.role <= self.role());
         for same in families[first..after].chunk_by(|a, b| a.scope == b.scope) {
             for subject in self.subjects(profile, same[0].scope, run) {
-                for family in same {
+                for &family in same {
                     let value = family.metric(subject).read_exported(run);
                     // Burrow has no series for a partition without a committed offset.
                     if let Some(value) = value.filter(|&it| self != Self::Burrow || it >= 0.0) {
-                        out(family, subject, value);
+                        values.push((family, subject, value));
                     }
                 }
             }
         }
+        values
     }
 
     fn subjects(self, profile: Profile, scope: Scope, run: &Reading<'_>) -> Vec<Subject> {

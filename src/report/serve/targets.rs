@@ -36,24 +36,15 @@ impl Targets {
             session.insight().reading(simulation),
             profile.real_families(),
         );
-        let scrape = |(target, is_up): (Target, bool)| {
-            let mut values = Vec::new();
-            if is_up {
-                target.read(
-                    profile,
-                    &families,
-                    &reading,
-                    &mut |family, subject, value| {
-                        values.push((family, subject, value));
-                    },
-                );
-            }
-            Scraped {
-                target,
-                is_up,
-                labels: naming.target_labels(target, simulation),
-                values,
-            }
+        let scrape = |(target, is_up): (Target, bool)| Scraped {
+            target,
+            is_up,
+            labels: naming.target_labels(target, simulation),
+            values: if is_up {
+                target.read(profile, &families, &reading)
+            } else {
+                Vec::new()
+            },
         };
         Self {
             config: Arc::clone(simulation.shared_config()),
