@@ -111,33 +111,29 @@ impl CountMap {
 
     /// Ordinals of `start..end` whose number is above 0.
     pub fn count_positive_within(&self, start: u64, end: u64) -> u64 {
-        let first = self.runs.partition_point(|run| run.1 <= start);
-        self.runs[first..]
-            .iter()
-            .take_while(|run| run.0 < end)
-            .filter(|run| 0 < run.2)
-            .map(|run| run.1.min(end) - run.0.max(start))
-            .sum()
+        self.above(0, start, end).map(|run| run.1 - run.0).sum()
     }
 
     /// The runs within `start..end` whose number is above 0, cut to it.
     pub fn positive_within(&self, start: u64, end: u64) -> Vec<(u64, u64, i32)> {
-        let first = self.runs.partition_point(|run| run.1 <= start);
-        self.runs[first..]
-            .iter()
-            .take_while(|run| run.0 < end)
-            .filter(|run| 0 < run.2)
-            .map(|run| (run.0.max(start), run.1.min(end), run.2))
-            .collect()
+        self.above(0, start, end).collect()
     }
 
     /// The sum of all numbers above 0 in `start..end`.
     pub fn sum_within(&self, start: u64, end: u64) -> u64 {
-        let runs = self.positive_within(start, end);
-        let sums = runs
+        self.above(0, start, end)
+            .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs()))
+            .sum()
+    }
+
+    /// The runs within `start..end` whose number is above `number`, cut to it.
+    fn above(&self, number: i32, start: u64, end: u64) -> impl Iterator<Item = (u64, u64, i32)> {
+        let first = self.runs.partition_point(|run| run.1 <= start);
+        self.runs[first..]
             .iter()
-            .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs()));
-        sums.sum()
+            .take_while(move |run| run.0 < end)
+            .filter(move |run| number < run.2)
+            .map(move |run| (run.0.max(start), run.1.min(end), run.2))
     }
 
     /// The number of one ordinal.
@@ -158,12 +154,8 @@ impl CountMap {
 
     /// How often ordinals of `start..end` stand beyond the first time.
     pub fn surplus_within(&self, start: u64, end: u64) -> u64 {
-        let first = self.runs.partition_point(|run| run.1 <= start);
-        self.runs[first..]
-            .iter()
-            .take_while(|run| run.0 < end)
-            .filter(|run| 1 < run.2)
-            .map(|run| (run.1.min(end) - run.0.max(start)) * u64::from(run.2.unsigned_abs() - 1))
+        self.above(1, start, end)
+            .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs() - 1))
             .sum()
     }
 

@@ -89,27 +89,22 @@ pub struct Ledger {
 impl Ledger {
     /// An empty ledger for a run.
     pub fn new(config: &Config) -> Self {
-        let producers = config.producers.len();
-        Self {
+        let mut ledger = Self {
             entries: Vec::new(),
             pending: Vec::new(),
             last_appends: Vec::new(),
             records: Vec::new(),
             changed: Vec::new(),
-            confirmation: config
-                .producers
-                .iter()
-                .map(|p| confirmation(&p.client))
-                .collect(),
-            identities: config
-                .producers
-                .iter()
-                .map(|p| Identity::new(p.client.is_idempotent()))
-                .collect(),
+            confirmation: Vec::new(),
+            identities: Vec::new(),
             resent: Resent::default(),
-            tallies: vec![Tally::default(); producers],
+            tallies: Vec::new(),
             total: Tally::default(),
+        };
+        for producer in &config.producers {
+            ledger.add_producer(&producer.client);
         }
+        ledger
     }
 
     /// One more producer, with this client.

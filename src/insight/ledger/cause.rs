@@ -183,22 +183,11 @@ mod tests {
     #[test]
     fn a_copy_has_the_cause_of_the_last_retry_before_it() {
         let (retries, plain) = (retried(), Identity::default());
-        assert_eq!(
-            retries.cause(3, seconds(1), &plain),
-            DuplicateCause::Unknown
-        );
-        assert_eq!(
-            retries.cause(3, seconds(3), &plain),
-            DuplicateCause::Timeout
-        );
-        assert_eq!(
-            retries.cause(3, seconds(5), &plain),
-            DuplicateCause::Disconnect
-        );
-        assert_eq!(
-            retries.cause(10, seconds(5), &plain),
-            DuplicateCause::Unknown
-        );
+        let cause = |ordinal, at| retries.cause(ordinal, seconds(at), &plain);
+        assert_eq!(cause(3, 1), DuplicateCause::Unknown);
+        assert_eq!(cause(3, 3), DuplicateCause::Timeout);
+        assert_eq!(cause(3, 5), DuplicateCause::Disconnect);
+        assert_eq!(cause(10, 5), DuplicateCause::Unknown);
     }
 
     #[test]

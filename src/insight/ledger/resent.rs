@@ -62,20 +62,16 @@ impl Resent {
         let mut changed = Vec::new();
         for place in std::mem::take(&mut self.dirty) {
             let group = &mut self.groups[place as usize];
-            let mut present = 0_u64;
-            for &(entry, ordinal) in &group.members {
-                let entry = &entries[entry as usize];
-                if entry.is_settled(ordinal) {
-                    // What is settled stays counted as it was.
-                    present = u64::MAX;
-                    break;
-                }
-                present += u64::from(entry.is_present(ordinal));
-            }
-            if present == u64::MAX {
+            let members = group
+                .members
+                .iter()
+                .map(|&(entry, ordinal)| (&entries[entry as usize], ordinal));
+            if members.clone().any(|(entry, at)| entry.is_settled(at)) {
+                // What is settled stays counted as it was.
                 continue;
             }
-            let duplicates = present.saturating_sub(1);
+            let present = members.filter(|&(entry, at)| entry.is_present(at)).count();
+            let duplicates = (present as u64).saturating_sub(1);
             let at = group.members.last().map_or(0, |member| member.0);
             let (before_at, before) = std::mem::replace(&mut group.counted, (at, duplicates));
             if (before_at, before) == (at, duplicates) {

@@ -55,9 +55,9 @@ impl Tally {
 
     /// Takes `old` out of every sum and `new` into it.
     pub fn replace(&mut self, old: &Self, new: &Self) {
-        let sums = self.sums();
-        for ((sum, old), new) in sums.into_iter().zip(old.values()).zip(new.values()) {
-            *sum = (*sum + new).saturating_sub(old);
+        let (mut old, mut new) = (*old, *new);
+        for ((sum, old), new) in self.sums().zip(old.sums()).zip(new.sums()) {
+            *sum = (*sum + *new).saturating_sub(*old);
         }
     }
 
@@ -66,17 +66,8 @@ impl Tally {
         self.duplicated_by[cause.index()]
     }
 
-    fn sums(&mut self) -> [&mut u64; 11 + DuplicateCause::COUNT] {
-        let [
-            timeout,
-            disconnect,
-            error,
-            bump,
-            expiry,
-            application,
-            unknown,
-        ] = &mut self.duplicated_by;
-        [
+    fn sums(&mut self) -> impl Iterator<Item = &mut u64> {
+        let totals = [
             &mut self.acknowledged_present,
             &mut self.acknowledged_lost,
             &mut self.unconfirmed,
@@ -88,19 +79,8 @@ impl Tally {
             &mut self.duplicated,
             &mut self.reordered,
             &mut self.late,
-            timeout,
-            disconnect,
-            error,
-            bump,
-            expiry,
-            application,
-            unknown,
-        ]
-    }
-
-    fn values(&self) -> [u64; 11 + DuplicateCause::COUNT] {
-        let mut copy = *self;
-        copy.sums().map(|sum| *sum)
+        ];
+        totals.into_iter().chain(&mut self.duplicated_by)
     }
 }
 
