@@ -185,10 +185,7 @@ impl<'a> Case<'a> {
             Question::Cluster => self.of_cluster(),
             Question::Warnings => {
                 let warnings = self.insight.warnings().active();
-                let mut effects: Vec<Effect> = Vec::new();
-                for warning in warnings {
-                    effects.extend(self.of_warning(warning));
-                }
+                let mut effects: Vec<_> = warnings.flat_map(|it| self.of_warning(it)).collect();
                 effects.dedup();
                 effects
             }

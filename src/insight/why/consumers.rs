@@ -2,14 +2,16 @@
 
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
+use crate::insight::metrics::inventory;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::series::Series;
+use crate::insight::metrics::subject::transactional_id;
 use crate::insight::names;
 use crate::insight::warning::Subject;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::config::Peer;
-use crate::sim::fact::{BrokerState, Fact, LinkState};
-use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::fact::{Fact, LinkState};
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{EntryKind, GroupPartitionView, GroupState, ProcessState, TransactionView};
 
@@ -19,20 +21,12 @@ const LAG_MIN: u64 = 100;
 impl Case<'_> {
     pub(super) fn of_transactions(self) -> Vec<Effect> {
         let producers = self.insight.producers().iter();
-        let is_transactional = |producer: ProducerIndex| {
-            let client = &self.config().producers[producer.index()].client;
-            client.transactional_id().is_some()
-        };
         let mut effects: Vec<Effect> = producers
-            .filter(|view| is_transactional(view.index))
+            .filter(|view| transactional_id(self.config(), view.index).is_some())
             .flat_map(|view| self.of_producer(view.index))
             .collect();
-        let groups = (0..self.config().groups.len()).map(|place| GroupIndex(place as u16));
-        effects.extend(
-            groups
-                .filter(|group| self.stuck_at(*group).is_some())
-                .map(Effect::GroupBehind),
-        );
+        let stuck = inventory::groups(self.config()).filter(|&it| self.stuck_at(it).is_some());
+        effects.extend(stuck.map(Effect::GroupBehind));
         effects.extend(self.of_warned_groups());
         effects
     }
@@ -84,6 +78,7 @@ impl Case<'_> {
                 Cause::Effect(Effect::OpenTransaction(partition)),
             );
         }
+        let mut read = view.partitions.iter();
         let cause = if let Some(effect) = self.blocked_source(group) {
             Cause::Effect(effect)
         } else if view.state != GroupState::Stable {
@@ -95,7 +90,7 @@ impl Case<'_> {
                 matches!(fact, Fact::GroupRebalancing { group: other, .. } if *other == group)
             });
             Cause::Root(Link { at, text })
-        } else if let Some(away) = self.leader_away(&view.partitions) {
+        } else if let Some(away) = read.find_map(|it| self.leader_away(it.partition)) {
             Cause::Effect(away)
         } else if lag >= LAG_MIN {
             Cause::Root(self.slow_application(group))
@@ -105,15 +100,11 @@ impl Case<'_> {
         (Link::now(text), cause)
     }
 
-    fn leader_away(self, partitions: &[GroupPartitionView]) -> Option<Effect> {
-        partitions.iter().find_map(|read| {
-            let view = self.simulation.partition_state(read.partition);
-            let Some(leader) = view.leader else {
-                return Some(Effect::Leaderless(read.partition));
-            };
-            let is_away = self.simulation.broker(leader).state != BrokerState::Running;
-            is_away.then_some(Effect::Away(leader))
-        })
+    fn leader_away(self, partition: PartitionIndex) -> Option<Effect> {
+        let Some(leader) = self.simulation.partition_state(partition).leader else {
+            return Some(Effect::Leaderless(partition));
+        };
+        self.is_away(leader).then_some(Effect::Away(leader))
     }
 
     fn slow_application(self, group: GroupIndex) -> Link {
@@ -192,8 +183,7 @@ impl Case<'_> {
     }
 
     pub(super) fn coordinator(self, producer: ProducerIndex) -> (Link, Cause) {
-        let client = &self.config().producers[producer.index()].client;
-        let id = client.transactional_id().unwrap_or("");
+        let id = transactional_id(self.config(), producer).unwrap_or("");
         let shown = names::shown(id);
         let ids = self.simulation.transactions();
         let known = ids.iter().find(|view| &*view.transactional_id == id);
@@ -207,7 +197,7 @@ impl Case<'_> {
             view.state.name()
         );
         let (here, there) = (Peer::Producer(producer), Peer::Broker(coordinator));
-        let cause = if self.simulation.broker(coordinator).state != BrokerState::Running {
+        let cause = if self.is_away(coordinator) {
             Cause::Effect(Effect::Away(coordinator))
         } else if self.simulation.link_state(here, there) != LinkState::Up {
             Cause::Effect(Effect::LinkBroken(here, there))
@@ -221,20 +211,12 @@ impl Case<'_> {
 
     /// Markers are on their way to a partition whose leader does not take them.
     fn marker_waits(self, id: &TransactionView) -> Cause {
-        let found = id.partitions.iter().find_map(|&partition| {
-            let view = self.simulation.partition_state(partition);
-            let Some(leader) = view.leader else {
-                return Some(Effect::Leaderless(partition));
-            };
-            (self.simulation.broker(leader).state != BrokerState::Running)
-                .then_some(Effect::Away(leader))
-        });
+        let found = id.partitions.iter().find_map(|&it| self.leader_away(it));
         found.map_or(Cause::Unknown, Cause::Effect)
     }
 
     fn any_broker_away(self) -> Cause {
-        let mut brokers = (0..self.config().brokers.len()).map(|place| BrokerIndex(place as u16));
-        let away = brokers.find(|b| self.simulation.broker(*b).state != BrokerState::Running);
+        let away = inventory::brokers(self.config()).find(|&it| self.is_away(it));
         away.map_or(Cause::Unknown, |broker| Cause::Effect(Effect::Away(broker)))
     }
 }

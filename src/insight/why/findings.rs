@@ -66,25 +66,19 @@ impl Case<'_> {
             .flat_map(|kind| self.simulation.symptoms(kind, None));
         let seen = seen.filter(|it| it.symptom.broker == broker && Some(it.last) > command);
         let last = seen.max_by_key(|it| it.last)?;
-        let finding = match last.symptom.kind {
-            SymptomKind::LogDirectoryFailed => WarningKind::DiskFull,
-            _ if self
-                .simulation
+        let is_heap_full = || {
+            self.simulation
                 .heap_share(broker)
-                .is_some_and(|it| it >= 1.0) =>
-            {
-                WarningKind::HeapPressure
-            }
-            _ => {
-                return Some(Cause::Root(Link::since(
-                    last.last,
-                    last.symptom.text(self.config()),
-                )));
-            }
+                .is_some_and(|it| it >= 1.0)
+        };
+        let finding = match last.symptom.kind {
+            SymptomKind::LogDirectoryFailed => Some(WarningKind::DiskFull),
+            _ => is_heap_full().then_some(WarningKind::HeapPressure),
         };
         let subject = Subject::Broker(broker);
-        Some(match finding.observe(subject, self.simulation) {
-            Some(_) => Cause::Effect(Effect::Finding(finding, subject)),
+        let holding = finding.filter(|it| it.observe(subject, self.simulation).is_some());
+        Some(match holding {
+            Some(finding) => Cause::Effect(Effect::Finding(finding, subject)),
             None => Cause::Root(Link::since(last.last, last.symptom.text(self.config()))),
         })
     }

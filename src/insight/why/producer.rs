@@ -126,7 +126,8 @@ impl Case<'_> {
             .collect();
         let held = held.join(", ");
         let text = format!("{name} has unacknowledged records: {held}");
-        let at = age.map(|age| SimTime::from_nanos(self.nanos_now() - age.as_nanos()));
+        let at =
+            age.map(|age| SimTime::from_nanos(self.simulation.now().as_nanos() - age.as_nanos()));
         (Link { at, text }, self.suspect(producer, &view))
     }
 
@@ -367,10 +368,6 @@ impl Case<'_> {
             link,
             command.or_else(|| finding().unwrap_or(Cause::Unknown)),
         )
-    }
-
-    pub(super) fn nanos_now(self) -> u64 {
-        self.simulation.now().as_nanos()
     }
 }
 
