@@ -27,7 +27,6 @@ use strum::VariantArray;
 use crate::compact::SortedMap;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::fact::{Flow, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
@@ -250,21 +249,6 @@ fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> 
         Scope::Topics => Box::new(inventory::topics(config).map(Subject::Topic)),
         Scope::Groups => Box::new(inventory::groups(config).map(Subject::Group)),
         Scope::Run => Box::new(std::iter::once(Subject::Run)),
-    }
-}
-
-impl Evidence {
-    /// Takes a fact; the order between entities does not matter.
-    pub(super) fn observe(&mut self, stamped: &Stamped) {
-        self.observe_fact(&stamped.fact);
-        self.rebalances.observe(stamped);
-    }
-
-    /// Takes flows; the order between entities does not matter.
-    pub(super) fn observe_flows(&mut self, flows: &[Flow]) {
-        for flow in flows {
-            self.observe_flow(flow);
-        }
     }
 }
 

@@ -97,20 +97,15 @@ fn seen(result: TransactionResult, at: u64, (producer_id, epoch): ProducerIdAndE
 }
 
 fn still_open(id: Option<&TransactionView>, decision: Option<&TransactionStep>) -> String {
-    let Some(id) = id else {
-        return "in a hanging transaction that no coordinator tracks".to_owned();
-    };
     if decision.is_some() {
         return "transaction marker not written yet".to_owned();
     }
-    let due = id
-        .started
-        .map(|started| started + SimSpan::from_millis(id.timeout_ms));
-    match due.filter(|_| !id.state.is_settled()) {
-        Some(due) => format!(
+    let open = id.filter(|id| !id.state.is_settled());
+    match open.and_then(|id| Some((id, id.started?))) {
+        Some((id, started)) => format!(
             "in open transaction {}, which times out at {:.3} s",
             names::shown(&id.transactional_id),
-            due.as_seconds(),
+            (started + SimSpan::from_millis(id.timeout_ms)).as_seconds(),
         ),
         None => "in a hanging transaction that no coordinator tracks".to_owned(),
     }

@@ -6,7 +6,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::Simulation;
-use crate::sim::fact::{BlockedOn, ErrorClass, Fact, Flow};
+use crate::sim::fact::{BlockedOn, ErrorClass, Fact, Flow, Stamped};
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 use crate::sim::view::{GroupView, ProducerView, ThreadState};
@@ -84,8 +84,10 @@ impl Evidence {
         }
     }
 
-    pub(super) fn observe_fact(&mut self, fact: &Fact) {
-        match *fact {
+    /// Takes a fact; the order between entities does not matter.
+    pub(crate) fn observe(&mut self, stamped: &Stamped) {
+        self.rebalances.observe(stamped);
+        match stamped.fact {
             Fact::BatchRetried { producer, .. } => {
                 self.count(producer, |counts| counts.batches_retried += 1);
             }
@@ -111,12 +113,15 @@ impl Evidence {
         }
     }
 
-    pub(super) fn observe_flow(&mut self, flow: &Flow) {
-        if let Flow::Acknowledged(batch) = flow {
-            self.count(batch.producer, |counts| {
-                counts.batches_acked += 1;
-                counts.records_acked += u64::from(batch.records);
-            });
+    /// Takes flows; the order between entities does not matter.
+    pub(crate) fn observe_flows(&mut self, flows: &[Flow]) {
+        for flow in flows {
+            if let Flow::Acknowledged(batch) = flow {
+                self.count(batch.producer, |counts| {
+                    counts.batches_acked += 1;
+                    counts.records_acked += u64::from(batch.records);
+                });
+            }
         }
     }
 
@@ -172,9 +177,9 @@ impl ProducerEvidence {
         Some((self.seconds.get(place)?, latest))
     }
 
-    /// The state at the start of the latest second.
-    pub(super) fn latest(&self) -> Option<&Counts> {
-        self.seconds.back()
+    /// How much a count has grown in the seconds that are remembered.
+    pub(super) fn increase(&self, count: fn(&Counts) -> u64) -> u64 {
+        count(&self.counts) - self.last(SECONDS).next().map_or(0, count)
     }
 
     /// The states of the last `seconds` + 1 seconds, oldest first.

@@ -53,11 +53,7 @@ impl GroupEvidence {
     /// Whether more was left unread at each of the last so many seconds.
     pub(super) fn grew_every_second(&self, seconds: usize) -> bool {
         let first = self.seconds.len().saturating_sub(seconds + 1);
-        let latest: Vec<u64> = self
-            .seconds
-            .range(first..)
-            .map(|reads| reads.unread)
-            .collect();
-        latest.windows(2).all(|two| two[0] < two[1])
+        let latest = self.seconds.range(first..);
+        latest.is_sorted_by(|earlier, later| earlier.unread < later.unread)
     }
 }

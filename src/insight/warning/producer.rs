@@ -16,11 +16,7 @@ const ACK_BOUND_SHARE: f64 = 0.5;
 /// Batches reach `delivery.timeout.ms`.
 pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (_, evidence, name) = checkup.producer(producer)?;
-    let before = evidence
-        .last(SECONDS)
-        .next()
-        .map_or(0, |counts| counts.records_expired);
-    let expired = evidence.counts.records_expired - before;
+    let expired = evidence.increase(|counts| counts.records_expired);
     if expired == 0 {
         return None;
     }
@@ -45,11 +41,7 @@ pub(super) fn reordering_risk(producer: ProducerIndex, checkup: &Checkup<'_>) ->
         ClientConfig::Java(settings) => (settings.idempotence, settings.max_in_flight),
         ClientConfig::Rdkafka(settings) => (settings.idempotence.is_on(), settings.max_in_flight),
     };
-    let before = evidence
-        .last(SECONDS)
-        .next()
-        .map_or(0, |counts| counts.batches_retried);
-    let retried = evidence.counts.batches_retried - before;
+    let retried = evidence.increase(|counts| counts.batches_retried);
     if idempotence || max_in_flight <= 1 || retried == 0 {
         return None;
     }

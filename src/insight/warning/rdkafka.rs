@@ -2,7 +2,6 @@
 
 use super::{Checkup, Verdict};
 use crate::sim::ids::ProducerIndex;
-use crate::sim::view::QueueView;
 
 /// Share of `queue.buffering.max.messages` that is worth a word when it waits for `poll()`.
 const UNPOLLED_SHARE: f64 = 0.25;
@@ -12,7 +11,8 @@ const FULL_SHARE: f64 = 0.99;
 /// Messages are done, and nobody polls their reports.
 pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, _, name) = checkup.producer(producer)?;
-    let (queue, most) = view.queue.as_ref().and_then(limited)?;
+    let queue = view.queue.as_ref()?;
+    let most = queue.messages_max?;
     if (queue.reported as f64) < UNPOLLED_SHARE * f64::from(most) {
         return None;
     }
@@ -27,8 +27,9 @@ pub(super) fn reports_unpolled(producer: ProducerIndex, checkup: &Checkup<'_>) -
 pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, _, name) = checkup.producer(producer)?;
     let queue = view.queue.as_ref()?;
-    let by_count = limited(queue)
-        .is_some_and(|(queue, most)| queue.messages as f64 >= FULL_SHARE * f64::from(most));
+    let by_count = queue
+        .messages_max
+        .is_some_and(|most| queue.messages as f64 >= FULL_SHARE * f64::from(most));
     let by_bytes = queue.value_bytes as f64 >= FULL_SHARE * queue.value_bytes_max as f64;
     let under_way = queue.messages - queue.reported;
     if !(by_count || by_bytes) || under_way < queue.reported {
@@ -43,8 +44,4 @@ pub(super) fn queue_full(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opti
         "producer {name} has a full queue ({limit}): {under_way} messages await delivery, \
          and produce() fails with _QUEUE_FULL",
     )))
-}
-
-fn limited(queue: &QueueView) -> Option<(&QueueView, u32)> {
-    queue.messages_max.map(|most| (queue, most))
 }

@@ -53,12 +53,9 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
 pub(super) fn buffer_filling(producer: ProducerIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let (view, evidence, name) = checkup.producer(producer)?;
     let (before, latest) = evidence.over(FILLING_SECONDS)?;
-    let used: Vec<u64> = evidence
-        .last(FILLING_SECONDS)
-        .map(|counts| counts.used_bytes)
-        .collect();
+    let used = evidence.last(FILLING_SECONDS).map(|it| it.used_bytes);
     let total = view.buffer.total_bytes;
-    let is_growing = used.windows(2).all(|pair| pair[0] < pair[1]);
+    let is_growing = used.is_sorted_by(|earlier, later| earlier < later);
     let is_little = (latest.used_bytes as f64) < FILLING_SHARE * total as f64;
     if !is_growing || is_little || 0 < view.buffer.waiting_threads {
         return None;
@@ -117,7 +114,7 @@ pub(super) fn metric_lies(producer: ProducerIndex, checkup: &Checkup<'_>) -> Opt
     if checkup.now().since(since) < LYING_WAIT {
         return None;
     }
-    let Some(((before, latest), _)) = evidence.over(2).zip(evidence.latest()) else {
+    let Some((before, latest)) = evidence.over(2) else {
         return Some(Verdict::Unsure);
     };
     match (before.wait_ratio, latest.wait_ratio) {
