@@ -14,7 +14,7 @@ use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member, Process};
 use crate::sim::time::SimTime;
-use crate::text::strings::{append, escaped};
+use crate::text::strings::escaped;
 
 const PORT: u16 = 9092;
 /// 9999-12-31, the last day that has a four-digit year.
@@ -124,30 +124,18 @@ impl Writer<'_> {
         assert!(arguments.next().is_none(), "too many arguments for {text}");
         let (message, exception) = message.split_once('\n').unwrap_or((&message, ""));
         let millis = self.epoch_ms(self.entry.at);
-        let (mut text, is_java) = (String::new(), level.len() > 1);
-        if is_java {
+        let is_java = level.len() > 1;
+        let (stamp, rest) = if is_java {
             let time = UNIX_EPOCH + Duration::from_millis(millis);
             let time = humantime::format_rfc3339_millis(time).to_string();
-            append(
-                &mut text,
-                format_args!("[{} {},{}] ", &time[..10], &time[11..19], &time[20..23]),
-            );
-        } else {
-            append(
-                &mut text,
-                format_args!("%{level}|{}.{:03}|", millis / 1000, millis % 1000),
-            );
-        }
-        let body = text.len();
-        if is_java {
-            append(&mut text, format_args!("{level} {message} ({logger})"));
+            let stamp = format!("[{} {},{}] ", &time[..10], &time[11..19], &time[20..23]);
+            (stamp, format!("{level} {message} ({logger})"))
         } else {
             let client = escaped(self.entry.client.as_deref().unwrap_or_default());
-            append(
-                &mut text,
-                format_args!("{logger}|{client}#producer-1| {message}"),
-            );
-        }
+            let stamp = format!("%{level}|{}.{:03}|", millis / 1000, millis % 1000);
+            (stamp, format!("{logger}|{client}#producer-1| {message}"))
+        };
+        let (body, text) = (stamp.len(), stamp + &rest);
         let severity = match level {
             "INFO" => 6,
             "WARN" => 4,
