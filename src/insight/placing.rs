@@ -98,19 +98,14 @@ impl Placer<'_> {
 /// All loads of a topic, in order of their producers.
 pub fn placers(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Placer<'_>> {
     let producers = (0_u16..).map(ProducerIndex).zip(&config.producers);
-    let loads = producers.flat_map(|(index, producer)| {
-        producer
-            .loads
-            .iter()
-            .map(move |load| (index, producer, load))
-    });
-    loads
-        .filter(move |(.., load)| load.topic == topic)
-        .map(|(index, producer, load)| Placer {
+    producers.flat_map(move |(index, producer)| {
+        let loads = producer.loads.iter().filter(move |it| it.topic == topic);
+        loads.map(move |load| Placer {
             producer: index,
             placing: Placing::of(producer, load),
             load,
         })
+    })
 }
 
 #[cfg(test)]
