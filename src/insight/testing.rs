@@ -6,29 +6,23 @@ use crate::kafka::settings::{BrokerSettings, JavaProducerSettings, TopicSettings
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{
-    Added, BrokerConfig, ClientConfig, Config, ExistingTopic, HistoryDetail, LinkConfig,
-    MovedLeader, ProducerConfig, TopicConfig, TransactionConfig,
+    BrokerConfig, ClientConfig, Config, ExistingTopic, HistoryDetail, LinkConfig, ProducerConfig,
+    TopicConfig, TransactionConfig,
 };
 use crate::sim::ids::BrokerIndex;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tests::support;
+use crate::sim::time::SimSpan;
 
 /// Producers `trips` and `trips.eu`; topics `events` (3 partitions), `events.3` (2) and `ghost`,
 /// which does not exist; brokers 1 and 2. Nobody sends anything.
 pub(crate) fn config() -> Arc<Config> {
-    let kafka = KafkaVersion::DEFAULT;
+    let world = support::world();
     Arc::new(Config {
-        seed: 7,
         duration: SimSpan::from_seconds(60),
-        kafka,
-        start_epoch_ms: 0,
-        sample: SimSpan::from_millis(100),
         brokers: [1, 2].map(broker).into(),
-        links: Vec::new(),
         link: LinkConfig {
-            latency: SimSpan::from_micros(500),
-            jitter: SimSpan::ZERO,
             bandwidth: None,
-            loss_ppm: 0,
+            ..world.link
         },
         topics: vec![
             topic("events", Some(3)),
@@ -36,35 +30,21 @@ pub(crate) fn config() -> Arc<Config> {
             topic("ghost", None),
         ],
         producers: vec![producer("trips"), producer("trips.eu")],
-        groups: Vec::new(),
-        consumers: Vec::new(),
-        quotas: Vec::new(),
-        timeline: Vec::new(),
         transactions: TransactionConfig {
             version: TransactionVersion::Two,
             next_producer_id: 1,
         },
-        controllers: Vec::new(),
-        moved_leader: MovedLeader::Named,
-        added: Added::default(),
+        ..world
     })
 }
 
 /// A producer that sends nothing.
 pub(crate) fn producer(name: &str) -> ProducerConfig {
     ProducerConfig {
-        name: name.to_owned(),
         client: ClientConfig::Java(Arc::new(JavaProducerSettings::defaults(
             KafkaVersion::DEFAULT,
         ))),
-        start: SimTime::ZERO,
-        monitor: None,
-        loads: Vec::new(),
-        script: Vec::new(),
-        rack: None,
-        trace: Vec::new(),
-        curves: Arc::new([]),
-        given: Vec::new(),
+        ..support::producer(name, &[])
     }
 }
 
