@@ -65,13 +65,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
 /// The panes of one branch, or of the run.
 fn draw_slots(buffer: &mut Buffer, slots: &[Slot], focused: Option<Rect>, scene: &Scene<'_>) {
     let outlines: Vec<Rect> = slots.iter().map(|slot| slot.outline).collect();
-    let grid = Grid {
-        theme: scene.theme(),
-        panes: &outlines,
-        focused,
-    };
-    let area = buffer.area;
-    (&grid).render(area, buffer);
+    Grid::new(scene.theme(), &outlines, focused).render(buffer.area, buffer);
     for slot in slots {
         slot::draw(buffer, slot, scene);
     }

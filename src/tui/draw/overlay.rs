@@ -77,12 +77,7 @@ impl Overlay {
     pub(super) fn draw(&self, theme: &Theme, buffer: &mut Buffer) {
         let (outline, extent) = (self.outline, self.extent());
         Clear.render(outline, buffer);
-        let grid = Grid {
-            theme,
-            panes: &[outline],
-            focused: Some(outline),
-        };
-        grid.render(outline, buffer);
+        Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
         let first = self.first.min(extent.scroll_max());
         let more = match extent.scroll_max() {
             0 => String::new(),

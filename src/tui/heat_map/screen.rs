@@ -41,12 +41,7 @@ pub(super) fn draw(
     let below = (body / 4 + 1).max(4);
     let map = Rect::new(0, HEADER_LINES, area.width, body - below + 1);
     let below = Rect::new(0, map.bottom() - 1, area.width, below);
-    let grid = Grid {
-        theme,
-        panes: &[map, below],
-        focused: Some(map),
-    };
-    (&grid).render(area, buffer);
+    Grid::new(theme, &[map, below], Some(map)).render(area, buffer);
     let layer = source.layer(cursor.layer);
     let position = match layout.layers {
         1 => String::new(),
@@ -199,12 +194,7 @@ pub(crate) fn poster(
         &Status::Done(subtitle.to_owned()),
         theme,
     );
-    let grid = Grid {
-        theme,
-        panes: &panes,
-        focused: None,
-    };
-    (&grid).render(area, &mut buffer);
+    Grid::new(theme, &panes, None).render(area, &mut buffer);
     for (map, &pane) in maps.iter().zip(&panes) {
         draw_title(&mut buffer, pane, (&map.layer.name, ""), theme);
         map.draw(&mut buffer, inside(pane), &mut (0, 0));

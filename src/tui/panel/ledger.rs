@@ -311,12 +311,7 @@ impl<'a> Ledger<'a> {
                 ]
             })
             .collect();
-        (&Table {
-            theme: self.theme,
-            columns: &COLUMNS,
-            rows: &rows,
-        })
-            .render(area, buffer);
+        Table::new(self.theme, &COLUMNS, &rows).render(area, buffer);
     }
 }
 

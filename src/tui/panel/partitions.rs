@@ -408,18 +408,8 @@ impl Widget for &Partitions<'_> {
             .iter()
             .map(|&place| (&self.rows[place], &means[place]));
         let rows = self.table_rows(shown.clone(), &chosen);
-        let table = Table {
-            theme: self.theme,
-            columns: &columns,
-            rows: &rows,
-        };
-        (&table).render(
-            Rect {
-                height: area.height.min(visible as u16 + 1),
-                ..area
-            },
-            buffer,
-        );
+        let height = area.height.min(visible as u16 + 1);
+        Table::new(self.theme, &columns, &rows).render(Rect { height, ..area }, buffer);
         let bars = Rect {
             x: area.x + (total_cells(&columns) + 2).min(area.width),
             ..area

@@ -78,12 +78,7 @@ impl Panel for Rollup<'_> {
         }
         let spare = area.width.saturating_sub(total_cells(&columns));
         columns[0].cells = wanted.min(columns[0].cells + spare);
-        let table = Table {
-            theme: self.theme,
-            columns: &columns,
-            rows: &self.visible,
-        };
-        table.render(area, buffer);
+        Table::new(self.theme, &columns, &self.visible).render(area, buffer);
         if self.rows == 0 {
             text::put(
                 buffer,

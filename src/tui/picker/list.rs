@@ -69,12 +69,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
         ..area
     };
     let (list, preview) = places(body);
-    let grid = Grid {
-        theme: &picker.theme,
-        panes: &[list, preview],
-        focused: Some(list),
-    };
-    (&grid).render(area, buffer);
+    Grid::new(&picker.theme, &[list, preview], Some(list)).render(area, buffer);
     draw_list(buffer, list, picker);
     preview::draw(buffer, preview, picker);
     draw_trouble(buffer, body, picker);
@@ -234,12 +229,7 @@ fn draw_trouble(buffer: &mut Buffer, body: Rect, picker: &Picker) {
         .saturating_add(2);
     let outline = centered(body, 90, height);
     Clear.render(outline, buffer);
-    (&Grid {
-        theme,
-        panes: &[outline],
-        focused: Some(outline),
-    })
-        .render(outline, buffer);
+    Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     let name = Line::from(Span::styled("Invalid scenario", theme.styles.frame.title));
     (&Title {
         theme,

@@ -25,6 +25,16 @@ pub struct Grid<'a> {
     pub focused: Option<Rect>,
 }
 
+impl<'a> Grid<'a> {
+    pub(crate) const fn new(theme: &'a Theme, panes: &'a [Rect], focused: Option<Rect>) -> Self {
+        Self {
+            theme,
+            panes,
+            focused,
+        }
+    }
+}
+
 impl Widget for &Grid<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
@@ -151,12 +161,7 @@ mod tests {
             Rect::new(0, 2, 7, 3),
         ];
         let mut buffer = Buffer::empty(Rect::new(0, 0, 7, 5));
-        (&Grid {
-            theme: &theme,
-            panes: &panes,
-            focused: None,
-        })
-            .render(buffer.area, &mut buffer);
+        Grid::new(&theme, &panes, None).render(buffer.area, &mut buffer);
         let lines: Vec<String> = (0..5)
             .map(|y| (0..7).map(|x| buffer[(x, y)].symbol().to_owned()).collect())
             .collect();

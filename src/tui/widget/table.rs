@@ -60,6 +60,20 @@ pub struct Table<'a> {
     pub rows: &'a [Vec<Span<'a>>],
 }
 
+impl<'a> Table<'a> {
+    pub(crate) const fn new(
+        theme: &'a Theme,
+        columns: &'a [Column],
+        rows: &'a [Vec<Span<'a>>],
+    ) -> Self {
+        Self {
+            theme,
+            columns,
+            rows,
+        }
+    }
+}
+
 impl Widget for &Table<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
@@ -83,14 +97,10 @@ impl Widget for &Table<'_> {
                 Align::Left => Shortener::of(names, cells, ellipsis),
                 Align::Right => Shortener::at_ends(ellipsis),
             };
-            put(buffer, room, 0, (column.align, &heading, way));
-            for (row, spans) in self.rows.iter().enumerate() {
-                let dy = row.saturating_add(1).min(usize::from(u16::MAX)) as u16;
-                if dy >= area.height {
-                    break;
-                }
+            put(buffer, room, 0, column.align, &heading, way);
+            for (dy, spans) in (1..area.height).zip(self.rows) {
                 if let Some(span) = spans.get(index) {
-                    put(buffer, room, dy, (column.align, span, way));
+                    put(buffer, room, dy, column.align, span, way);
                 }
             }
             x = x.saturating_add(column.cells + 1);
@@ -99,8 +109,7 @@ impl Widget for &Table<'_> {
 }
 
 /// One cell, in the way of its column.
-fn put(buffer: &mut Buffer, room: Rect, dy: u16, cell: (Align, &Span<'_>, Shortener)) {
-    let (align, span, way) = cell;
+fn put(buffer: &mut Buffer, room: Rect, dy: u16, align: Align, span: &Span<'_>, way: Shortener) {
     let shown = way.fit(&span.content, room.width);
     let start = match align {
         Align::Left => 0,

@@ -73,12 +73,8 @@ impl Cluster<'_> {
             .collect();
         let longest = rows.iter().map(|cells| cells[0].width()).max();
         let name_cells = longest.map_or(6, |cells| cells.clamp(6, BROKER_CELLS) as u16);
-        (&Table {
-            theme: self.theme,
-            columns: &broker_columns(area.width, name_cells, self),
-            rows: &rows,
-        })
-            .render(area, buffer);
+        let columns = broker_columns(area.width, name_cells, self);
+        Table::new(self.theme, &columns, &rows).render(area, buffer);
         (rows.len() as u16).saturating_add(1)
     }
 

@@ -52,12 +52,7 @@ impl Cluster<'_> {
             })
             .collect();
         if !rows.is_empty() {
-            (&Table {
-                theme: self.theme,
-                columns: &COLUMNS,
-                rows: &rows,
-            })
-                .render(area, buffer);
+            Table::new(self.theme, &COLUMNS, &rows).render(area, buffer);
         }
     }
 }
