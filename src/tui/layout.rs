@@ -192,35 +192,27 @@ fn share(length: u16, percent: u16) -> u16 {
 }
 
 /// Two outlines side by side that share a vertical line, by percent of the width.
-fn columns(area: Rect, percent: u16) -> [Rect; 2] {
+pub(super) fn columns(area: Rect, percent: u16) -> [Rect; 2] {
     let left = share(area.width, percent).max(1).min(area.width);
     [
         Rect {
             width: left,
             ..area
         },
-        Rect {
-            x: area.x + left.saturating_sub(1),
-            width: area.width.saturating_sub(left.saturating_sub(1)),
-            ..area
-        },
+        right_of(area, left.saturating_sub(1)),
     ]
 }
 
 /// Two outlines one above the other that share a horizontal line; the upper one has this many
 /// lines, both outlines included.
-fn rows(area: Rect, upper: u16) -> [Rect; 2] {
+pub(super) fn rows(area: Rect, upper: u16) -> [Rect; 2] {
     let upper = upper.max(1).min(area.height);
     [
         Rect {
             height: upper,
             ..area
         },
-        Rect {
-            y: area.y + upper.saturating_sub(1),
-            height: area.height.saturating_sub(upper.saturating_sub(1)),
-            ..area
-        },
+        below(area, upper.saturating_sub(1)),
     ]
 }
 
@@ -241,6 +233,16 @@ pub fn below(area: Rect, lines: u16) -> Rect {
     Rect {
         y: area.y + lines,
         height: area.height - lines,
+        ..area
+    }
+}
+
+/// `area` from column `cells` on.
+pub(super) fn right_of(area: Rect, cells: u16) -> Rect {
+    let cells = cells.min(area.width);
+    Rect {
+        x: area.x + cells,
+        width: area.width - cells,
         ..area
     }
 }

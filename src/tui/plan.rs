@@ -103,12 +103,7 @@ impl Plan {
             width: body.width / 2,
             ..body
         };
-        let right = Rect {
-            x: left.right(),
-            width: body.width - left.width,
-            ..body
-        };
-        let halves = [left, right];
+        let halves = [left, layout::right_of(body, left.width)];
         let place = match focus {
             Branch::A => 0,
             Branch::B => 1,

@@ -15,7 +15,7 @@ use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::BrokerRole;
 use crate::text::number;
-use crate::tui::layout::{LATENCY_LINES, below};
+use crate::tui::layout::{LATENCY_LINES, below, right_of};
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -107,13 +107,11 @@ impl<'a> Cluster<'a> {
     fn latencies_area(&self, area: Rect) -> Rect {
         let left = self.links_width().max(self.brokers_width(area.width));
         let left = left.saturating_add(4);
-        match area.width.saturating_sub(left) {
-            width @ latencies::CELLS.. => Rect {
-                x: area.x + left,
-                width,
-                ..area
-            },
-            _ => below(area, self.extent(area).lines.saturating_add(1)),
+        let beside = right_of(area, left);
+        if beside.width >= latencies::CELLS {
+            beside
+        } else {
+            below(area, self.extent(area).lines.saturating_add(1))
         }
     }
 }

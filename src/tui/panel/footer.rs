@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
 use crate::tui::keymap::{self, Context};
+use crate::tui::layout::right_of;
 use crate::tui::line_edit::LineEdit;
 use crate::tui::model::{Layer, Model, Notice};
 use crate::tui::msg::{Msg, Trouble};
@@ -69,12 +70,7 @@ impl Footer<'_> {
         );
         let cells = keys.width() as u16;
         if cells + after + 4 <= area.width {
-            let right = Rect {
-                x: area.right() - cells,
-                width: cells,
-                ..area
-            };
-            text::put_line(buffer, right, 0, &keys);
+            text::put_line(buffer, right_of(area, area.width - cells), 0, &keys);
         }
     }
 

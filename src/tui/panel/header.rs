@@ -7,6 +7,7 @@ use ratatui::widgets::Widget;
 
 use crate::insight::expect::judge::Outcome;
 use crate::sim::time::SimTime;
+use crate::tui::layout::right_of;
 use crate::tui::model::Model;
 use crate::tui::msg::Life;
 use crate::tui::pace::{Motion, Pace, Speed};
@@ -190,11 +191,7 @@ impl Widget for &Header<'_> {
             styles.text.dim,
         ));
         let right_width = (right.width() as u16).min(area.width);
-        let start = Rect {
-            x: area.right() - right_width,
-            width: right_width,
-            ..area
-        };
+        let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);
         let left = Rect {
             width: area.width.saturating_sub(right_width + 2),
@@ -202,17 +199,12 @@ impl Widget for &Header<'_> {
         };
         let name = text::visible(self.name);
         let after = text::put(buffer, left, (0, 0), &name, styles.text.subject);
-        let room = left.width.saturating_sub(after + 2);
-        let place = Rect {
-            x: left.x + (after + 2).min(left.width),
-            width: room,
-            ..left
-        };
+        let place = right_of(left, after + 2);
         if let Some(alarm) = &self.alarm {
             text::put_line_cut(buffer, place, 0, alarm, self.theme.glyphs.ellipsis);
         } else {
             let title = text::visible(self.title);
-            let title = text::fit(&title, room, self.theme.glyphs.ellipsis);
+            let title = text::fit(&title, place.width, self.theme.glyphs.ellipsis);
             text::put(buffer, place, (0, 0), &title, styles.text.plain);
         }
         self.draw_timeline(area, line, buffer);

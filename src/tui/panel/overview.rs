@@ -9,7 +9,7 @@ use super::trend::{places, unit};
 use super::{Panel, list};
 use crate::insight::overview::{Overview, Signal};
 use crate::sim::time::SimSpan;
-use crate::tui::layout::below;
+use crate::tui::layout::{below, right_of};
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -95,13 +95,8 @@ impl<'a> OverviewPane<'a> {
             text::put(buffer, area, (used + 1, 0), &name, theme.styles.text.dim);
             used += NAME_CELLS;
         }
-        let width = area.width.saturating_sub(used + 1);
-        let (values, top) = self.history(signal, width.into());
-        let line = Rect {
-            x: area.right() - width,
-            width,
-            ..area
-        };
+        let line = right_of(area, used + 1);
+        let (values, top) = self.history(signal, line.width.into());
         Sparkline {
             theme,
             values: &values,

@@ -16,6 +16,7 @@ use crate::insight::metrics::reading::Spread;
 use crate::insight::skew::FLAG_FACTOR;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::text::number;
+use crate::tui::layout::right_of;
 use crate::tui::listing::{Listing, SortKey};
 use crate::tui::model::Extent;
 use crate::tui::panel::{Panel, list};
@@ -368,11 +369,7 @@ fn split(area: Rect, cells: u16) -> (Rect, Rect) {
             width: left - gap,
             ..area
         },
-        Rect {
-            x: area.x + left,
-            width: cells,
-            ..area
-        },
+        right_of(area, left),
     )
 }
 
@@ -410,14 +407,7 @@ impl Widget for &Partitions<'_> {
         let rows = self.table_rows(shown.clone(), &chosen);
         let height = area.height.min(visible as u16 + 1);
         Table::new(self.theme, &columns, &rows).render(Rect { height, ..area }, buffer);
-        let bars = Rect {
-            x: area.x + (total_cells(&columns) + 2).min(area.width),
-            ..area
-        };
-        let bars = Rect {
-            width: area.right().saturating_sub(bars.x),
-            ..bars
-        };
+        let bars = right_of(area, total_cells(&columns) + 2);
         let (bars, history) = split(bars, history_cells(area.width));
         self.draw_bars(places, bars, buffer);
         self.draw_histories(shown.map(|(row, _)| row), history, buffer);

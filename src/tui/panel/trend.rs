@@ -13,7 +13,7 @@ use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigu
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
-use crate::tui::layout::below;
+use crate::tui::layout::{below, right_of};
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::shorten::Shortener;
@@ -267,11 +267,7 @@ impl Trend {
             ..area
         };
         text::put_right(buffer, words, 0, &self.now(scene), theme.styles.text.strong);
-        let line = Rect {
-            x: words.right() + 1,
-            width: area.width - words.width - 1,
-            ..area
-        };
+        let line = right_of(area, words.width + 1);
         let sparkline = Sparkline {
             theme,
             values: &self.means(scene, line.width.into()),

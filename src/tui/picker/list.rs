@@ -18,7 +18,7 @@ use crate::tui::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
 
 /// The list's share of the width, in percent, where a preview stands beside it.
-const LIST_PERCENT: u32 = 58;
+const LIST_PERCENT: u16 = 58;
 /// Cells for a level and a length of time at the end of a line.
 const LENGTH_CELLS: u16 = 10;
 
@@ -68,7 +68,7 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
         height: area.height - 3,
         ..area
     };
-    let (list, preview) = places(body);
+    let [list, preview] = places(body);
     Grid::new(&picker.theme, &[list, preview], Some(list)).render(area, buffer);
     draw_list(buffer, list, picker);
     preview::draw(buffer, preview, picker);
@@ -80,41 +80,18 @@ fn draw_whole(buffer: &mut Buffer, area: Rect, picker: &Picker) -> Position {
         None,
         area.width - 1,
     ));
-    let footer = Rect {
-        y: area.bottom() - 1,
-        height: 1,
-        ..area
-    };
-    text::put_line(buffer, footer, 0, &line);
+    text::put_line(buffer, area, area.height - 1, &line);
     let before = text::width(&text::visible(&picker.filter.before_cursor()));
     let x = (room.x + after + before).min(area.right() - 1);
     Position { x, y: area.y + 1 }
 }
 
 /// The list, and the preview beside or below it.
-fn places(body: Rect) -> (Rect, Rect) {
+fn places(body: Rect) -> [Rect; 2] {
     if body.width >= 100 {
-        let width = (u32::from(body.width) * LIST_PERCENT / 100) as u16;
-        let list = Rect { width, ..body };
-        (
-            list,
-            Rect {
-                x: body.x + width - 1,
-                width: body.width - width + 1,
-                ..body
-            },
-        )
+        layout::columns(body, LIST_PERCENT)
     } else {
-        let height = body.height * 55 / 100;
-        let list = Rect { height, ..body };
-        (
-            list,
-            Rect {
-                y: body.y + height - 1,
-                height: body.height - height + 1,
-                ..body
-            },
-        )
+        layout::rows(body, body.height * 55 / 100)
     }
 }
 
@@ -143,17 +120,8 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     }
     let height = usize::from(inside.height);
     let first = (chosen_row + 1).saturating_sub(height);
-    for (dy, (place, row)) in (0..inside.height).zip(rows.iter().enumerate().skip(first)) {
-        draw_row(
-            buffer,
-            Rect {
-                y: inside.y + dy,
-                height: 1,
-                ..inside
-            },
-            theme,
-            (row, place == chosen_row),
-        );
+    for (line, (place, row)) in inside.rows().zip(rows.iter().enumerate().skip(first)) {
+        draw_row(buffer, line, theme, row, place == chosen_row);
     }
     if matching.is_empty() {
         text::put(
@@ -175,13 +143,13 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     (&Title { theme, name, value }).render(outline, buffer);
 }
 
-fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: (&Row<'_>, bool)) {
+fn draw_row(buffer: &mut Buffer, line: Rect, theme: &Theme, row: &Row<'_>, chosen: bool) {
     let styles = theme.styles;
     match row {
-        (Row::Category(name), _) => {
+        Row::Category(name) => {
             text::put(buffer, line, (0, 0), &text::visible(name), styles.text.dim);
         }
-        (Row::Scenario(entry), chosen) => {
+        Row::Scenario(entry) => {
             let style = if chosen {
                 styles.text.selected
             } else {

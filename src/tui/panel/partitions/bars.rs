@@ -8,7 +8,7 @@ use ratatui::widgets::Widget;
 use super::{Partitions, Row, topics};
 use crate::insight::skew::FLAG_FACTOR;
 use crate::text::number;
-use crate::tui::layout::below;
+use crate::tui::layout::{below, right_of};
 use crate::tui::text;
 use crate::tui::widget::bar::Gauge;
 use crate::tui::widget::sparkline::Sparkline;
@@ -58,12 +58,8 @@ impl Partitions<'_> {
         if HEADING.len() <= usize::from(area.width) {
             text::put(buffer, area, (0, 0), HEADING, styles.text.heading);
         }
-        for (y, share) in (1..area.height).zip(shown) {
+        for (line, share) in below(area, 1).rows().zip(shown) {
             let Some(share) = share else { continue };
-            let line = Rect {
-                height: 1,
-                ..below(area, y)
-            };
             let style: Style = if share.of_mean > FLAG_FACTOR {
                 styles.tone.warn
             } else {
@@ -73,17 +69,12 @@ impl Partitions<'_> {
                 let figure = format!("{:>5}", number::percent(share.of_topic));
                 text::put(buffer, line, (0, 0), &figure, styles.text.plain);
             }
-            let bar = Rect {
-                x: line.x + figures,
-                width: line.width - figures,
-                ..line
-            };
             (&Gauge {
                 theme: self.theme,
                 share: share.of_topic / largest,
                 style,
             })
-                .render(bar, buffer);
+                .render(right_of(line, figures), buffer);
         }
     }
 
@@ -114,20 +105,13 @@ impl Partitions<'_> {
             },
             styles.text.heading,
         );
-        for (y, row) in (area.y + 1..area.bottom()).zip(rows) {
+        for (line, row) in below(area, 1).rows().zip(rows) {
             let sparkline = Sparkline {
                 theme: self.theme,
                 values: &row.history,
                 top: largest,
             };
-            sparkline.render(
-                Rect {
-                    y,
-                    height: 1,
-                    ..area
-                },
-                buffer,
-            );
+            sparkline.render(line, buffer);
         }
     }
 }
