@@ -63,6 +63,11 @@ pub fn width(text: &str) -> u16 {
     u16::try_from(Span::raw(text).width()).unwrap_or(u16::MAX)
 }
 
+/// Cells that the widest of `texts` takes; 0 if there are none.
+pub(crate) fn widest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u16 {
+    texts.into_iter().map(width).max().unwrap_or(0)
+}
+
 /// Cells that one character takes.
 pub fn char_width(c: char) -> u16 {
     width(c.encode_utf8(&mut [0; 4]))

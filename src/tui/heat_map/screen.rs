@@ -154,7 +154,7 @@ pub(crate) fn poster(
     theme: &Theme,
 ) -> Buffer {
     let texts = layers.iter().flat_map(|(_, tiles)| tiles);
-    let text_width = texts.map(|it| text::width(&it.text)).max().unwrap_or(0);
+    let text_width = text::widest(texts.map(|it| it.text.as_str()));
     let tiles: Vec<_> = layers
         .iter()
         .map(|(_, it)| move |cell: usize| it[cell].clone())

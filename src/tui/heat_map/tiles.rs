@@ -41,7 +41,7 @@ struct Window {
 }
 
 fn widest(labels: &[String]) -> u16 {
-    labels.iter().map(|it| text::width(it)).max().unwrap_or(0)
+    text::widest(labels.iter().map(String::as_str))
 }
 
 fn axis_width(axis: &Axis) -> u16 {

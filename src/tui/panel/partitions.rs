@@ -250,8 +250,8 @@ impl Partitions<'_> {
     /// How the topics of all rows are cut, so that they can be told apart.
     fn shortener(&self, cells: u16) -> Shortener {
         let names = || self.rows.iter().map(|row| topic_and_number(&row.name));
-        let numbers = names().map(|(_, number)| text::width(number)).max();
-        let room = cells.saturating_sub(numbers.unwrap_or(0) + 1);
+        let numbers = text::widest(names().map(|(_, number)| number));
+        let room = cells.saturating_sub(numbers + 1);
         Shortener::of(
             names().map(|(topic, _)| topic),
             room,
@@ -379,12 +379,7 @@ impl Widget for &Partitions<'_> {
         if area.is_empty() {
             return;
         }
-        let longest = self
-            .rows
-            .iter()
-            .map(|row| text::width(&row.name))
-            .max()
-            .unwrap_or(0);
+        let longest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
         let visible = usize::from(self.visible(area.height));
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         let places = &self.places[first..(first + visible).min(self.places.len())];

@@ -66,12 +66,8 @@ impl Panel for Rollup<'_> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let mut columns = self.columns.to_vec();
-        let longest = self
-            .visible
-            .iter()
-            .map(|row| text::width(&row[0].content))
-            .max();
-        let wanted = longest.unwrap_or(0).max(columns[0].cells);
+        let longest = text::widest(self.visible.iter().map(|row| &*row[0].content));
+        let wanted = longest.max(columns[0].cells);
         columns[0].cells = wanted.min(area.width / 4).max(columns[0].cells);
         while columns.len() > 1 && total_cells(&columns) > area.width {
             columns.pop();

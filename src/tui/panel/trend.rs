@@ -92,9 +92,9 @@ fn draw_all(
         .take(places.len())
         .map(|it| text::visible(&it.name))
         .collect();
-    let widest = names.iter().map(|name| text::width(name)).max();
+    let widest = text::widest(names.iter().map(AsRef::as_ref));
     let cells = places.first().map_or(0, |place| match place.height {
-        1 => widest.unwrap_or(0).min(place.width / 2),
+        1 => widest.min(place.width / 2),
         _ => place.width - FIGURE_CELLS,
     });
     let theme = scene.theme();

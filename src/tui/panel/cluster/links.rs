@@ -45,8 +45,7 @@ impl Cluster<'_> {
     /// Draws one line for each producer after the first `skipped`.
     pub(super) fn draw_links(&self, skipped: usize, area: Rect, buffer: &mut Buffer) {
         let names = || self.producers.iter().map(|(name, _)| name.as_str());
-        let longest = names().map(text::width).max();
-        let name_cells = longest.unwrap_or(0).clamp(6, NAME_CELLS);
+        let name_cells = text::widest(names()).clamp(6, NAME_CELLS);
         let way = Shortener::of(names(), name_cells, self.theme.glyphs.ellipsis);
         for (row, (name, cells)) in (0..area.height).zip(self.producers.iter().skip(skipped)) {
             let line = self.producer_line(&text::visible(name), cells, way, name_cells, area.width);

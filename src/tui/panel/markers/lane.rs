@@ -75,13 +75,11 @@ pub fn lanes(
         (index, text::visible(&name).into_owned())
     };
     let named: Vec<_> = partitions.iter().map(named).collect();
-    let widest = named.iter().map(|(_, name)| text::width(name)).max();
-    let column = widest
-        .unwrap_or(0)
+    let whole = named.iter().map(|(_, name)| name.as_str());
+    let column = text::widest(whole.clone())
         .min(NAME_CELLS_MAX)
         .min(width / 3)
         .saturating_add(2);
-    let whole = named.iter().map(|(_, name)| name.as_str());
     let way = Shortener::of(whole, column - 2, scene.theme().glyphs.ellipsis);
     let mut lines = Vec::new();
     for (index, name) in &named {

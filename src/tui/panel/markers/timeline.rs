@@ -193,11 +193,8 @@ impl<'a> Timeline<'a> {
 
     /// The columns of names, lanes and status.
     fn columns(&self, area: Rect) -> [Rect; 3] {
-        let widest = self.rows.iter().map(|row| text::width(&row.name)).max();
-        let names = widest
-            .unwrap_or(0)
-            .clamp(9, NAME_CELLS_MAX)
-            .min(area.width / 3);
+        let widest = text::widest(self.rows.iter().map(|row| row.name.as_str()));
+        let names = widest.clamp(9, NAME_CELLS_MAX).min(area.width / 3);
         let status = match area.width {
             0..56 => 0,
             56..100 => 16,

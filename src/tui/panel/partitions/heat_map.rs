@@ -133,11 +133,7 @@ impl Panel for HeatMap<'_> {
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let (theme, window) = (self.scene.theme(), self.scene.window());
         let names = || self.visible.iter().map(|(_, name)| name.as_str());
-        let name_cells = names()
-            .map(text::width)
-            .max()
-            .unwrap_or(0)
-            .min(area.width / 3);
+        let name_cells = text::widest(names()).min(area.width / 3);
         let shortener = Shortener::of(names(), name_cells, theme.glyphs.ellipsis);
         let left = name_cells + 1;
         let width = area.width.saturating_sub(left);
