@@ -109,6 +109,27 @@ pub fn fold(line: &str, cells: u16) -> Vec<String> {
     }
 }
 
+/// Lines of one style.
+pub(crate) fn styled(lines: Vec<String>, style: Style) -> Vec<Line<'static>> {
+    let line = |line| Line::from(Span::styled(line, style));
+    lines.into_iter().map(line).collect()
+}
+
+/// A mark and words, made [`visible`] and wrapped behind the mark.
+pub(crate) fn marked(
+    (mut mark, tone): (&str, Style),
+    words: &str,
+    style: Style,
+    cells: u16,
+) -> Vec<Line<'static>> {
+    let line = |part| {
+        let lead = format!("{} ", std::mem::replace(&mut mark, " "));
+        Line::from(vec![Span::styled(lead, tone), Span::styled(part, style)])
+    };
+    let parts = wrap(&visible(words), cells.saturating_sub(2));
+    parts.into_iter().map(line).collect()
+}
+
 /// Draws `text` at a place inside `area`, cut at its right edge; returns the column after it.
 pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: Style) -> u16 {
     let (dx, dy) = at;

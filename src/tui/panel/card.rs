@@ -160,9 +160,7 @@ pub fn lines(theme: &Theme, content: &Content, width: u16) -> Vec<Line<'static>>
             heading,
             style.add_modifier(Modifier::BOLD),
         )));
-        for line in text::wrap(words, width) {
-            lines.push(Line::from(Span::styled(line, styles.text.plain)));
-        }
+        lines.extend(text::styled(text::wrap(words, width), styles.text.plain));
     }
     lines
 }

@@ -3,6 +3,7 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
@@ -138,6 +139,14 @@ impl Footer<'_> {
     }
 }
 
+/// A mark, and the words after it.
+fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> {
+    Line::from(vec![
+        Span::styled(format!(" {mark} "), tone),
+        Span::styled(text::visible(words).into_owned(), theme.styles.text.plain),
+    ])
+}
+
 /// What is wrong, and below it what would help.
 fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
@@ -145,10 +154,7 @@ fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'stat
     let mut lines: Vec<Line<'static>> = Vec::new();
     for (row, words) in text::wrap(&trouble.text, room).iter().enumerate() {
         let mark = if row == 0 { theme.glyphs.failed } else { " " };
-        lines.push(Line::from(vec![
-            Span::styled(format!(" {mark} "), styles.tone.bad),
-            Span::styled(text::visible(words).into_owned(), styles.text.plain),
-        ]));
+        lines.push(notice(theme, mark, styles.tone.bad, words));
     }
     for words in trouble.hint.iter().flat_map(|hint| text::wrap(hint, room)) {
         let words = text::visible(&words).into_owned();
@@ -220,7 +226,7 @@ impl Widget for &Footer<'_> {
         if area.is_empty() {
             return;
         }
-        let styles = self.model.theme.styles;
+        let (theme, styles) = (&self.model.theme, self.model.theme.styles);
         if let Some((sign, line)) = self.typed() {
             self.draw_typed(area, sign, line, buffer);
             self.draw_above(area, buffer);
@@ -235,20 +241,12 @@ impl Widget for &Footer<'_> {
                 line.extend(self.keys(Context::Leave, area.width));
                 line
             }
-            (_, Some(Notice::Done(sentence))) => Line::from(vec![
-                Span::styled(
-                    format!(" {} ", self.model.theme.glyphs.held),
-                    styles.tone.good,
-                ),
-                Span::styled(text::visible(sentence).into_owned(), styles.text.plain),
-            ]),
-            (_, Some(Notice::Failed(trouble))) => Line::from(vec![
-                Span::styled(
-                    format!(" {} ", self.model.theme.glyphs.failed),
-                    styles.tone.bad,
-                ),
-                Span::styled(text::visible(&trouble.text).into_owned(), styles.text.plain),
-            ]),
+            (_, Some(Notice::Done(sentence))) => {
+                notice(theme, theme.glyphs.held, styles.tone.good, sentence)
+            }
+            (_, Some(Notice::Failed(trouble))) => {
+                notice(theme, theme.glyphs.failed, styles.tone.bad, &trouble.text)
+            }
             (layer, None) => {
                 let mut line = Line::from(Span::raw(" "));
                 line.extend(self.keys(Context::of(layer), area.width.saturating_sub(1)));

@@ -2,7 +2,6 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
@@ -32,17 +31,14 @@ impl Playbook {
     pub fn read(scene: &Scene<'_>, area: Rect) -> Self {
         let mut lines = Vec::new();
         let mut value = Line::default();
-        if let Some(rehearsal) = scene
-            .session
-            .rehearsal()
-            .filter(|_| scene.model.is_on_call())
-        {
+        let rehearsal = scene.session.rehearsal();
+        if let Some(rehearsal) = rehearsal.filter(|_| scene.model.is_on_call()) {
             // The goals are measured by the simulator, and their names tell the cause.
             alerts(scene, rehearsal, area.width, &mut lines);
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
             value = standing(scene, rehearsal);
-        } else if let Some(rehearsal) = scene.session.rehearsal() {
+        } else if let Some(rehearsal) = rehearsal {
             activity(scene, area.width, &mut lines);
             steps(scene, rehearsal, area.width, &mut lines);
             alerts(scene, rehearsal, area.width, &mut lines);
@@ -79,37 +75,13 @@ fn standing(scene: &Scene<'_>, rehearsal: &Rehearsal) -> Line<'static> {
     }
 }
 
-/// A mark and words, wrapped behind the mark.
-fn item(
-    (mark, tone): (&str, Style),
-    (words, style): (&str, Style),
-    width: u16,
-    lines: &mut Vec<Line<'static>>,
-) {
-    let words = text::visible(words);
-    for (row, line) in text::wrap(&words, width.saturating_sub(2))
-        .into_iter()
-        .enumerate()
-    {
-        let mark = if row == 0 { mark } else { " " };
-        lines.push(Line::from(vec![
-            Span::styled(format!("{mark} "), tone),
-            Span::styled(line, style),
-        ]));
-    }
-}
-
 /// Actions that are still in progress, and the replies of other teams.
 fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     if scene.session.awaits_diagnosis() {
         let words = "Name the cause to see the debrief: diagnose CAUSE";
-        item(
-            (glyphs.alert, styles.tone.warn),
-            (words, styles.text.strong),
-            width,
-            lines,
-        );
+        let mark = (glyphs.alert, styles.tone.warn);
+        lines.extend(text::marked(mark, words, styles.text.strong, width));
     }
     let now = scene.now();
     for action in scene.session.command_log().until(now) {
@@ -123,7 +95,7 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
             }
             _ => continue,
         };
-        item(mark, (&words, styles.text.plain), width, lines);
+        lines.extend(text::marked(mark, &words, styles.text.plain, width));
     }
 }
 
@@ -151,14 +123,10 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
         if let (Some(left), false) = (rehearsal.time_left(place), is_done) {
             words = format!("{words} ({:.0} s left)", left.as_seconds());
         }
-        item(mark, (&words, plain), width, lines);
+        lines.extend(text::marked(mark, &words, plain, width));
         for hint in hints {
-            item(
-                (glyphs.dot, styles.text.dim),
-                (&hint.line, styles.text.dim),
-                width,
-                lines,
-            );
+            let mark = (glyphs.dot, styles.text.dim);
+            lines.extend(text::marked(mark, &hint.line, styles.text.dim, width));
         }
     }
 }
@@ -176,12 +144,8 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             "{} of {total} alerting rules are inactive",
             total - rules.len()
         );
-        item(
-            (glyphs.dot, styles.text.dim),
-            (&words, styles.text.dim),
-            width,
-            lines,
-        );
+        let mark = (glyphs.dot, styles.text.dim);
+        lines.extend(text::marked(mark, &words, styles.text.dim, width));
     }
     for (place, rule) in rules {
         let state = rehearsal.alert(place);
@@ -203,7 +167,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
         if matches!(state, AlertState::Firing { .. }) {
             words = format!("{words}: {}", scene.session.page_text(place, scene.now()));
         }
-        item(mark, (&words, plain), width, lines);
+        lines.extend(text::marked(mark, &words, plain, width));
     }
 }
 
@@ -220,7 +184,7 @@ fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
             (false, Some(_)) => (glyphs.pending, styles.tone.warn),
             (false, None) => (glyphs.failed, styles.tone.bad),
         };
-        item(mark, (&goal.name, styles.text.plain), width, lines);
+        lines.extend(text::marked(mark, &goal.name, styles.text.plain, width));
     }
 }
 

@@ -106,9 +106,5 @@ pub fn paragraphs(theme: &Theme, words: &str, width: u16) -> Vec<Line<'static>> 
 }
 
 fn wrapped(words: &str, width: u16, style: ratatui::style::Style) -> Vec<Line<'static>> {
-    let words = text::visible(words);
-    let lines = text::fold(&words, width).into_iter();
-    lines
-        .map(|line| Line::from(Span::styled(line, style)))
-        .collect()
+    text::styled(text::fold(&text::visible(words), width), style)
 }

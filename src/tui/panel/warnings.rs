@@ -80,16 +80,12 @@ impl<'a> Warnings<'a> {
     fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
         let theme = scene.theme();
         let words = "hidden until the debrief";
-        let lines = text::wrap(words, area.width).into_iter();
-        let dim = theme.styles.text.dim;
         Self {
             theme,
             active: 0,
             past: 0,
             is_hidden: true,
-            lines: lines
-                .map(|line| Line::from(Span::styled(line, dim)))
-                .collect(),
+            lines: text::styled(text::wrap(words, area.width), theme.styles.text.dim),
             first: 0,
         }
     }
@@ -97,22 +93,9 @@ impl<'a> Warnings<'a> {
 
 fn active_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
-    let words = format!(
-        "{}, since {}",
-        text::visible(&warning.text),
-        number::moment(warning.first)
-    );
-    text::wrap(&words, width.saturating_sub(2))
-        .into_iter()
-        .enumerate()
-        .map(|(row, line)| {
-            let mark = if row == 0 { theme.glyphs.alert } else { " " };
-            Line::from(vec![
-                Span::styled(format!("{mark} "), styles.tone.warn),
-                Span::styled(line, styles.text.plain),
-            ])
-        })
-        .collect()
+    let words = format!("{}, since {}", warning.text, number::moment(warning.first));
+    let mark = (theme.glyphs.alert, styles.tone.warn);
+    text::marked(mark, &words, styles.text.plain, width)
 }
 
 fn past_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {

@@ -43,9 +43,8 @@ fn lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>> {
     let styles = theme.styles;
     let mut lines = Vec::new();
     let mut paragraph = |words: &str, style| {
-        for line in text::wrap(&text::visible(words), width) {
-            lines.push(Line::from(Span::styled(line, style)));
-        }
+        let wrapped = text::wrap(&text::visible(words), width);
+        lines.extend(text::styled(wrapped, style));
         lines.push(Line::default());
     };
     paragraph(scenario.asks(), styles.text.strong);
