@@ -11,6 +11,7 @@ use anstyle::{Ansi256Color, RgbColor};
 use clap::ValueEnum;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Style};
+use ratatui::text::Span;
 
 use crate::tui::glyph::{self, Glyphs};
 
@@ -142,6 +143,16 @@ impl Theme {
             marker,
             charset,
         }
+    }
+
+    /// Secondary text.
+    pub(crate) fn dim(&self, text: impl Into<String>) -> Span<'static> {
+        Span::styled(text.into(), self.styles.text.dim)
+    }
+
+    /// Running text.
+    pub(crate) fn plain(&self, text: impl Into<String>) -> Span<'static> {
+        Span::styled(text.into(), self.styles.text.plain)
     }
 
     /// The last thing done to every frame: its ground, and no character that cannot be shown.

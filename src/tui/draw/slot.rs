@@ -220,10 +220,7 @@ fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
             };
             spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
         } else if spelled <= room {
-            spans.push(Span::styled(
-                format!(" {}", scene.short_name(pane)),
-                styles.text.dim,
-            ));
+            spans.push(scene.theme().dim(format!(" {}", scene.short_name(pane))));
         }
         spans.push(Span::raw(" "));
     }

@@ -183,10 +183,7 @@ fn line(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Line<'static> {
         spans.insert(0, Span::styled(time, styles.text.dim));
     }
     if width >= if scene.is_expanded() { 100 } else { 140 } {
-        spans.push(Span::styled(
-            format!("{:<21} ", entry.event.kind()),
-            styles.text.dim,
-        ));
+        spans.push(theme.dim(format!("{:<21} ", entry.event.kind())));
     }
     let repeats = item
         .repeats()

@@ -143,7 +143,7 @@ impl Footer<'_> {
 fn notice(theme: &Theme, mark: &str, tone: Style, words: &str) -> Line<'static> {
     Line::from(vec![
         Span::styled(format!(" {mark} "), tone),
-        Span::styled(text::visible(words).into_owned(), theme.styles.text.plain),
+        theme.plain(text::visible(words)),
     ])
 }
 
@@ -158,10 +158,7 @@ fn trouble_lines(theme: &Theme, trouble: &Trouble, width: u16) -> Vec<Line<'stat
     }
     for words in trouble.hint.iter().flat_map(|hint| text::wrap(hint, room)) {
         let words = text::visible(&words).into_owned();
-        lines.push(Line::from(Span::styled(
-            format!("   {words}"),
-            styles.text.dim,
-        )));
+        lines.push(Line::from(theme.dim(format!("   {words}"))));
     }
     lines
 }
@@ -196,10 +193,7 @@ pub fn keys_line(
             room -= cells(binding);
         }
         spans.push(Span::styled(keys(binding), styles.text.accent));
-        spans.push(Span::styled(
-            format!(" {}  ", binding.footer),
-            styles.text.dim,
-        ));
+        spans.push(theme.dim(format!(" {}  ", binding.footer)));
     }
     Line::from(spans)
 }

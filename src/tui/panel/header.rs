@@ -186,10 +186,7 @@ impl Widget for &Header<'_> {
             right.push_span(Span::raw("   "));
             right.extend(self.speed.clone());
         }
-        right.push_span(Span::styled(
-            format!("   seed {}", self.seed),
-            styles.text.dim,
-        ));
+        right.push_span(self.theme.dim(format!("   seed {}", self.seed)));
         let right_width = (right.width() as u16).min(area.width);
         let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);

@@ -157,14 +157,6 @@ impl<'a> Queue<'a> {
         }
     }
 
-    fn dim(&self, text: impl Into<String>) -> Span<'static> {
-        Span::styled(text.into(), self.theme.styles.text.dim)
-    }
-
-    fn plain(&self, text: impl Into<String>) -> Span<'static> {
-        Span::styled(text.into(), self.theme.styles.text.plain)
-    }
-
     fn legend(&self, width: u16) -> Vec<Line<'static>> {
         if width < ROOMY {
             // With their values, only two states would fit.
@@ -181,19 +173,17 @@ impl<'a> Queue<'a> {
     fn contents(&self, width: u16) -> Line<'static> {
         let queue = &self.view;
         let dot = format!(" {} ", self.theme.glyphs.dot);
-        let bytes = number::bytes(queue.value_bytes);
-        let mut line = Line::from(vec![
-            self.plain(bytes),
-            self.dim(format!(" of {}", number::bytes(queue.value_bytes_max))),
-        ]);
+        let bytes = self.theme.plain(number::bytes(queue.value_bytes));
+        let limit = format!(" of {}", number::bytes(queue.value_bytes_max));
+        let mut line = Line::from(vec![bytes, self.theme.dim(limit)]);
         if width >= ROOMY {
-            line.push_span(self.dim(" of values"));
+            line.push_span(self.theme.dim(" of values"));
         }
         if let Some(age) = queue.oldest_age {
             line.extend([
-                self.dim(dot.as_str()),
-                self.plain(number::span(age)),
-                self.dim(" old"),
+                self.theme.dim(dot.as_str()),
+                self.theme.plain(number::span(age)),
+                self.theme.dim(" old"),
             ]);
         }
         if queue.reports > 0 {
@@ -203,9 +193,9 @@ impl<'a> Queue<'a> {
                 " to poll"
             };
             line.extend([
-                self.dim(dot.as_str()),
-                self.plain(number::count(queue.reports)),
-                self.dim(word),
+                self.theme.dim(dot.as_str()),
+                self.theme.plain(number::count(queue.reports)),
+                self.theme.dim(word),
             ]);
         }
         line

@@ -348,10 +348,7 @@ impl Wait<'_> {
                 Span::styled(number::rate(asked), styles.text.plain),
                 Span::styled(" accepted", styles.text.dim),
             ]),
-            _ => Line::from(Span::styled(
-                "no thread is waiting for memory",
-                styles.text.dim,
-            )),
+            _ => Line::from(self.theme.dim("no thread is waiting for memory")),
         }
     }
 }

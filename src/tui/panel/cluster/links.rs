@@ -100,10 +100,7 @@ impl Cluster<'_> {
         let styles = self.theme.styles;
         let name = way.fit(name, name_cells).into_owned();
         let pad = usize::from(name_cells.saturating_sub(text::width(&name)));
-        let mut spans = vec![Span::styled(
-            format!("{name}{} ", " ".repeat(pad)),
-            styles.text.plain,
-        )];
+        let mut spans = vec![self.theme.plain(format!("{name}{} ", " ".repeat(pad)))];
         let room = width.saturating_sub(name_cells);
         let id_cells = self.brokers.iter().map(|it| it.id.len()).max();
         let extra_digits = id_cells.unwrap_or(1).saturating_sub(1) as u16;

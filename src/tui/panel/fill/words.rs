@@ -26,7 +26,7 @@ impl Fill<'_> {
         }
         let mut lines = self.legend(width);
         let threads = self.threads_waiting(width);
-        let gap = self.dim("   ");
+        let gap = self.theme.dim("   ");
         let fits = |line: &Line<'_>| line.width() + 3 + threads.width() <= usize::from(width);
         // Where the legend leaves room, threads stand beside it.
         let contents = match lines.last_mut().filter(|line| fits(line)) {
@@ -40,20 +40,12 @@ impl Fill<'_> {
         lines
     }
 
-    fn dim(&self, text: impl Into<String>) -> Span<'static> {
-        Span::styled(text.into(), self.theme.styles.text.dim)
-    }
-
-    fn plain(&self, text: impl Into<String>) -> Span<'static> {
-        Span::styled(text.into(), self.theme.styles.text.plain)
-    }
-
     /// `1 batch`, `2,048 batches`
     fn counted(&self, count: u64, one: &str, several: &str) -> Vec<Span<'static>> {
         let word = if count == 1 { one } else { several };
         vec![
-            self.plain(number::count(count)),
-            self.dim(format!(" {word}")),
+            self.theme.plain(number::count(count)),
+            self.theme.dim(format!(" {word}")),
         ]
     }
 
@@ -94,7 +86,8 @@ impl Fill<'_> {
             items.push(self.counted(self.buffer.records, "record", "records"));
         }
         if let Some(age) = self.buffer.oldest_batch_age {
-            items.insert(1, vec![self.plain(number::span(age)), self.dim(" old")]);
+            let age = self.theme.plain(number::span(age));
+            items.insert(1, vec![age, self.theme.dim(" old")]);
         }
         if let Some(threads) = threads {
             items.insert(0, vec![threads]);
@@ -106,7 +99,7 @@ impl Fill<'_> {
                 break;
             }
             if place > 0 {
-                line.push_span(self.dim(dot.as_str()));
+                line.push_span(self.theme.dim(dot.as_str()));
             }
             line.extend(item);
         }
@@ -121,8 +114,8 @@ impl Fill<'_> {
             .total_bytes
             .saturating_sub(self.buffer.available_bytes);
         let mut line = Line::from(vec![
-            self.plain(number::bytes(used)),
-            self.dim(" allocated"),
+            self.theme.plain(number::bytes(used)),
+            self.theme.dim(" allocated"),
         ]);
         match self.outlook {
             Outlook::Steady => {}
@@ -150,7 +143,7 @@ impl Fill<'_> {
             if line.width() + usize::from(text::width(&detail)) > width.into() {
                 break;
             }
-            line.push_span(self.dim(detail));
+            line.push_span(self.theme.dim(detail));
         }
         line
     }

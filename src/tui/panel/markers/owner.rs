@@ -118,10 +118,7 @@ pub fn owners(
                 let words = format!("{name} {}", owner(owns));
                 spans.push(Span::styled(words, styles.text.plain));
             }
-            None => spans.push(Span::styled(
-                format!("{name} not initialized"),
-                styles.text.dim,
-            )),
+            None => spans.push(scene.theme().dim(format!("{name} not initialized"))),
         }
         if Line::from(spans.clone()).width() > usize::from(width) {
             break;

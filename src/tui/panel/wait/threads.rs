@@ -80,10 +80,8 @@ fn line(
         (thread.spilled, "in its local queue"),
     ] {
         if count > 0 {
-            spans.push(Span::styled(
-                format!(", {} {what}", number::count(count)),
-                styles.text.plain,
-            ));
+            let words = format!(", {} {what}", number::count(count));
+            spans.push(scene.theme().plain(words));
         }
     }
     Line::from(spans)
