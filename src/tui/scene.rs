@@ -10,7 +10,7 @@ use crate::command::screen::Branch;
 use crate::compact::Sort;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
-use crate::insight::metrics::metric::{Metric, PartitionFigure, TopicFigure};
+use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
 use crate::insight::metrics::series::Bucket;
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
@@ -407,7 +407,13 @@ impl<'a> Scene<'a> {
             .collect()
     }
 
-    /// Its mean for each of `cells`; nothing where it is not sampled.
+    /// [`Self::samples`] of the producer that the scene shows; empty if there is none.
+    pub(crate) fn of_producer(&self, figure: ProducerFigure, cells: u16) -> Vec<Option<Sample>> {
+        let metric = self.producer().map(|it| Metric::Producer(it, figure));
+        metric.map_or_else(Vec::new, |it| self.samples(it, cells))
+    }
+
+    /// A figure's mean for each of `cells`; nothing where it is not sampled.
     pub fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
         let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
             return Vec::new();

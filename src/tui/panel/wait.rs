@@ -127,10 +127,6 @@ impl<'a> Wait<'a> {
         let producer = scene.producer();
         let settings = producer.and_then(|producer| scene.settings(producer));
         let cells = plot_columns(area, LABEL_CELLS);
-        let samples = |figure: ProducerFigure| match producer {
-            Some(producer) => scene.samples(Metric::Producer(producer, figure), cells),
-            None => Vec::new(),
-        };
         let metric = producer.and_then(|producer| {
             let simulation = scene.session.simulation();
             simulation.producer_metric(producer, ProducerMetric::BufferpoolWaitRatio)
@@ -166,13 +162,10 @@ impl<'a> Wait<'a> {
             thresholds: producer.map_or_else(Vec::new, |producer| {
                 thresholds(scene, Metric::Producer(producer, METRIC))
             }),
-            metric_history: samples(METRIC),
-            truth_history: samples(TRUTH),
+            metric_history: scene.of_producer(METRIC, cells),
+            truth_history: scene.of_producer(TRUTH, cells),
             top_beside: scene.other().map_or(0.0, |other| {
-                let history = |figure| match other.producer() {
-                    Some(producer) => other.samples(Metric::Producer(producer, figure), cells),
-                    None => Vec::new(),
-                };
+                let history = |figure| other.of_producer(figure, cells);
                 axis_top([&history(METRIC), &history(TRUTH)])
             }),
             threads: threads::lines(scene),

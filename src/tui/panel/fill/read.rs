@@ -34,11 +34,7 @@ impl<'a> Fill<'a> {
             .as_ref()
             .map_or_else(BufferView::default, |view| view.buffer);
         let cells = plot_columns(area, LABEL_CELLS);
-        let samples = |figure: ProducerFigure| match producer {
-            Some(producer) => scene.samples(Metric::Producer(producer, figure), cells),
-            None => Vec::new(),
-        };
-        let own = |figure| samples(ProducerFigure::Own(figure));
+        let samples = |figure| scene.of_producer(figure, cells);
         let available = samples(ProducerFigure::Client(ProducerMetric::BufferAvailableBytes));
         let states = states(scene, cells);
         let [in_flight, .., retrying] = &states;
@@ -59,7 +55,7 @@ impl<'a> Fill<'a> {
                 .into_iter()
                 .map(|one| one.map(|one| one.taken_from(total)))
                 .collect(),
-            written: own(OwnFigure::WrittenBytes),
+            written: samples(ProducerFigure::Own(OwnFigure::WrittenBytes)),
             sent: in_flight
                 .iter()
                 .zip(retrying)
@@ -95,10 +91,8 @@ pub(in crate::tui::panel) fn absence(view: Option<&ProducerView>) -> Option<&'st
 
 fn states(scene: &Scene<'_>, cells: u16) -> [Vec<Option<Sample>>; 4] {
     use OwnFigure::{InFlightBytes, OpenBytes, ReadyBytes, RetryingBytes};
-    let producer = scene.producer();
-    [InFlightBytes, ReadyBytes, OpenBytes, RetryingBytes].map(|state| {
-        producer.map_or_else(Vec::new, |it| scene.samples(Metric::own(it, state), cells))
-    })
+    [InFlightBytes, ReadyBytes, OpenBytes, RetryingBytes]
+        .map(|state| scene.of_producer(ProducerFigure::Own(state), cells))
 }
 
 /// The bytes in use at which alerts fire.
