@@ -3,6 +3,7 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
@@ -137,11 +138,7 @@ fn arrangement(scene: &Scene<'_>, pane: Pane, panel: &dyn Panel) -> String {
 /// `1 Accumulator fill trips`
 fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
     let styles = scene.theme().styles;
-    let style = if scene.model.is_focused(pane) {
-        styles.frame.title_focused
-    } else {
-        styles.frame.title
-    };
+    let style = title_style(scene, pane);
     let mut spans = vec![
         Span::styled(format!("{} ", pane.digit()), styles.text.accent),
         Span::styled(scene.pane_name(pane), style),
@@ -150,6 +147,15 @@ fn name(scene: &Scene<'_>, pane: Pane, extent: Extent) -> Line<'static> {
         spans.push(Span::styled(scrolled(scene, pane, extent), styles.text.dim));
     }
     Line::from(spans)
+}
+
+fn title_style(scene: &Scene<'_>, pane: Pane) -> Style {
+    let styles = scene.theme().styles.frame;
+    if scene.model.is_focused(pane) {
+        styles.title_focused
+    } else {
+        styles.title
+    }
 }
 
 /// Cells that a title leaves for the value.
@@ -207,17 +213,9 @@ fn tabs(scene: &Scene<'_>, slot: &Slot, shown: Pane) -> Line<'static> {
         .sum();
     let mut spans = Vec::new();
     for &pane in slot.panes {
-        let focused = scene.model.is_focused(pane);
-        spans.push(Span::styled(
-            format!("{}", pane.digit()),
-            styles.text.accent,
-        ));
+        spans.push(Span::styled(pane.digit().to_string(), styles.text.accent));
         if pane == shown {
-            let style = if focused {
-                styles.frame.title_focused
-            } else {
-                styles.frame.title
-            };
+            let style = title_style(scene, pane);
             spans.push(Span::styled(format!(" {}", scene.short_name(pane)), style));
         } else if spelled <= room {
             spans.push(scene.theme().dim(format!(" {}", scene.short_name(pane))));

@@ -64,14 +64,9 @@ impl<'a> Expectations<'a> {
     fn draw_row(&self, area: Rect, row: u16, judgement: &Judgement, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         let (mark, tone) = self.look(judgement.outcome);
-        let word = if area.width >= 64 {
-            judgement.outcome.word()
-        } else {
-            ""
-        };
         let mut spans = vec![Span::styled(format!("{mark} "), tone)];
-        if !word.is_empty() {
-            let word = text::fit(word, 8, "").into_owned();
+        if area.width >= 64 {
+            let word = text::fit(judgement.outcome.word(), 8, "").into_owned();
             spans.push(Span::styled(format!("{word:<8} "), tone));
         }
         let plain = match judgement.outcome {
@@ -115,10 +110,7 @@ impl Panel for Expectations<'_> {
             let count = self.count(outcome);
             if count > 0 {
                 let gap = if spans.is_empty() { "" } else { ", " };
-                let style = match outcome {
-                    Outcome::Pending => styles.text.dim,
-                    _ => self.look(outcome).1,
-                };
+                let (_, style) = self.look(outcome);
                 spans.push(Span::styled(gap, styles.text.dim));
                 spans.push(Span::styled(format!("{count} {word}"), style));
             }
@@ -142,13 +134,8 @@ impl Widget for &Expectations<'_> {
             text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
         }
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        let shown = self
-            .judgements
-            .iter()
-            .skip(first)
-            .take(usize::from(area.height));
-        for (row, judgement) in shown.enumerate() {
-            self.draw_row(area, row as u16, judgement, buffer);
+        for (row, judgement) in (0..area.height).zip(&self.judgements[first..]) {
+            self.draw_row(area, row, judgement, buffer);
         }
     }
 }

@@ -170,17 +170,15 @@ impl<'a> Ledger<'a> {
         ]
     }
 
+    /// A count, dim if it is zero.
+    fn figure(&self, value: u64, style: Style) -> Span<'static> {
+        let dim = self.theme.styles.text.dim;
+        Span::styled(number::count(value), if value == 0 { dim } else { style })
+    }
+
     fn spans(&self, item: &Item, lead: &str) -> [Span<'static>; 2] {
-        let styles = self.theme.styles;
-        let style = if item.value == 0 {
-            styles.text.dim
-        } else {
-            item.style
-        };
-        [
-            Span::styled(format!("{lead}{} ", item.name), styles.text.dim),
-            Span::styled(number::count(item.value), style),
-        ]
+        let name = self.theme.dim(format!("{lead}{} ", item.name));
+        [name, self.figure(item.value, item.style)]
     }
 
     /// Everything on as few lines as it takes, for a flat pane.
@@ -193,7 +191,7 @@ impl<'a> Ledger<'a> {
         for item in self.sum().iter().filter(|item| item.is_shown_flat()) {
             first.extend(self.spans(item, &format!(" {} ", item.sign)));
         }
-        let mut lines = vec![first];
+        let mut lines = vec![Line::from(first)];
         let mut harm = self.harm();
         // Where one line is all, it must not be full of zeros while records stand twice.
         harm.stable_sort_by_key(|item| item.value == 0);
@@ -201,17 +199,13 @@ impl<'a> Ledger<'a> {
         for (place, item) in harm.enumerate() {
             let lead = if place == 0 { "   " } else { "  " };
             let next = self.spans(item, lead);
-            let line = lines
-                .last()
-                .map_or(0, |line| line.iter().map(Span::width).sum::<usize>());
             let cells = next.iter().map(Span::width).sum::<usize>();
-            if line + cells > usize::from(width) {
-                lines.push(self.spans(item, "").to_vec());
-            } else if let Some(line) = lines.last_mut() {
-                line.extend(next);
+            match lines.last_mut() {
+                Some(line) if line.width() + cells <= usize::from(width) => line.extend(next),
+                _ => lines.push(Line::from(self.spans(item, "").to_vec())),
             }
         }
-        lines.into_iter().map(Line::from).collect()
+        lines
     }
 
     /// One item a line, for a tall pane.
@@ -231,14 +225,10 @@ impl<'a> Ledger<'a> {
         );
         for (row, item) in (1..).zip(self.sum().iter().chain(&self.harm())) {
             let row = if item.sign.is_empty() { row + 1 } else { row };
-            let style = if item.value == 0 {
-                styles.text.dim
-            } else {
-                item.style
-            };
+            let figure = self.figure(item.value, item.style);
             text::put(buffer, room, (0, row), item.sign, styles.text.dim);
             text::put(buffer, room, (2, row), item.name, styles.text.dim);
-            text::put_right(buffer, room, row, &number::count(item.value), style);
+            text::put_right(buffer, room, row, &figure.content, figure.style);
         }
     }
 
@@ -285,10 +275,7 @@ impl<'a> Ledger<'a> {
             Column::numbers("reordered", 10),
         ];
         let styles = self.theme.styles;
-        let figure = |value: u64, style: Style| {
-            let style = if value == 0 { styles.text.dim } else { style };
-            Span::styled(number::count(value), style)
-        };
+        let figure = |value, style| self.figure(value, style);
         let rows: Vec<Vec<Span<'_>>> = self
             .places
             .iter()

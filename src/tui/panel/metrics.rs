@@ -156,14 +156,9 @@ fn formatted(value: Option<f64>, unit: MetricUnit) -> String {
         _ => {
             // First, or 2.999 would show its rounded fraction behind the 2.
             let value = (value * 100.0).round() / 100.0;
-            let digits = if value.fract() == 0.0 || value >= 10_000.0 {
-                0
-            } else {
-                2
-            };
             let whole = number::count(value.abs() as u64);
             let sign = if value < 0.0 { "-" } else { "" };
-            let rest = if digits == 0 {
+            let rest = if value.fract() == 0.0 || value >= 10_000.0 {
                 String::new()
             } else {
                 format!("{:.2}", value.fract().abs())

@@ -25,7 +25,7 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};
 
-use columns::{NAME_CELLS_MIN, QUEUED, Readers, columns, history_cells};
+use columns::{NAME_CELLS_MIN, QUEUED, columns, history_cells};
 
 /// Cells of a hot key's name at most, and at least where it is cut.
 const KEY_CELLS_MAX: u16 = 16;
@@ -383,16 +383,12 @@ impl Widget for &Partitions<'_> {
         let visible = usize::from(self.visible(area.height));
         let first = usize::from(self.first.min(self.extent(area).scroll_max()));
         let places = &self.places[first..(first + visible).min(self.places.len())];
-        let readers = if places.iter().any(|&it| self.rows[it].lag.is_some()) {
-            Readers::Some
-        } else {
-            Readers::None
-        };
+        let has_readers = places.iter().any(|&it| self.rows[it].lag.is_some());
         // A terminal may be narrower than a partition's name.
         let name = longest
             .max(NAME_CELLS_MIN)
             .min((area.width / 3).max(NAME_CELLS_MIN));
-        let chosen = columns(area.width, name, readers);
+        let chosen = columns(area.width, name, has_readers);
         let columns: Vec<Column> = chosen.iter().map(|(_, column)| *column).collect();
         let means = self.means();
 

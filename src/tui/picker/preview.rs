@@ -7,6 +7,7 @@ use ratatui::widgets::Widget;
 
 use super::Picker;
 use crate::command;
+use crate::insight::events::message::count;
 use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -93,10 +94,10 @@ fn made_of(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>>
         .map(|topic| topic.replicas.len())
         .sum();
     let facts = [
-        count(config.brokers.len(), "broker"),
-        count(partitions, "partition"),
-        count(config.producers.len(), "producer"),
-        count(scenario.expectations.len(), "expectation"),
+        count(config.brokers.len() as u64, "broker"),
+        count(partitions as u64, "partition"),
+        count(config.producers.len() as u64, "producer"),
+        count(scenario.expectations.len() as u64, "expectation"),
     ];
     let facts = facts.join(&format!(" {} ", theme.glyphs.dot));
     let mut lines: Vec<_> = text::wrap(&facts, width)
@@ -118,9 +119,4 @@ fn made_of(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'static>>
         lines.push(Line::from(Span::styled(words, styles.text.dim)));
     }
     lines
-}
-
-fn count(number: usize, thing: &str) -> String {
-    let ending = if number == 1 { "" } else { "s" };
-    format!("{} {thing}{ending}", number::count(number as u64))
 }

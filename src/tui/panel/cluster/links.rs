@@ -55,33 +55,25 @@ impl Cluster<'_> {
 
     fn link(&self, cell: LinkCell) -> [Span<'static>; 2] {
         let (glyphs, styles) = (self.theme.glyphs, self.theme.styles);
-        let (glyph, word, tone) = match cell.link {
-            LinkState::Up => (glyphs.link_up, "", styles.tone.good),
-            LinkState::Cut => (glyphs.link_cut, "cut", styles.tone.bad),
-            LinkState::Refusing => (glyphs.link_refusing, "refused", styles.tone.bad),
-            LinkState::Degraded => (glyphs.link_degraded, "slow", styles.tone.warn),
+        let (glyph, fault, tone) = match cell.link {
+            LinkState::Up => (glyphs.link_up, None, styles.tone.good),
+            LinkState::Cut => (glyphs.link_cut, Some("cut"), styles.tone.bad),
+            LinkState::Refusing => (glyphs.link_refusing, Some("refused"), styles.tone.bad),
+            LinkState::Degraded => (glyphs.link_degraded, Some("slow"), styles.tone.warn),
         };
-        let state = match cell.connection {
-            None => "idle".to_owned(),
-            Some(ConnectionState::Connecting) => "connect".to_owned(),
-            Some(ConnectionState::CheckingApiVersions) => "api-ver".to_owned(),
+        let (state, style) = match cell.connection {
+            None => ("idle".to_owned(), styles.text.dim),
+            Some(ConnectionState::Connecting) => ("connect".to_owned(), styles.text.dim),
+            Some(ConnectionState::CheckingApiVersions) => ("api-ver".to_owned(), styles.text.dim),
             Some(ConnectionState::Ready) if cell.is_throttled => {
-                format!("quota {}", cell.in_flight)
+                (format!("quota {}", cell.in_flight), styles.tone.warn)
             }
-            Some(ConnectionState::Ready) => format!("ready {}", cell.in_flight),
-            Some(ConnectionState::Disconnected) => "down".to_owned(),
+            Some(ConnectionState::Ready) => {
+                (format!("ready {}", cell.in_flight), styles.text.plain)
+            }
+            Some(ConnectionState::Disconnected) => ("down".to_owned(), styles.text.dim),
         };
-        let words = if word.is_empty() {
-            state
-        } else {
-            word.to_owned()
-        };
-        let style = match cell.connection {
-            _ if !word.is_empty() => tone,
-            Some(ConnectionState::Ready) if cell.is_throttled => styles.tone.warn,
-            Some(ConnectionState::Ready) => styles.text.plain,
-            _ => styles.text.dim,
-        };
+        let (words, style) = fault.map_or((state.as_str(), style), |word| (word, tone));
         [
             Span::styled(glyph, tone),
             Span::styled(format!(" {words}"), style),

@@ -15,15 +15,8 @@ const HISTORY_WIDTH_MIN: u16 = 72;
 const OFFSETS_WIDTH_MIN: u16 = 110;
 const BOTH_WIDTH_MIN: u16 = 150;
 
-/// Whether consumers read what is shown.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Readers {
-    None,
-    Some,
-}
-
 /// Columns that fit into a width, each with the place of its cell.
-pub(super) fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Column)> {
+pub(super) fn columns(width: u16, name: u16, has_readers: bool) -> Vec<(usize, Column)> {
     const BYTES: usize = 4;
     const ISR: usize = 2;
     let mut columns = vec![
@@ -34,7 +27,7 @@ pub(super) fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Co
         (BYTES, Column::numbers("bytes/s", 10)),
         (QUEUED, Column::numbers("queued", QUEUED_CELLS)),
     ];
-    if readers == Readers::Some {
+    if has_readers {
         columns.push((6, Column::numbers("lag", 7)));
     }
     if width >= OFFSETS_WIDTH_MIN {
@@ -45,10 +38,10 @@ pub(super) fn columns(width: u16, name: u16, readers: Readers) -> Vec<(usize, Co
             (10, Column::numbers("batches", 8)),
         ]);
     }
-    let dispensable: &[usize] = match readers {
-        Readers::None if width < 37 => &[BYTES, ISR],
-        Readers::None => &[BYTES],
-        Readers::Some => &[BYTES, ISR, QUEUED],
+    let dispensable: &[usize] = match width {
+        _ if has_readers => &[BYTES, ISR, QUEUED],
+        ..37 => &[BYTES, ISR],
+        _ => &[BYTES],
     };
     let total = |columns: &[(usize, Column)]| {
         let all: Vec<Column> = columns.iter().map(|(_, column)| *column).collect();
