@@ -142,7 +142,7 @@ fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec
     let least = if few { Detail::Offsets } else { Detail::Lines };
     let mut lines = Vec::new();
     for detail in levels.into_iter().filter(|&detail| detail >= least) {
-        lines = in_detail(scene, (ids, &clients, &partitions), area.width, detail);
+        lines = in_detail(scene, ids, &clients, &partitions, area.width, detail);
         if lines.len() <= usize::from(area.height) {
             break;
         }
@@ -160,11 +160,9 @@ fn lines(scene: &Scene<'_>, transactions: &[TransactionView], area: Rect) -> Vec
 
 fn in_detail(
     scene: &Scene<'_>,
-    (ids, clients, partitions): (
-        &[TransactionView],
-        &[TransactionalClientView],
-        &[PartitionIndex],
-    ),
+    ids: &[TransactionView],
+    clients: &[TransactionalClientView],
+    partitions: &[PartitionIndex],
     width: u16,
     detail: Detail,
 ) -> Vec<Line<'static>> {

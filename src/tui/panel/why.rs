@@ -27,7 +27,7 @@ pub fn lines(theme: &Theme, chains: &[Chain], width: u16) -> Vec<Line<'static>> 
             lines.push(Line::default());
         }
         for (place, link) in chain.iter().enumerate() {
-            lines.extend(link_lines(theme, (place, link, &moments), width));
+            lines.extend(link_lines(theme, place, link, &moments, width));
         }
     }
     lines
@@ -37,7 +37,9 @@ pub fn lines(theme: &Theme, chains: &[Chain], width: u16) -> Vec<Line<'static>> 
 /// what.
 fn link_lines(
     theme: &Theme,
-    (place, link, moments): (usize, &Link, &[SimTime]),
+    place: usize,
+    link: &Link,
+    moments: &[SimTime],
     width: u16,
 ) -> Vec<Line<'static>> {
     let styles = theme.styles;
@@ -57,13 +59,10 @@ fn link_lines(
     };
     let room = usize::from(width).saturating_sub(MOMENT_CELLS + ARROW_CELLS);
     let words = text::wrap(&text::visible(&link.text), room as u16);
-    let wrapped = words.into_iter().enumerate().map(|(row, words)| {
-        let (number, moment, arrow) = if row == 0 {
-            (number.clone(), moment.clone(), arrow.clone())
-        } else {
-            let moment = " ".repeat(MOMENT_CELLS - 2);
-            ("  ".to_owned(), moment, " ".repeat(ARROW_CELLS))
-        };
+    let mut lead = [number, moment, arrow];
+    let wrapped = words.into_iter().map(|words| {
+        let blanks = [2, MOMENT_CELLS - 2, ARROW_CELLS].map(|cells| " ".repeat(cells));
+        let [number, moment, arrow] = std::mem::replace(&mut lead, blanks);
         Line::from(vec![
             Span::styled(number, styles.text.accent),
             Span::styled(moment, styles.text.dim),

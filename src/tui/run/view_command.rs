@@ -149,17 +149,15 @@ pub(super) fn complete(session: &Session, line: &str) -> Option<Completion> {
         .next()?;
     let paths = inventory::select(config, |_| true)
         .filter(|it| is_visible(*it, session))
-        .map(|it| it.path(config));
-    Some(complete_path(
-        paths.chain(["off".to_owned()]),
-        (line, begun),
-        '.',
-    ))
+        .map(|it| it.path(config))
+        .chain(["off".to_owned()]);
+    Some(complete_path(paths, line, begun, '.'))
 }
 
 fn complete_path(
     paths: impl Iterator<Item = String>,
-    (line, begun): (&str, &str),
+    line: &str,
+    begun: &str,
     separator: char,
 ) -> Completion {
     let paths: Vec<_> = paths.filter(|it| it.starts_with(begun)).collect();
@@ -190,5 +188,5 @@ pub(super) fn complete_query(session: &Session, line: &str) -> Option<Completion
     let begun = expr
         .rsplit(|c: char| !c.is_alphanumeric() && c != '_')
         .next()?;
-    Some(complete_path(session.query_names(), (line, begun), '_'))
+    Some(complete_path(session.query_names(), line, begun, '_'))
 }

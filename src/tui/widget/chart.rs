@@ -146,13 +146,6 @@ pub(crate) struct Extras<'a> {
     pub(crate) curves: &'a [Curve<'a>],
 }
 
-/// The plot while layers are drawn on it.
-struct Canvas {
-    plot: Rect,
-    /// The dots of areas so far, which areas on top complete.
-    areas: Raster,
-}
-
 /// Cells that the vertical axis takes for labels of this width.
 pub const fn axis_cells(label_width: u16) -> u16 {
     label_width + 1
@@ -199,13 +192,7 @@ impl Chart<'_> {
         }
         self.draw_thresholds(plot, buffer);
         self.draw_faults(plot, buffer);
-        let mut canvas = Canvas {
-            plot,
-            areas: Raster::new(plot.width, plot.height),
-        };
-        for layer in self.layers {
-            self.draw_layer(layer, &mut canvas, buffer);
-        }
+        self.draw_layers(plot, buffer);
         self.draw_stack(extras.bands, plot, buffer);
         self.draw_curves(extras.curves, plot, buffer);
         self.draw_axis_y(area, plot, buffer);
@@ -299,8 +286,8 @@ impl Chart<'_> {
         }
     }
 
-    fn draw_layer(&self, layer: &Layer, canvas: &mut Canvas, buffer: &mut Buffer) {
-        let mut dots = Raster::new(canvas.plot.width, canvas.plot.height);
+    fn trace_layer(&self, layer: &Layer, plot: Rect) -> Raster {
+        let mut dots = Raster::new(plot.width, plot.height);
         let rows = dots.rows();
         let mut before: Option<usize> = None;
         for (column, sample) in layer.samples.iter().enumerate().take(dots.columns()) {
@@ -323,28 +310,29 @@ impl Chart<'_> {
             }
             before = Some(mean);
         }
-        self.draw_dots(&dots, layer, canvas, buffer);
+        dots
     }
 
-    fn draw_dots(&self, dots: &Raster, layer: &Layer, canvas: &mut Canvas, buffer: &mut Buffer) {
-        let plot = canvas.plot;
-        let is_area = layer.shape != Shape::Line;
-        for y in 0..plot.height {
-            for x in 0..plot.width {
-                let (column, row) = (usize::from(x), usize::from(y));
+    fn draw_layers(&self, plot: Rect, buffer: &mut Buffer) {
+        // The dots of areas so far, which areas on top complete.
+        let mut areas = Raster::new(plot.width, plot.height);
+        for layer in self.layers {
+            let dots = self.trace_layer(layer, plot);
+            let is_area = layer.shape != Shape::Line;
+            for at in plot.positions() {
+                let (column, row) = (usize::from(at.x - plot.x), usize::from(at.y - plot.y));
                 let own = dots.bits(column, row);
                 if own == 0 {
                     continue;
                 }
                 let bits = if is_area {
-                    canvas.areas.add_bits(column, row, own)
+                    areas.add_bits(column, row, own)
                 } else {
                     own
                 };
                 let c = layer.shape.glyph(self.theme.marker, bits);
-                let cell = &mut buffer[(plot.x + x, plot.y + y)];
-                cell.reset();
-                cell.set_char(c).set_style(layer.style);
+                buffer[at].reset();
+                buffer[at].set_char(c).set_style(layer.style);
             }
         }
     }
