@@ -130,10 +130,6 @@ mod tests {
     use crate::command::screen::Moment;
     use crate::tui::seek::Target;
 
-    fn pressed(code: KeyCode, modifiers: KeyModifiers) -> KeyEvent {
-        KeyEvent::new(code, modifiers)
-    }
-
     #[test]
     fn no_key_means_two_things_in_one_place_and_state() {
         for (place, one) in KEYMAP.iter().enumerate() {
@@ -153,9 +149,9 @@ mod tests {
 
     #[test]
     fn shift_is_part_of_a_character() {
-        let question = pressed(KeyCode::Char('?'), KeyModifiers::SHIFT);
+        let question = KeyEvent::new(KeyCode::Char('?'), KeyModifiers::SHIFT);
         assert_eq!(lookup(Context::Dashboard, None, &question), Some(Msg::Help));
-        let back = pressed(KeyCode::BackTab, KeyModifiers::SHIFT);
+        let back = KeyEvent::new(KeyCode::BackTab, KeyModifiers::SHIFT);
         assert_eq!(
             lookup(Context::Dashboard, None, &back),
             Some(Msg::FocusPrevious)
@@ -164,13 +160,13 @@ mod tests {
 
     #[test]
     fn letters_are_typed_where_a_line_is_typed_and_control_keys_are_not() {
-        let q = pressed(KeyCode::Char('q'), KeyModifiers::NONE);
+        let q = KeyEvent::new(KeyCode::Char('q'), KeyModifiers::NONE);
         assert_eq!(lookup(Context::Dashboard, None, &q), Some(Msg::Quit));
         assert_eq!(
             lookup(Context::Prompt, None, &q),
             Some(Msg::Edit(Edit::Insert('q')))
         );
-        let control_c = pressed(KeyCode::Char('c'), KeyModifiers::CONTROL);
+        let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
         for context in [
             Context::Prompt,
             Context::Filter,
@@ -179,18 +175,18 @@ mod tests {
         ] {
             assert_eq!(lookup(context, None, &control_c), Some(Msg::Quit));
         }
-        let unbound = pressed(KeyCode::Char('x'), KeyModifiers::CONTROL);
+        let unbound = KeyEvent::new(KeyCode::Char('x'), KeyModifiers::CONTROL);
         assert_eq!(lookup(Context::Prompt, None, &unbound), None);
     }
 
     #[test]
     fn editing_keys_do_nothing_where_no_line_is_typed() {
-        let home = pressed(KeyCode::Home, KeyModifiers::NONE);
+        let home = KeyEvent::new(KeyCode::Home, KeyModifiers::NONE);
         assert_eq!(
             lookup(Context::Dashboard, None, &home),
             Some(Msg::Seek(Target::Moment(Moment::START)))
         );
-        let backspace = pressed(KeyCode::Backspace, KeyModifiers::NONE);
+        let backspace = KeyEvent::new(KeyCode::Backspace, KeyModifiers::NONE);
         assert_eq!(lookup(Context::Dashboard, None, &backspace), None);
     }
 

@@ -58,18 +58,6 @@ pub fn update(model: &mut Model, msg: Msg) -> Vec<Effect> {
         | Msg::HistoryNewer
         | Msg::Complete => type_in(model, msg),
         Msg::Frame(elapsed) => frame(model, elapsed),
-        Msg::Advanced(advanced) => {
-            advance(model, advanced);
-            Vec::new()
-        }
-        Msg::Branched(branched) => {
-            branch(model, branched);
-            Vec::new()
-        }
-        Msg::Sought(sought) => {
-            seek(model, sought);
-            Vec::new()
-        }
         _ if !is_key(&msg) => {
             answer(model, msg);
             Vec::new()
@@ -259,21 +247,19 @@ fn seek(model: &mut Model, sought: Sought) {
 
 fn answer(model: &mut Model, msg: Msg) {
     match msg {
-        Msg::Answered(Ok(sentence)) => {
+        Msg::Advanced(advanced) => advance(model, advanced),
+        Msg::Branched(branched) => branch(model, branched),
+        Msg::Sought(sought) => seek(model, sought),
+        // What a tool shows has lines, and a layer to be read in.
+        Msg::Answered(Ok(output)) if output.contains('\n') => model.open(Sheet::Output(output)),
+        Msg::Answered(Ok(mut sentence)) => {
             model.prompt.clear();
             // A tool that prints nothing has done what it was asked for.
             if sentence.is_empty() {
-                model.layer = Layer::None;
-                model.notice = Some(Notice::Done("done".to_owned()));
-                return;
+                sentence.push_str("done");
             }
-            // What a tool shows has lines, and a layer to be read in.
-            if sentence.contains('\n') {
-                model.open(Sheet::Output(sentence));
-            } else {
-                model.layer = Layer::None;
-                model.notice = Some(Notice::Done(sentence));
-            }
+            model.layer = Layer::None;
+            model.notice = Some(Notice::Done(sentence));
         }
         Msg::Answered(Err(trouble)) if model.layer == Layer::Prompt => {
             model.prompt.trouble = Some(trouble);

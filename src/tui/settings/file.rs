@@ -144,6 +144,11 @@ impl Entry<'_> {
         texts.ok_or_else(|| self.wrong("expected a quoted string", example))
     }
 
+    /// A part of its name is not among the `known` ones.
+    fn unknown(&self, what: &str, written: &str, known: &[impl AsRef<str>]) -> Problem {
+        Problem::unknown(what, written, self.place.clone(), known)
+    }
+
     fn wrong(&self, title: &str, hint: &str) -> Problem {
         Problem::new(title, self.item.span(), hint)
     }
@@ -176,12 +181,9 @@ impl Reader {
                 Some(("keys", name)) => self.keys(name, entry),
                 Some(("presets", name)) => self.preset(name, entry),
                 Some(("styles", name)) => self.style(name, entry),
-                Some((table, _)) => Err(Problem::unknown(
-                    "table",
-                    table,
-                    entry.place.clone(),
-                    &["keys", "presets", "styles"],
-                )),
+                Some((table, _)) => {
+                    Err(entry.unknown("table", table, &["keys", "presets", "styles"]))
+                }
             };
             self.problems.extend(read.err());
         }
@@ -193,9 +195,8 @@ impl Reader {
 
     fn setting(&mut self, entry: &Entry<'_>) -> Result<(), Problem> {
         let name = &entry.name;
-        let setting: Setting = meant(name).ok_or_else(|| {
-            Problem::unknown("setting", name, entry.place.clone(), &words::<Setting>())
-        })?;
+        let setting: Setting =
+            meant(name).ok_or_else(|| entry.unknown("setting", name, &words::<Setting>()))?;
         let value = match (entry.item.as_bool(), entry.item.as_integer()) {
             (Some(true), _) => "on".to_owned(),
             (Some(false), _) => "off".to_owned(),
@@ -210,12 +211,7 @@ impl Reader {
     fn keys(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
         let Some((_, action)) = ACTIONS.iter().find(|(known, _)| *known == name) else {
             let known: Vec<_> = ACTIONS.iter().map(|(name, _)| name).collect();
-            return Err(Problem::unknown(
-                "action",
-                name,
-                entry.place.clone(),
-                &known,
-            ));
+            return Err(entry.unknown("action", name, &known));
         };
         self.settings.keymap.bind(action, keys_of(entry)?);
         Ok(())
@@ -236,9 +232,8 @@ impl Reader {
 
     fn preset(&mut self, name: &str, entry: &Entry<'_>) -> Result<(), Problem> {
         const EXAMPLE: &str = r#"expected one string per row, such as ["fill wait", "events"]"#;
-        let preset: Preset = meant(name).ok_or_else(|| {
-            Problem::unknown("preset", name, entry.place.clone(), &words::<Preset>())
-        })?;
+        let preset: Preset =
+            meant(name).ok_or_else(|| entry.unknown("preset", name, &words::<Preset>()))?;
         let pane = |name| {
             meant::<Pane>(name)
                 .ok_or_else(|| Problem::unknown("pane", name, entry.item.span(), &words::<Pane>()))
@@ -258,7 +253,7 @@ impl Reader {
         let name = known
             .iter()
             .find(|known| **known == name)
-            .ok_or_else(|| Problem::unknown("style", name, entry.place.clone(), &known))?;
+            .ok_or_else(|| entry.unknown("style", name, &known))?;
         let text = entry.texts(describe::STYLE)?.join(" ");
         let style = parse_style(&text)
             .map_err(|word| entry.wrong(&format!("unknown colour `{word}`"), describe::STYLE))?;
