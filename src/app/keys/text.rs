@@ -3,6 +3,7 @@
 mod ink;
 mod skew;
 
+use crate::insight::events::message;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::serializer::KeySerializer;
 use crate::scenario::Paint;
@@ -44,18 +45,12 @@ pub(super) struct TextRows {
 /// One key.
 #[derive(Debug)]
 struct Row {
-    key: Key,
+    label: String,
+    tone: Tone,
     records: u64,
     /// In the order of [`ORDER`].
     choices: [Choice; ORDER.len()],
     grown: Option<[Choice; ORDER.len()]>,
-}
-
-#[derive(Debug)]
-enum Key {
-    Null,
-    Empty,
-    Text(String),
 }
 
 /// Partitioners that agree on everything that is shown: one column.
@@ -132,12 +127,10 @@ impl TextRows {
     /// Takes a key.
     pub(super) fn key(&mut self, placed: &Placed<'_>) {
         let kept = placed.text.get(..KEY_BYTES_KEPT).unwrap_or(placed.text);
+        let (label, tone) = label(placed.key.map(|_| kept));
         self.rows.push(Row {
-            key: match placed.key {
-                None => Key::Null,
-                Some(_) if placed.text.is_empty() => Key::Empty,
-                Some(_) => Key::Text(shown(kept)),
-            },
+            label,
+            tone,
             records: placed.records,
             choices: ORDER.map(|partitioner| placed.choice(partitioner)),
             grown: placed.grown.map(|_| {
@@ -167,12 +160,9 @@ impl TextRows {
         let layout = self.layout(families);
         layout.heading(text, ink);
         for row in &self.rows {
-            let label = fit(&row.key.label(), layout.key);
+            let label = fit(&row.label, layout.key);
             let padding = " ".repeat(layout.key - width(&label));
-            append(
-                text,
-                format_args!("{}{padding}", ink.paint(row.key.tone(), &label)),
-            );
+            text.push_str(&(ink.paint(row.tone, &label) + &padding));
             if layout.records > 0 {
                 let room = layout.records + layout.gap;
                 append(text, format_args!("{:>room$}", count(row.records)));
@@ -180,8 +170,7 @@ impl TextRows {
             for column in &layout.columns {
                 let (cell, tone) = row.cell(column.family.members[0]);
                 let room = column.width + layout.gap;
-                let padding = " ".repeat(room.saturating_sub(width(&cell)));
-                append(text, format_args!("{padding}{}", ink.paint(tone, &cell)));
+                text.push_str(&ink.paint_right(tone, &cell, room));
             }
             text.push('\n');
         }
@@ -195,7 +184,7 @@ impl TextRows {
             Some(longest) if has_counts => longest.max("records".len()),
             _ => 0,
         };
-        let longest = self.rows.iter().map(|row| width(&row.key.label()));
+        let longest = self.rows.iter().map(|row| width(&row.label));
         let longest = longest.max().unwrap_or(0).max("key".len());
         let layout = |(names, gap)| {
             let columns = families.iter().map(|family| self.column(family, names));
@@ -275,52 +264,38 @@ impl Layout<'_> {
 
     /// The names of partitioners over their columns, from above down to the line of `key`.
     fn heading(&self, text: &mut String, ink: Ink) {
-        let names: Vec<Vec<&str>> = self
-            .columns
-            .iter()
-            .map(|column| column.family.heading(self.names))
+        let records = (self.records > 0).then(|| (vec!["records"], self.records + self.gap));
+        let names = |it: &Column<'_>| (it.family.heading(self.names), it.width + self.gap);
+        let columns: Vec<_> = records
+            .into_iter()
+            .chain(self.columns.iter().map(names))
             .collect();
-        let height = names.iter().map(Vec::len).max().unwrap_or(1);
-        for line in 0..height {
-            let is_last = line + 1 == height;
-            let words = if is_last {
-                ("key", "records")
-            } else {
-                ("", "")
-            };
-            let mut cells = format!("{:<1$}", words.0, self.key);
-            if self.records > 0 {
-                let room = self.records + self.gap;
-                append(&mut cells, format_args!("{:>room$}", words.1));
-            }
-            for (names, column) in names.iter().zip(&self.columns) {
-                let at = (line + names.len()).checked_sub(height);
-                let name = at.and_then(|at| names.get(at)).copied().unwrap_or_default();
-                append(
-                    &mut cells,
-                    format_args!("{name:>0$}", column.width + self.gap),
-                );
-            }
-            let cells = ink.paint(Tone::Heading, cells.trim_end());
-            append(text, format_args!("{cells}\n"));
-        }
+        headings(text, "key", self.key, &columns, ink);
     }
 }
 
-impl Key {
-    fn label(&self) -> String {
-        match self {
-            Self::Null => "(NULL)".to_owned(),
-            Self::Empty => "(empty)".to_owned(),
-            Self::Text(text) => text.clone(),
+/// The lines of each column's heading, right-aligned in its width. They end in the line of `label`.
+fn headings(text: &mut String, label: &str, room: usize, columns: &[(Vec<&str>, usize)], ink: Ink) {
+    let height = columns.iter().map(|it| it.0.len()).max().unwrap_or(1);
+    for line in 0..height {
+        let label = if line + 1 == height { label } else { "" };
+        let mut cells = format!("{label:<room$}");
+        for (lines, room) in columns {
+            let at = (line + lines.len()).checked_sub(height);
+            let name = at.and_then(|at| lines.get(at)).copied().unwrap_or_default();
+            append(&mut cells, format_args!("{name:>room$}"));
         }
+        let cells = ink.paint(Tone::Heading, cells.trim_end());
+        append(text, format_args!("{cells}\n"));
     }
+}
 
-    const fn tone(&self) -> Tone {
-        match self {
-            Self::Null | Self::Empty => Tone::Dim,
-            Self::Text(_) => Tone::Plain,
-        }
+/// A key as it is listed, and how that looks.
+fn label(key: Option<&[u8]>) -> (String, Tone) {
+    match key {
+        None => ("(NULL)".to_owned(), Tone::Dim),
+        Some([]) => ("(empty)".to_owned(), Tone::Dim),
+        Some(text) => (shown(text), Tone::Plain),
     }
 }
 
@@ -344,13 +319,9 @@ fn headline(text: &mut String, request: &Request, tally: &Tally, ink: Ink) {
             count(request.partitions.into()),
             count(grow.into())
         ),
-        None if request.partitions == 1 => "1 partition".to_owned(),
-        None => format!("{} partitions", count(request.partitions.into())),
+        None => message::count(request.partitions.into(), "partition"),
     };
-    let keys = match tally.all.keys {
-        1 => "1 key".to_owned(),
-        keys => format!("{} keys", count(keys)),
-    };
+    let keys = message::count(tally.all.keys, "key");
     let records = if tally.all.records == tally.all.keys {
         String::new()
     } else {

@@ -2,6 +2,7 @@
 
 use anstyle::{AnsiColor, Style};
 
+use crate::app::keys::show::width;
 use crate::scenario::Paint;
 
 /// What a piece of text is.
@@ -30,5 +31,10 @@ impl Ink {
             (_, Tone::Bar) => AnsiColor::Cyan.on_default(),
         };
         format!("{style}{text}{style:#}")
+    }
+
+    /// `text` in its tone, at the right of so many columns.
+    pub(super) fn paint_right(self, tone: Tone, text: &str, columns: usize) -> String {
+        " ".repeat(columns.saturating_sub(width(text))) + &self.paint(tone, text)
     }
 }

@@ -1,14 +1,14 @@
 //! How evenly the records are spread, and what moves when the topic grows.
 
 use crate::app::keys::Request;
-use crate::app::keys::show::{fit, percent, shown, width};
+use crate::app::keys::show::{fit, percent, width};
 use crate::app::keys::tally::{Amount, Spread, Tally};
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::text::number::count;
 use crate::text::strings::append;
 
 use super::ink::{Ink, Tone};
-use super::{COLUMNS, Family, Names, lines_of};
+use super::{COLUMNS, Family, Names, headings, label, lines_of};
 
 /// Partitions that are listed one by one at most.
 const PARTITIONS_LISTED_MAX: usize = 32;
@@ -82,22 +82,9 @@ impl Table<'_> {
         } else {
             Names::Broken
         };
-        let columns = self.columns.iter();
-        let names: Vec<_> = columns
-            .map(|column| lines_of(column.heading, names))
-            .collect();
-        let height = names.iter().map(Vec::len).max().unwrap_or(1);
-        for line in 0..height {
-            let label = if line + 1 == height { label } else { "" };
-            let mut cells = format!("{label:<LABEL_COLUMNS$}");
-            for lines in &names {
-                let at = (line + lines.len()).checked_sub(height);
-                let name = at.and_then(|at| lines.get(at)).copied().unwrap_or_default();
-                append(&mut cells, format_args!("{name:>0$}", self.cell));
-            }
-            let cells = self.ink.paint(Tone::Heading, cells.trim_end());
-            append(text, format_args!("{cells}\n"));
-        }
+        let column = |it: &Column| (lines_of(it.heading, names), self.cell);
+        let columns: Vec<_> = self.columns.iter().map(column).collect();
+        headings(text, label, LABEL_COLUMNS, &columns, self.ink);
     }
 
     /// The records of one partition.
@@ -129,11 +116,7 @@ impl Table<'_> {
                 } else {
                     format!("{flag}{share}")
                 };
-                let padding = " ".repeat(self.cell.saturating_sub(width(&short)));
-                append(
-                    text,
-                    format_args!("{padding}{}", self.ink.paint(tone, &short)),
-                );
+                text.push_str(&self.ink.paint_right(tone, &short, self.cell));
             } else {
                 let bar = bar(records, longest, room);
                 let padding = " ".repeat(room - width(&bar));
@@ -156,11 +139,7 @@ impl Table<'_> {
         append(text, format_args!("{label:<LABEL_COLUMNS$}"));
         for column in self.columns {
             let (cell, tone) = figure(column);
-            let padding = " ".repeat(self.cell.saturating_sub(width(&cell)));
-            append(
-                text,
-                format_args!("{padding}{}", self.ink.paint(tone, &cell)),
-            );
+            text.push_str(&self.ink.paint_right(tone, &cell, self.cell));
         }
         text.push('\n');
     }
@@ -244,13 +223,7 @@ fn largest(text: &mut String, tally: &Tally, ink: Ink) {
         format_args!("{}\n", ink.paint(Tone::Heading, heading)),
     );
     for large in &tally.largest {
-        let key = large
-            .text
-            .as_deref()
-            .map_or("(NULL)".to_owned(), |key| match key {
-                [] => "(empty)".to_owned(),
-                key => fit(&shown(key), LARGE_KEY_COLUMNS),
-            });
+        let key = fit(&label(large.text.as_deref()).0, LARGE_KEY_COLUMNS);
         let share = percent(large.records, tally.all.records);
         let padding = " ".repeat(LARGE_KEY_COLUMNS - width(&key));
         append(
