@@ -60,17 +60,11 @@ fn write_cells(bytes: &mut String, changed: &[(u16, u16, &Cell)]) {
         if next != Some((x, y)) {
             let _always = write!(bytes, "\x1b[{};{}H", y + 1, x + 1);
         }
-        let wanted = Look::of(cell);
-        if wanted != look {
-            bytes.push_str(&wanted.sequence());
-            look = wanted;
-        }
+        look.change_to(Look::of(cell), bytes);
         bytes.push_str(cell.symbol());
         next = Some((x + crate::tui::text::width(cell.symbol()).max(1), y));
     }
-    if look != Look::PLAIN {
-        bytes.push_str(&Look::PLAIN.sequence());
-    }
+    look.change_to(Look::PLAIN, bytes);
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier};
 
 use super::cells;
+use super::palette::named;
 
 /// How a cell looks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +30,13 @@ impl Look {
             fg: cell.fg,
             bg: cell.bg,
             modifier: cell.modifier,
+        }
+    }
+
+    /// Becomes `wanted`, and appends its sequence if that is a change.
+    pub(crate) fn change_to(&mut self, wanted: Self, text: &mut String) {
+        if std::mem::replace(self, wanted) != wanted {
+            text.push_str(&wanted.sequence());
         }
     }
 
@@ -58,34 +66,15 @@ impl Look {
 
 /// The codes of a colour; those of backgrounds are 10 above those of text.
 fn color(codes: &mut String, color: Color, above: u8) {
-    let code = match color {
-        Color::Reset => return,
-        Color::Black => 30,
-        Color::Red => 31,
-        Color::Green => 32,
-        Color::Yellow => 33,
-        Color::Blue => 34,
-        Color::Magenta => 35,
-        Color::Cyan => 36,
-        Color::Gray => 37,
-        Color::DarkGray => 90,
-        Color::LightRed => 91,
-        Color::LightGreen => 92,
-        Color::LightYellow => 93,
-        Color::LightBlue => 94,
-        Color::LightMagenta => 95,
-        Color::LightCyan => 96,
-        Color::White => 97,
-        Color::Indexed(index) => {
-            let _always = write!(codes, ";{};5;{index}", 38 + above);
-            return;
+    let _always = match (color, named(color)) {
+        (Color::Indexed(index), _) => write!(codes, ";{};5;{index}", 38 + above),
+        (Color::Rgb(red, green, blue), _) => {
+            write!(codes, ";{};2;{red};{green};{blue}", 38 + above)
         }
-        Color::Rgb(red, green, blue) => {
-            let _always = write!(codes, ";{};2;{red};{green};{blue}", 38 + above);
-            return;
-        }
+        (_, Some(index @ ..8)) => write!(codes, ";{}", 30 + index + above),
+        (_, Some(bright)) => write!(codes, ";{}", 90 + (bright - 8) + above),
+        (_, None) => return,
     };
-    let _always = write!(codes, ";{}", code + above);
 }
 
 /// Its lines; blanks at their ends are left out where they look like nothing.
@@ -100,16 +89,10 @@ pub fn render(buffer: &Buffer) -> String {
             .unwrap_or(0);
         let mut look = Look::PLAIN;
         for (_, cell) in cells(buffer, y).take_while(|(x, _)| *x < end) {
-            let wanted = Look::of(cell);
-            if wanted != look {
-                text.push_str(&wanted.sequence());
-                look = wanted;
-            }
+            look.change_to(Look::of(cell), &mut text);
             text.push_str(cell.symbol());
         }
-        if look != Look::PLAIN {
-            text.push_str("\x1b[0m");
-        }
+        look.change_to(Look::PLAIN, &mut text);
         text.push('\n');
     }
     text

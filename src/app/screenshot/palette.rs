@@ -94,26 +94,33 @@ impl Look {
 
 /// A colour; none for the terminal's own.
 fn rgb(color: Color) -> Option<(u8, u8, u8)> {
+    match color {
+        Color::Indexed(index) => Some(indexed(index)),
+        Color::Rgb(red, green, blue) => Some((red, green, blue)),
+        _ => named(color).map(indexed),
+    }
+}
+
+/// The index of one of the sixteen colours that have a name.
+pub(super) const fn named(color: Color) -> Option<u8> {
     Some(match color {
-        Color::Reset => return None,
-        Color::Black => indexed(0),
-        Color::Red => indexed(1),
-        Color::Green => indexed(2),
-        Color::Yellow => indexed(3),
-        Color::Blue => indexed(4),
-        Color::Magenta => indexed(5),
-        Color::Cyan => indexed(6),
-        Color::Gray => indexed(7),
-        Color::DarkGray => indexed(8),
-        Color::LightRed => indexed(9),
-        Color::LightGreen => indexed(10),
-        Color::LightYellow => indexed(11),
-        Color::LightBlue => indexed(12),
-        Color::LightMagenta => indexed(13),
-        Color::LightCyan => indexed(14),
-        Color::White => indexed(15),
-        Color::Indexed(index) => indexed(index),
-        Color::Rgb(red, green, blue) => (red, green, blue),
+        Color::Black => 0,
+        Color::Red => 1,
+        Color::Green => 2,
+        Color::Yellow => 3,
+        Color::Blue => 4,
+        Color::Magenta => 5,
+        Color::Cyan => 6,
+        Color::Gray => 7,
+        Color::DarkGray => 8,
+        Color::LightRed => 9,
+        Color::LightGreen => 10,
+        Color::LightYellow => 11,
+        Color::LightBlue => 12,
+        Color::LightMagenta => 13,
+        Color::LightCyan => 14,
+        Color::White => 15,
+        Color::Reset | Color::Indexed(_) | Color::Rgb(..) => return None,
     })
 }
 
