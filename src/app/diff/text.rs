@@ -26,16 +26,8 @@ struct Row {
     name: String,
     a: String,
     b: String,
-    change: Change,
-}
-
-/// How a figure changes from A to B.
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Change {
-    /// By this much.
-    By(f64),
-    /// It is no number, or there is none in one of them.
-    InWords,
+    /// From A to B; `None` if it is no number, or there is none in one of them.
+    change: Option<f64>,
 }
 
 /// The whole report.
@@ -138,7 +130,7 @@ fn expectations(text: &mut String, figures: &Value) {
             name: name.to_owned(),
             a: word(a).to_owned(),
             b: word(b).to_owned(),
-            change: Change::InWords,
+            change: None,
         })
     };
     let rows = of_both.filter_map(|(name, fields)| held(name, fields));
@@ -186,10 +178,7 @@ fn row(name: &str, value: &Value) -> Option<Row> {
         name: name.replace('_', " "),
         a: shown(a),
         b: shown(b),
-        change: match (a.as_f64(), b.as_f64()) {
-            (Some(a), Some(b)) => Change::By(b - a),
-            _ => Change::InWords,
-        },
+        change: a.as_f64().zip(b.as_f64()).map(|(a, b)| b - a),
     })
 }
 
@@ -213,9 +202,7 @@ fn mean(metric: &str, stats: &Value) -> Option<Row> {
 fn weight(row: &Row) -> f64 {
     let number = |text: &str| text.replace(',', "").parse::<f64>().ok();
     match (row.change, number(&row.a), number(&row.b)) {
-        (Change::By(by), Some(a), Some(b)) => {
-            by.abs() / a.abs().max(b.abs()).max(f64::MIN_POSITIVE)
-        }
+        (Some(by), Some(a), Some(b)) => by.abs() / a.abs().max(b.abs()).max(f64::MIN_POSITIVE),
         _ => 1.0,
     }
 }
@@ -235,8 +222,8 @@ fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
     let left = rows.len().saturating_sub(most);
     for row in rows.into_iter().take(most) {
         let by = match row.change {
-            Change::By(by) => format!("{}{}", if by > 0.0 { "+" } else { "" }, number(by)),
-            Change::InWords => String::new(),
+            Some(by) => format!("{}{}", if by > 0.0 { "+" } else { "" }, number(by)),
+            None => String::new(),
         };
         let name = cut(&escaped(&row.name), NAME - 1);
         let line = format!(

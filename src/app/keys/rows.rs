@@ -42,8 +42,6 @@ pub trait Rows {
 enum Listed {
     Text(TextRows, BufWriter<Stream>),
     Csv(CsvRows<BufWriter<Stream>>),
-    /// Partitions are listed, keys are not.
-    Partitions(CsvRows<BufWriter<Stream>>),
     Json(JsonRows<BufWriter<Stream>>),
 }
 
@@ -156,7 +154,8 @@ impl<'a> Writing<'a> {
             Format::Text => Listed::Text(TextRows::default(), output),
             Format::Json => Listed::Json(JsonRows::new(output, request)?),
             Format::Csv if request.listed_max() == 0 => {
-                Listed::Partitions(CsvRows::new(output, partitions, grow, &["partition"])?)
+                // Partitions are listed, keys are not.
+                Listed::Csv(CsvRows::new(output, partitions, grow, &["partition"])?)
             }
             Format::Csv => Listed::Csv(CsvRows::new(output, partitions, grow, &["key", "count"])?),
         };
@@ -180,9 +179,10 @@ impl<'a> Writing<'a> {
                 output
             }
             Listed::Json(rows) => rows.finish(request, tally)?,
-            Listed::Csv(rows) => rows.finish()?,
-            Listed::Partitions(mut rows) => {
-                rows.partitions(tally)?;
+            Listed::Csv(mut rows) => {
+                if request.listed_max() == 0 {
+                    rows.partitions(tally)?;
+                }
                 rows.finish()?
             }
         };
@@ -208,7 +208,6 @@ impl Rows for Writing<'_> {
             }
             Listed::Csv(rows) => rows.key(placed),
             Listed::Json(rows) => rows.key(placed),
-            Listed::Partitions(_) => Ok(()),
         }
     }
 

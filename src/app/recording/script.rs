@@ -110,31 +110,22 @@ fn read(words: &[&str], actions: &mut Vec<Action>) -> Result<(), String> {
     const EXPECTED: &str =
         "expected `at TIME …`, `wait TIME`, `press KEY …`, `say \"TEXT\"` or `type \"TEXT\"`";
     match words {
-        [] => Ok(()),
+        [] => {}
         ["at", time, rest @ ..] => {
             actions.push(Action::At(duration(time)?));
-            read(rest, actions)
+            read(rest, actions)?;
         }
-        ["wait", time] => {
-            actions.push(Action::Wait(duration(time)?));
-            Ok(())
-        }
+        ["wait", time] => actions.push(Action::Wait(duration(time)?)),
         ["press", keys @ ..] if !keys.is_empty() => {
             for name in keys {
                 actions.push(Action::Press(name.parse::<Key>()?.into()));
             }
-            Ok(())
         }
-        ["say", text] => {
-            actions.push(Action::Say((*text).to_owned()));
-            Ok(())
-        }
-        ["type", text] => {
-            actions.extend(text.chars().map(Action::Type));
-            Ok(())
-        }
-        _ => Err(EXPECTED.to_owned()),
+        ["say", text] => actions.push(Action::Say((*text).to_owned())),
+        ["type", text] => actions.extend(text.chars().map(Action::Type)),
+        _ => return Err(EXPECTED.to_owned()),
     }
+    Ok(())
 }
 
 fn duration(text: &str) -> Result<SimSpan, String> {

@@ -47,6 +47,11 @@ fn takes(director: &mut Director) -> Vec<Take> {
     panic!("the recording does not end");
 }
 
+fn markers(request: &Request) -> Vec<String> {
+    let takes = takes(&mut director(request));
+    takes.into_iter().flat_map(|take| take.markers).collect()
+}
+
 fn color(color: Color) -> vt100::Color {
     match color {
         Color::Rgb(red, green, blue) => vt100::Color::Rgb(red, green, blue),
@@ -90,11 +95,7 @@ fn a_terminal_shows_what_was_drawn_frame_by_frame() {
 
 #[test]
 fn what_happens_becomes_a_place_to_jump_to() {
-    let mut director = director(&request(""));
-    let markers: Vec<_> = takes(&mut director)
-        .into_iter()
-        .flat_map(|take| take.markers)
-        .collect();
+    let markers = markers(&request(""));
     assert_eq!(markers, ["broker 1 killed"]);
 }
 
@@ -102,10 +103,7 @@ fn what_happens_becomes_a_place_to_jump_to() {
 fn a_caption_is_a_marker() {
     let mut request = request("");
     request.overrides.set = vec!["narration=[{say='Earlier'}, {say='Now', at='9s'}]".to_owned()];
-    let mut markers = takes(&mut director(&request))
-        .into_iter()
-        .flat_map(|take| take.markers);
-    assert_eq!(markers.next().unwrap(), "Now");
+    assert_eq!(markers(&request)[0], "Now");
 }
 
 #[test]
@@ -159,10 +157,7 @@ fn alerts_and_steps_are_markers_and_captions_and_a_blind_cause_is_neither() {
         ..request("")
     };
     let step = "OrdersWait fires. Find the broker that everybody waits for.";
-    let markers: Vec<_> = takes(&mut director(&request))
-        .into_iter()
-        .flat_map(|take| take.markers)
-        .collect();
+    let markers = markers(&request);
     assert!(
         markers[0].starts_with("alert OrdersWait is firing"),
         "{markers:?}"
