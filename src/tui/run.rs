@@ -102,8 +102,13 @@ impl Run {
         };
         run.open_view();
         run.open_checklist();
-        run.model.prompt.secrets = run.session.secrets().clone();
+        run.share_secrets();
         run
+    }
+
+    /// Lets the prompt hide what the session has learned.
+    pub(super) fn share_secrets(&mut self) {
+        self.model.prompt.secrets = self.session.secrets().clone();
     }
 
     /// The same before a person, who is briefed first where it is a rehearsal.
@@ -268,7 +273,7 @@ fn typed(run: &mut Run, line: String) -> Msg {
         Ok(()) => rehearsing::command(run, &line).unwrap_or_else(|| command(run, &line)),
         Err(error) => rehearsing::failed(&String::from(error)),
     };
-    run.model.prompt.secrets = run.session.secrets().clone();
+    run.share_secrets();
     let outcome = masked(outcome, &line, &run.model.prompt.secrets);
     if run.session.partial_output().is_none() {
         run.model.tick_command(&line, &outcome);

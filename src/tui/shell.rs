@@ -109,7 +109,7 @@ impl Launch<'_> {
             .map_or(0, |_| scenario.notes.len());
         let mut run = Run::new(session, self.settings.clone(), self.speed, origin).briefed();
         run.model.prompt = Prompt::after(self.state.history());
-        run.model.prompt.secrets = run.session.secrets().clone();
+        run.share_secrets();
         if notes > 0 {
             run.model.notice = Some(Notice::Done(format!(
                 "this scenario has {}; `kdrill check` lists them",

@@ -26,8 +26,8 @@ struct Row {
     name: String,
     a: String,
     b: String,
-    /// From A to B; `None` if it is no number, or there is none in one of them.
-    change: Option<f64>,
+    /// A and B, if both are numbers.
+    numbers: Option<(f64, f64)>,
 }
 
 /// The whole report.
@@ -130,7 +130,7 @@ fn expectations(text: &mut String, figures: &Value) {
             name: name.to_owned(),
             a: word(a).to_owned(),
             b: word(b).to_owned(),
-            change: None,
+            numbers: None,
         })
     };
     let rows = of_both.filter_map(|(name, fields)| held(name, fields));
@@ -178,7 +178,7 @@ fn row(name: &str, value: &Value) -> Option<Row> {
         name: name.replace('_', " "),
         a: shown(a),
         b: shown(b),
-        change: a.as_f64().zip(b.as_f64()).map(|(a, b)| b - a),
+        numbers: a.as_f64().zip(b.as_f64()),
     })
 }
 
@@ -190,21 +190,15 @@ fn named(name: &str, value: &Value) -> Option<Row> {
 
 /// A metric whose mean changes by something worth a line.
 fn mean(metric: &str, stats: &Value) -> Option<Row> {
-    let row = named(metric, &stats["mean"])?;
-    let (a, b) = leaf(&stats["mean"])?;
-    match (a.as_f64(), b.as_f64()) {
-        (Some(a), Some(b)) if (b - a).abs() < CHANGE_MIN * a.abs().max(b.abs()) => None,
-        _ => Some(row),
-    }
+    let is_small = |(a, b): (f64, f64)| (b - a).abs() < CHANGE_MIN * a.abs().max(b.abs());
+    named(metric, &stats["mean"]).filter(|row| !row.numbers.is_some_and(is_small))
 }
 
 /// What decides the order of metrics: the change as a share of the larger value.
 fn weight(row: &Row) -> f64 {
-    let number = |text: &str| text.replace(',', "").parse::<f64>().ok();
-    match (row.change, number(&row.a), number(&row.b)) {
-        (Some(by), Some(a), Some(b)) => by.abs() / a.abs().max(b.abs()).max(f64::MIN_POSITIVE),
-        _ => 1.0,
-    }
+    row.numbers.map_or(1.0, |(a, b)| {
+        (b - a).abs() / a.abs().max(b.abs()).max(f64::MIN_POSITIVE)
+    })
 }
 
 fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
@@ -221,7 +215,7 @@ fn table(text: &mut String, heading: &str, rows: Vec<Row>, most: usize) {
     );
     let left = rows.len().saturating_sub(most);
     for row in rows.into_iter().take(most) {
-        let by = match row.change {
+        let by = match row.numbers.map(|(a, b)| b - a) {
             Some(by) => format!("{}{}", if by > 0.0 { "+" } else { "" }, number(by)),
             None => String::new(),
         };

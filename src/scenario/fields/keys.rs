@@ -82,7 +82,7 @@ pub(crate) static SALT: TableSpec = TableSpec {
         required(
             "over",
             Kind::Whole(2, 65_536),
-            "number of sub-keys per key, chosen uniformly unless `zipf` is set",
+            "number of sub-keys per key, chosen uniformly",
         ),
         default(
             "format",
