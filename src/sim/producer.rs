@@ -17,6 +17,7 @@ mod deploy;
 mod dialect;
 mod inbox;
 mod java;
+mod memberships;
 mod monitor;
 mod prefetch;
 mod rdkafka;

@@ -22,6 +22,7 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::java::transaction::requests::{Current, TxnRequest};
+use crate::sim::producer::memberships::{Membership, Memberships};
 use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
 
@@ -44,7 +45,7 @@ pub struct TransactionManager {
     /// Producer id and epoch, once there are any; the same as in `idempotence`.
     producer: Option<ProducerIdAndEpoch>,
     /// By queue: whether its partition takes part in the transaction.
-    memberships: Vec<Membership>,
+    memberships: Memberships,
     /// Whether the coordinator knows, or will have to know, of this transaction.
     started: Started,
     /// Whether the client asks for another epoch when this transaction has ended.
@@ -62,17 +63,6 @@ pub struct TransactionManager {
     awaited: Option<Awaited>,
     /// When the latest transactional call began.
     called_at: SimTime,
-}
-
-/// Whether a partition takes part in the transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Membership {
-    Out,
-    /// Records are there for it; the coordinator was not told.
-    New,
-    /// The coordinator is being told.
-    Pending,
-    In,
 }
 
 /// Whether a transaction has to be ended at its coordinator.
@@ -111,7 +101,7 @@ impl TransactionManager {
             last_error: None,
             unlogged: None,
             producer: None,
-            memberships: Vec::new(),
+            memberships: Memberships::default(),
             started: Started::No,
             epoch_bump: EpochBump::No,
             pending: Vec::new(),
@@ -146,27 +136,7 @@ impl TransactionManager {
 
     /// Whether batches of a queue may be drained (`isSendToPartitionAllowed`).
     pub fn lets_pass(&self, queue: u32) -> bool {
-        self.state != State::FatalError && self.membership(queue) == Membership::In
-    }
-
-    fn membership(&self, queue: u32) -> Membership {
-        let known = self.memberships.get(queue as usize);
-        known.copied().unwrap_or(Membership::Out)
-    }
-
-    fn set_membership(&mut self, queue: u32, membership: Membership) {
-        let place = queue as usize;
-        if self.memberships.len() <= place {
-            self.memberships.resize(place + 1, Membership::Out);
-        }
-        self.memberships[place] = membership;
-    }
-
-    /// All queues of one kind.
-    fn members(&self, membership: Membership) -> Vec<u32> {
-        let all = (0..).zip(&self.memberships);
-        let own = all.filter(|(_, known)| **known == membership);
-        own.map(|(queue, _)| queue).collect()
+        self.state != State::FatalError && self.memberships.of(queue) == Membership::In
     }
 
     /// Whether a commit or an abort is in flight (`isCompleting`): linger is over then.
@@ -197,7 +167,7 @@ impl TransactionManager {
         self.last_error = None;
         self.epoch_bump = EpochBump::No;
         self.started = Started::No;
-        self.memberships.fill(Membership::Out);
+        self.memberships.clear();
     }
 
     /// The awaited call is over.

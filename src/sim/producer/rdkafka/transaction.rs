@@ -27,6 +27,7 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::producer::api::Outcome;
+use crate::sim::producer::memberships::{Membership, Memberships};
 use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
 
@@ -54,7 +55,7 @@ pub struct Transactions {
     /// The request that tells the coordinator of pending partitions.
     registration: Timed,
     /// By a partition's place: whether it takes part.
-    memberships: Vec<Membership>,
+    memberships: Memberships,
     /// Requests after which the coordinator may know of this transaction (`txn_req_cnt`).
     known: u32,
     /// Messages of this transaction that failed (`txn_dr_fails`).
@@ -109,19 +110,6 @@ enum QuestionKind {
     EndTxn(TransactionResult),
 }
 
-/// Whether a partition takes part in the transaction.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Membership {
-    /// No.
-    Out,
-    /// There are messages for it; the coordinator was not told (`txn_pending_rktps`).
-    Pending,
-    /// The coordinator is being told (`txn_waitresp_rktps`).
-    Asked,
-    /// Yes (`RD_KAFKA_TOPPAR_F_IN_TXN`).
-    In,
-}
-
 /// Whether an abort needs another epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bump {
@@ -173,7 +161,7 @@ impl Transactions {
             coordinator: None,
             query: Timed::Idle,
             registration: Timed::Idle,
-            memberships: Vec::new(),
+            memberships: Memberships::default(),
             known: 0,
             failed: 0,
             bump: Bump::No,
@@ -201,34 +189,15 @@ impl Transactions {
     /// Whether messages of a partition may be sent (`rd_kafka_txn_may_send_msg`,
     /// `rd_kafka_txn_toppar_may_send_msg`).
     pub fn lets_pass(&self, place: u32) -> bool {
-        self.state.sends() && self.membership(place) == Membership::In
-    }
-
-    fn membership(&self, place: u32) -> Membership {
-        let known = self.memberships.get(place as usize);
-        known.copied().unwrap_or(Membership::Out)
-    }
-
-    fn set_membership(&mut self, place: u32, membership: Membership) {
-        let place = place as usize;
-        if self.memberships.len() <= place {
-            self.memberships.resize(place + 1, Membership::Out);
-        }
-        self.memberships[place] = membership;
-    }
-
-    fn members(&self, membership: Membership) -> Vec<u32> {
-        let all = (0..).zip(&self.memberships);
-        let own = all.filter(|(_, known)| **known == membership);
-        own.map(|(place, _)| place).collect()
+        self.state.sends() && self.memberships.of(place) == Membership::In
     }
 
     /// A message for a partition was taken (`rd_kafka_txn_add_partition`).
     pub fn join(&mut self, place: u32, at: SimTime) -> bool {
-        if self.membership(place) != Membership::Out {
+        if self.memberships.of(place) != Membership::Out {
             return false;
         }
-        self.set_membership(place, Membership::Pending);
+        self.memberships.set(place, Membership::New);
         self.schedule_registration(at);
         true
     }

@@ -17,9 +17,8 @@ use crate::sim::producer::api::Transacted;
 use crate::sim::producer::java::client::{Client, exception};
 use crate::sim::producer::java::transaction::requests::{For, TxnRequest, TxnRequestKind};
 use crate::sim::producer::java::transaction::state::State;
-use crate::sim::producer::java::transaction::{
-    Awaited, EpochBump, Membership, Started, TransactionManager,
-};
+use crate::sim::producer::java::transaction::{Awaited, EpochBump, Started, TransactionManager};
+use crate::sim::producer::memberships::Membership;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimSpan;
 
@@ -104,7 +103,7 @@ impl Client {
         let topic = &ctx.config.topics[known.topic.index()].name;
         let name = || format!("{topic}-{}", known.number);
         let outcome = manager.join(queue, name);
-        if manager.membership(queue) == Membership::New {
+        if manager.memberships.of(queue) == Membership::New {
             self.sleep.wake_by(ctx.now);
         }
         outcome
@@ -159,7 +158,7 @@ impl TransactionManager {
     }
 
     fn join(&mut self, queue: u32, name: impl Fn() -> String) -> Outcome {
-        if self.state == State::InTransaction && self.membership(queue) != Membership::Out {
+        if self.state == State::InTransaction && self.memberships.of(queue) != Membership::Out {
             return self.check_pending("send");
         }
         self.check_error()?;
@@ -173,10 +172,10 @@ impl TransactionManager {
         }
         match self.version {
             TransactionVersion::Two => {
-                self.set_membership(queue, Membership::In);
+                self.memberships.set(queue, Membership::In);
                 self.started = Started::Yes;
             }
-            TransactionVersion::One => self.set_membership(queue, Membership::New),
+            TransactionVersion::One => self.memberships.set(queue, Membership::New),
         }
         Ok(())
     }
@@ -241,9 +240,7 @@ impl TransactionManager {
             self.check_error()?;
         }
         self.move_to(State::AbortingTransaction)?;
-        for queue in self.members(Membership::New) {
-            self.set_membership(queue, Membership::Out);
-        }
+        self.memberships.replace(Membership::New, Membership::Out);
         Ok(())
     }
 

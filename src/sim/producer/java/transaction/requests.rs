@@ -6,7 +6,8 @@ use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, Transacti
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::transaction::state::State;
-use crate::sim::producer::java::transaction::{Membership, Started, TransactionManager};
+use crate::sim::producer::java::transaction::{Started, TransactionManager};
+use crate::sim::producer::memberships::Membership;
 use crate::sim::time::SimTime;
 
 /// A request that is to be sent (`TxnRequestHandler`).
@@ -150,15 +151,12 @@ impl TransactionManager {
 
     /// Tells the coordinator of all partitions that are new to the transaction, in one request.
     pub(super) fn enqueue_new_partitions(&mut self) {
-        let queues = self.members(Membership::New);
-        if queues.is_empty() {
+        if self.memberships.places(Membership::New).is_empty() {
             return;
         }
-        for &queue in &queues {
-            self.set_membership(queue, Membership::Pending);
-        }
+        self.memberships.replace(Membership::New, Membership::Asked);
         // Partitions that are still being added go along.
-        let queues = self.members(Membership::Pending);
+        let queues = self.memberships.places(Membership::Asked);
         let kind = TxnRequestKind::AddPartitions {
             queues,
             backoff_ms: self.retry_backoff_ms,

@@ -17,7 +17,8 @@ use crate::sim::producer::java::transaction::requests::{
     CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
 };
 use crate::sim::producer::java::transaction::state::State;
-use crate::sim::producer::java::transaction::{Membership, Started, TransactionManager};
+use crate::sim::producer::java::transaction::{Started, TransactionManager};
+use crate::sim::producer::memberships::Membership;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::TxnAnswer;
 use crate::sim::runtime::context::Context;
@@ -69,7 +70,7 @@ impl Client {
             }
             (TxnRequestKind::AddPartitions { queues, .. }, _) => {
                 for &queue in queues {
-                    manager.set_membership(queue, Membership::In);
+                    manager.memberships.set(queue, Membership::In);
                 }
                 manager.started = Started::Yes;
             }
@@ -145,7 +146,7 @@ impl TransactionManager {
                 self.reenqueue(request);
             }
             Verdict::Retry => {
-                let is_first = self.members(Membership::In).is_empty();
+                let is_first = self.memberships.places(Membership::In).is_empty();
                 if let TxnRequestKind::AddPartitions { backoff_ms, .. } = &mut request.kind {
                     *backoff_ms = self.retry_backoff_ms;
                     if error == ErrorCode::ConcurrentTransactions && is_first {
@@ -171,7 +172,7 @@ impl TransactionManager {
     fn give_up(&mut self, request: &TxnRequest, error: Arc<Exception>) {
         if let TxnRequestKind::AddPartitions { queues, .. } = &request.kind {
             for &queue in queues {
-                self.set_membership(queue, Membership::Out);
+                self.memberships.set(queue, Membership::Out);
             }
         }
         if request.is_for == For::Call {

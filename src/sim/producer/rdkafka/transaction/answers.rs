@@ -8,11 +8,12 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::BrokerIndex;
+use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
 use crate::sim::producer::rdkafka::retry::{Lost, backoff_us};
 use crate::sim::producer::rdkafka::transaction::calls::AT_ONCE;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
-use crate::sim::producer::rdkafka::transaction::{Bump, Membership, QuestionKind, Timed};
+use crate::sim::producer::rdkafka::transaction::{Bump, QuestionKind, Timed};
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{CoordinatorKey, TxnAnswer, TxnAsk};
@@ -207,15 +208,12 @@ impl Rdkafka {
         if !own.state.sends() {
             return;
         }
-        let asked = own.members(Membership::Asked);
         let now_they_are = if answer.is_ok() {
             Membership::In
         } else {
-            Membership::Pending
+            Membership::New
         };
-        for place in asked {
-            own.set_membership(place, now_they_are);
-        }
+        own.memberships.replace(Membership::Asked, now_they_are);
         let Err(error) = answer else {
             own.schedule_registration(ctx.now + AT_ONCE);
             return self.wake_all_threads(ctx.now);

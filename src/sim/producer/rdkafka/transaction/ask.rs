@@ -10,10 +10,11 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::wire::{end_txn_request_bytes, init_producer_id_request_bytes};
 use crate::sim::ids::BrokerIndex;
+use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
 use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
-use crate::sim::producer::rdkafka::transaction::{Membership, QuestionKind, Timed, Transactions};
+use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed, Transactions};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAnswer, TxnAsk};
 use crate::sim::runtime::context::Context;
@@ -78,10 +79,9 @@ impl Rdkafka {
             Timed::At(at) => return at,
             Timed::Idle | Timed::Asked => return SimTime::NEVER,
         }
-        let pending = own.members(Membership::Pending);
-        let may_ask =
-            own.state.sends() && !pending.is_empty() && own.members(Membership::Asked).is_empty();
-        if !may_ask {
+        let pending = own.memberships.places(Membership::New);
+        let is_asking = !own.memberships.places(Membership::Asked).is_empty();
+        if !own.state.sends() || pending.is_empty() || is_asking {
             return SimTime::NEVER;
         }
         let (Some(broker), Some(owner)) = (self.coordinator_up(ctx.now), self.owner()) else {
@@ -93,9 +93,7 @@ impl Rdkafka {
         let ask = TxnAsk::AddPartitions(owner, partitions.collect());
         self.ask(ctx, broker, ask);
         if let Some(own) = &mut self.transactions {
-            for place in pending {
-                own.set_membership(place, Membership::Asked);
-            }
+            own.memberships.replace(Membership::New, Membership::Asked);
             own.known += 1;
         }
         SimTime::NEVER

@@ -7,10 +7,11 @@ use crate::kafka::transaction::TransactionResult;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::producer::api::Outcome;
+use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::State;
 use crate::sim::producer::rdkafka::transaction::{
-    ApiCall, Bump, Caller, Membership, Question, QuestionKind, Stage, Timed, Transactions,
+    ApiCall, Bump, Caller, Question, QuestionKind, Stage, Timed, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::runtime::context::Context;
@@ -198,11 +199,8 @@ impl Transactions {
         ])?;
         if matches!(self.state, State::InTransaction | State::AbortableError) {
             self.state = State::BeginAbort;
-            for membership in [Membership::Pending, Membership::Asked] {
-                for place in self.members(membership) {
-                    self.set_membership(place, Membership::Out);
-                }
-            }
+            self.memberships.replace(Membership::New, Membership::Out);
+            self.memberships.replace(Membership::Asked, Membership::Out);
         }
         Ok(())
     }
@@ -218,7 +216,7 @@ impl Transactions {
     /// The application knows that it is over (`rd_kafka_txn_complete`).
     pub(super) fn complete(&mut self) {
         self.state = State::Ready;
-        self.memberships.fill(Membership::Out);
+        self.memberships.clear();
         (self.known, self.bump) = (0, Bump::No);
         (self.question, self.error) = (None, None);
     }

@@ -1,0 +1,51 @@
+//! Which partitions take part in a transaction, as either client keeps track of it.
+
+/// Whether a partition takes part in the transaction.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Membership {
+    /// No.
+    Out,
+    /// Records are there for it; the coordinator was not told (librdkafka's `txn_pending_rktps`).
+    New,
+    /// The coordinator is being told (`txn_waitresp_rktps`).
+    Asked,
+    /// Yes (`RD_KAFKA_TOPPAR_F_IN_TXN`).
+    In,
+}
+
+/// By a partition's place in its client.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Memberships(Vec<Membership>);
+
+impl Memberships {
+    #[inline]
+    pub(super) fn of(&self, place: u32) -> Membership {
+        let known = self.0.get(place as usize);
+        known.copied().unwrap_or(Membership::Out)
+    }
+
+    pub(super) fn set(&mut self, place: u32, membership: Membership) {
+        let place = place as usize;
+        if self.0.len() <= place {
+            self.0.resize(place + 1, Membership::Out);
+        }
+        self.0[place] = membership;
+    }
+
+    /// All places of one kind.
+    pub(super) fn places(&self, membership: Membership) -> Vec<u32> {
+        let all = (0..).zip(&self.0);
+        let own = all.filter(|(_, known)| **known == membership);
+        own.map(|(place, _)| place).collect()
+    }
+
+    pub(super) fn replace(&mut self, from: Membership, to: Membership) {
+        for known in self.0.iter_mut().filter(|known| **known == from) {
+            *known = to;
+        }
+    }
+
+    pub(super) fn clear(&mut self) {
+        self.0.fill(Membership::Out);
+    }
+}
