@@ -4,7 +4,11 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult, TransactionVersion};
+use crate::kafka::wire::{end_txn_request_bytes, init_producer_id_request_bytes};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, TopicPartition};
+
+/// Bytes of a transactional request without the strings in it: an estimate.
+const REQUEST_BYTES: u32 = 40;
 
 /// The transactional part of one request: all of it but for Produce.
 #[derive(Clone, Debug)]
@@ -13,6 +17,14 @@ pub struct Transact {
     pub ask: TxnAsk,
     /// What is answered.
     pub answer: TxnAnswer,
+}
+
+impl Transact {
+    /// What is not answered yet.
+    pub(crate) fn asking(ask: TxnAsk) -> Box<Self> {
+        let answer = TxnAnswer::Done;
+        Box::new(Self { ask, answer })
+    }
 }
 
 /// What a transactional producer asks.
@@ -55,6 +67,17 @@ pub enum TxnAsk {
         /// Under which version it ran.
         version: TransactionVersion,
     },
+}
+
+impl TxnAsk {
+    /// Bytes of its request, given those of the client id and of the transactional id.
+    pub(crate) fn bytes(&self, client: u32, id: u32) -> u32 {
+        match self {
+            Self::InitProducerId { .. } => init_producer_id_request_bytes(client, Some(id)),
+            Self::EndTxn { .. } => end_txn_request_bytes(client, id),
+            _ => REQUEST_BYTES + client + id,
+        }
+    }
 }
 
 /// Who says that it owns a transactional id.

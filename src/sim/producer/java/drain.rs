@@ -19,7 +19,7 @@ use crate::sim::producer::java::metadata::Standing;
 use crate::sim::producer::java::metrics::Drained;
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
-use crate::sim::protocol::transaction::{Transact, TxnAnswer, TxnAsk};
+use crate::sim::protocol::transaction::{Transact, TxnAsk};
 use crate::sim::runtime::context::Context;
 use crate::sim::trace::{Trace, TraceStep};
 
@@ -168,10 +168,8 @@ impl Client {
         request.timeout_ms = self.settings.request_timeout_ms.min(u64::from(u32::MAX)) as u32;
         if let Some(transaction) = &self.transaction {
             let (transactional_id, version) = transaction.produces();
-            request.transaction = Some(Box::new(Transact {
-                ask: TxnAsk::Produce(transactional_id, version),
-                answer: TxnAnswer::Done,
-            }));
+            let ask = TxnAsk::Produce(transactional_id, version);
+            request.transaction = Some(Transact::asking(ask));
         }
         request.parts.reserve_exact(batches.len());
         for &batch_id in batches {

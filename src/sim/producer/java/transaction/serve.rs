@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction_message as message;
-use crate::kafka::wire::{end_txn_request_bytes, init_producer_id_request_bytes};
 use crate::sim::fact::Exception;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::accumulator::Queue;
@@ -23,15 +22,13 @@ use crate::sim::producer::java::transaction::requests::{
 };
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::protocol::request::ApiKey;
-use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAnswer, TxnAsk};
+use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ConnectionState;
 
 /// Steps of the thread at one moment: each asks something, or gives something up.
 const STEPS_MAX: u32 = 1_000;
-/// Bytes of a transactional request without the strings in it: an estimate.
-const REQUEST_BYTES: u32 = 40;
 
 /// Whether records may leave.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -246,11 +243,8 @@ impl Client {
             .connections
             .open_request(ctx, slot, ApiKey::Transactional);
         let ask = self.body_of(manager, &request);
-        let bytes = self.bytes_of(manager, &request);
-        ctx.requests.get_mut(id).transaction = Some(Box::new(Transact {
-            ask,
-            answer: TxnAnswer::Done,
-        }));
+        let bytes = ask.bytes(self.client_id.len() as u32, manager.id().len() as u32);
+        ctx.requests.get_mut(id).transaction = Some(Transact::asking(ask));
         self.transmit(ctx, slot, id, bytes);
         manager.current = Some(Current::InFlight(request));
         Step::Wait
@@ -305,15 +299,6 @@ impl Client {
                 result: *result,
                 version: *version,
             },
-        }
-    }
-
-    fn bytes_of(&self, manager: &TransactionManager, request: &TxnRequest) -> u32 {
-        let (client, id) = (self.client_id.len() as u32, manager.id().len() as u32);
-        match request.kind {
-            TxnRequestKind::InitProducerId(_) => init_producer_id_request_bytes(client, Some(id)),
-            TxnRequestKind::EndTxn { .. } => end_txn_request_bytes(client, id),
-            _ => REQUEST_BYTES + client + id,
         }
     }
 

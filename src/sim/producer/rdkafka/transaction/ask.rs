@@ -4,25 +4,19 @@
 //! Source: `rd_kafka_txn_coord_query`, `rd_kafka_txn_register_partitions`, `rd_kafka_coord_req`,
 //! `rd_kafka_idemp_pid_fsm`.
 
-use std::sync::Arc;
-
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionVersion;
-use crate::kafka::wire::{end_txn_request_bytes, init_producer_id_request_bytes};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
 use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
-use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed, Transactions};
+use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed};
 use crate::sim::protocol::request::ApiKey;
-use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAnswer, TxnAsk};
+use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::view::ConnectionState;
-
-/// Bytes of a transactional request without the strings in it: an estimate.
-const REQUEST_BYTES: u32 = 40;
 
 impl Rdkafka {
     /// Does what is due; says when something is due again.
@@ -238,12 +232,9 @@ impl Rdkafka {
     fn ask(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, ask: TxnAsk) {
         let slot = self.connections.slot_of(broker);
         let api = ApiKey::Transactional;
-        let bytes = self.bytes_of(&ask);
+        let bytes = ask.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
         let request = self.connections.open_request(ctx, slot, api);
-        ctx.requests.get_mut(request).transaction = Some(Box::new(Transact {
-            ask,
-            answer: TxnAnswer::Done,
-        }));
+        ctx.requests.get_mut(request).transaction = Some(Transact::asking(ask));
         let out = Outgoing {
             request,
             api,
@@ -253,16 +244,6 @@ impl Rdkafka {
         };
         self.threads[broker.index()].outbufs.push_back(out);
         self.wake_thread(broker, ctx.now);
-    }
-
-    fn bytes_of(&self, ask: &TxnAsk) -> u32 {
-        let id = self.transactions.as_ref().map_or(0, |own| own.id.len());
-        let (client, id) = (self.client_id.len() as u32, id as u32);
-        match ask {
-            TxnAsk::InitProducerId { .. } => init_producer_id_request_bytes(client, Some(id)),
-            TxnAsk::EndTxn { .. } => end_txn_request_bytes(client, id),
-            _ => REQUEST_BYTES + client + id,
-        }
     }
 
     /// A connection stands: if it is the coordinator's, what waited for it goes on.
@@ -302,12 +283,9 @@ impl Rdkafka {
 
     /// What a Produce request says of its transaction.
     pub(in crate::sim::producer::rdkafka) fn produce_ask(&self) -> Option<Box<Transact>> {
-        let own: &Transactions = self.transactions.as_deref()?;
-        let id: Arc<str> = own.id();
-        Some(Box::new(Transact {
-            ask: TxnAsk::Produce(id, TransactionVersion::One),
-            answer: TxnAnswer::Done,
-        }))
+        let id = self.transactions.as_ref()?.id();
+        let ask = TxnAsk::Produce(id, TransactionVersion::One);
+        Some(Transact::asking(ask))
     }
 
     /// Bytes of the id in a Produce request.
