@@ -95,16 +95,18 @@ impl Client {
             return;
         };
         self.idempotence.state = ProducerIdState::Ready { producer_id, epoch };
+        self.say_producer_id(ctx, (producer_id, epoch));
+    }
+
+    /// Logs and reports another producer id or epoch.
+    pub(super) fn say_producer_id(&self, ctx: &mut Context<'_>, (producer_id, epoch): (i64, i16)) {
         self.log(ctx, ProducerEvent::ProducerId((producer_id, epoch)));
-        let producer = self.me;
-        ctx.fact(
-            self.rank,
-            Fact::ProducerIdAssigned {
-                producer,
-                producer_id,
-                epoch,
-            },
-        );
+        let fact = Fact::ProducerIdAssigned {
+            producer: self.me,
+            producer_id,
+            epoch,
+        };
+        ctx.fact(self.rank, fact);
     }
 
     /// Metadata replaces what was known, partition by partition where it is not older.

@@ -5,9 +5,8 @@
 //! after a response, an append or a timer, never twice at one moment for the same one.
 
 use crate::sim::config::BROKERS_MAX;
-use crate::sim::fact::{ErrorClass, Exception, Fact};
+use crate::sim::fact::{ErrorClass, Exception};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::java::accumulator::{Patience, Readiness, Urgency};
 use crate::sim::producer::java::client::{Client, Left};
@@ -82,15 +81,7 @@ impl Client {
         } else if self.idempotence.is_on() && self.transaction.is_none() {
             self.idempotence.resolve(&mut self.accumulator);
             if self.idempotence.bump(&mut self.accumulator) {
-                let (producer_id, epoch) = self.idempotence.current();
-                self.log(ctx, ProducerEvent::ProducerId((producer_id, epoch)));
-                let producer = self.me;
-                let fact = Fact::ProducerIdAssigned {
-                    producer,
-                    producer_id,
-                    epoch,
-                };
-                ctx.fact(self.rank, fact);
+                self.say_producer_id(ctx, self.idempotence.current());
             }
             self.init_producer_id(ctx);
         }

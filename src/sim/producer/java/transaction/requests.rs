@@ -132,8 +132,16 @@ impl TransactionManager {
         self.enqueue(request);
     }
 
+    /// The same again, once its coordinator is looked up anew.
+    pub(super) fn redirect(&mut self, request: TxnRequest) {
+        if let Some(who) = request.coordinator() {
+            self.look_up(who);
+        }
+        self.reenqueue(request);
+    }
+
     /// Nobody is known to coordinate any more.
-    pub(super) fn look_up(&mut self, who: CoordinatorType) {
+    fn look_up(&mut self, who: CoordinatorType) {
         match who {
             CoordinatorType::Transaction => self.coordinator = None,
             CoordinatorType::Group => self.group_coordinator = None,

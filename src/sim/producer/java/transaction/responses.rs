@@ -10,8 +10,7 @@ use crate::kafka::transaction::{
     NO_PRODUCER_ID, ProducerIdAndEpoch, TransactionResult, TransactionVersion,
 };
 use crate::kafka::transaction_message as message;
-use crate::sim::fact::{Exception, Fact};
-use crate::sim::log_event::ProducerEvent;
+use crate::sim::fact::Exception;
 use crate::sim::producer::java::client::{Client, exception};
 use crate::sim::producer::java::transaction::requests::{
     CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
@@ -103,7 +102,7 @@ impl Client {
         manager: &mut TransactionManager,
         producer: ProducerIdAndEpoch,
     ) {
-        let (producer_id, epoch) = producer;
+        let (producer_id, _) = producer;
         let is_news = manager.state == State::Initializing
             || manager
                 .producer
@@ -111,13 +110,7 @@ impl Client {
         manager.producer = Some(producer);
         self.idempotence.adopt(producer);
         if is_news {
-            self.log(ctx, ProducerEvent::ProducerId(producer));
-            let fact = Fact::ProducerIdAssigned {
-                producer: self.me,
-                producer_id,
-                epoch,
-            };
-            ctx.fact(self.rank, fact);
+            self.say_producer_id(ctx, producer);
         }
     }
 }
@@ -139,12 +132,7 @@ impl TransactionManager {
     fn on_error(&mut self, mut request: TxnRequest, error: ErrorCode) {
         let verdict = verdict(&request.kind, error);
         match verdict {
-            Verdict::LookUp => {
-                if let Some(who) = request.coordinator() {
-                    self.look_up(who);
-                }
-                self.reenqueue(request);
-            }
+            Verdict::LookUp => self.redirect(request),
             Verdict::Retry => {
                 let is_first = self.memberships.places(Membership::In).is_empty();
                 if let TxnRequestKind::AddPartitions { backoff_ms, .. } = &mut request.kind {

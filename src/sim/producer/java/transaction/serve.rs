@@ -159,8 +159,7 @@ impl Client {
             let deadline = self.node_deadline(ctx);
             self.await_node(ctx, manager, (request, slot, deadline))
         } else {
-            manager.look_up(who);
-            manager.reenqueue(request);
+            manager.redirect(request);
             Step::Another
         }
     }
@@ -205,9 +204,8 @@ impl Client {
             return Step::Wait;
         }
         // It cannot be reached: somebody else may be the coordinator by now.
-        if let Some(who) = request.coordinator() {
-            manager.look_up(who);
-            manager.reenqueue(request);
+        if request.coordinator().is_some() {
+            manager.redirect(request);
             return Step::Another;
         }
         self.metadata.request_update();
@@ -226,10 +224,7 @@ impl Client {
         if self.connections.get(slot).state == ConnectionState::Ready {
             return self.send_transactional(ctx, manager, (request, slot));
         }
-        if let Some(who) = request.coordinator() {
-            manager.look_up(who);
-        }
-        manager.reenqueue(request);
+        manager.redirect(request);
         Step::Another
     }
 
@@ -352,12 +347,7 @@ impl Client {
             return;
         };
         match manager.current.take() {
-            Some(Current::InFlight(request)) => {
-                if let Some(who) = request.coordinator() {
-                    manager.look_up(who);
-                }
-                manager.reenqueue(request);
-            }
+            Some(Current::InFlight(request)) => manager.redirect(request),
             other => manager.current = other,
         }
         self.put_back(manager);
