@@ -13,7 +13,7 @@ use crate::sim::operation::Address;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::retry::Lost;
 use crate::sim::producer::rdkafka::serve::{Health, Outgoing, Want};
-use crate::sim::protocol::request::ApiKey;
+use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Progress;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -23,6 +23,28 @@ impl Rdkafka {
     /// When a request that is queued now is given up, whatever it carries.
     pub(super) fn socket_deadline(&self, now: SimTime) -> SimTime {
         now + SimSpan::from_millis(self.settings.connections.socket_timeout_ms)
+    }
+
+    /// Opens a request of the main thread, and hands it to a broker's thread.
+    pub(super) fn queue_request(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: BrokerIndex,
+        api: ApiKey,
+        bytes: u32,
+    ) -> RequestId {
+        let slot = self.connections.slot_of(broker);
+        let request = self.connections.open_request(ctx, slot, api);
+        let out = Outgoing {
+            request,
+            api,
+            bytes,
+            queued: ctx.now,
+            deadline: self.socket_deadline(ctx.now),
+        };
+        self.threads[broker.index()].outbufs.push_back(out);
+        self.wake_thread(broker, ctx.now);
+        request
     }
 
     fn state_of(&self, broker: BrokerIndex) -> ConnectionState {

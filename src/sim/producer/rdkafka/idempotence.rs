@@ -16,7 +16,6 @@ use crate::sim::log::partition::next_sequence;
 use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader, again};
-use crate::sim::producer::rdkafka::serve::Outgoing;
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted};
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for, exception_with};
@@ -125,19 +124,8 @@ impl Rdkafka {
                     self.producer_ids.state = State::Wanted { at };
                     return at;
                 };
-                let slot = self.connections.slot_of(broker);
-                let request = self
-                    .connections
-                    .open_request(ctx, slot, ApiKey::InitProducerId);
-                let out = Outgoing {
-                    request,
-                    api: ApiKey::InitProducerId,
-                    bytes: init_producer_id_request_bytes(self.client_id.len() as u32, None),
-                    queued: ctx.now,
-                    deadline: self.socket_deadline(ctx.now),
-                };
-                self.threads[broker.index()].outbufs.push_back(out);
-                self.wake_thread(broker, ctx.now);
+                let bytes = init_producer_id_request_bytes(self.client_id.len() as u32, None);
+                self.queue_request(ctx, broker, ApiKey::InitProducerId, bytes);
                 self.producer_ids.set(State::Asked, ctx.now);
                 SimTime::NEVER
             }

@@ -13,7 +13,6 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader};
-use crate::sim::producer::rdkafka::serve::Outgoing;
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted, Toppar};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL, exception};
 use crate::sim::protocol::metadata::Image;
@@ -146,18 +145,9 @@ impl Rdkafka {
             .iter()
             .map(|topic| ctx.config.topics[topic.index()].name.len() as u32)
             .collect();
-        let slot = self.connections.slot_of(broker);
-        let request = self.connections.open_request(ctx, slot, ApiKey::Metadata);
+        let bytes = metadata_request_bytes(self.client_id.len() as u32, &names);
+        let request = self.queue_request(ctx, broker, ApiKey::Metadata, bytes);
         ctx.requests.get_mut(request).topics.extend(topics);
-        let out = Outgoing {
-            request,
-            api: ApiKey::Metadata,
-            bytes: metadata_request_bytes(self.client_id.len() as u32, &names),
-            queued: ctx.now,
-            deadline: self.socket_deadline(ctx.now),
-        };
-        self.threads[broker.index()].outbufs.push_back(out);
-        self.wake_thread(broker, ctx.now);
         self.metadata.request = Request::Sent;
         self.metadata.asks_at = SimTime::NEVER;
         SimTime::NEVER

@@ -10,7 +10,7 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
-use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
+use crate::sim::producer::rdkafka::serve::Want;
 use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
@@ -230,20 +230,9 @@ impl Rdkafka {
     }
 
     fn ask(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, ask: TxnAsk) {
-        let slot = self.connections.slot_of(broker);
-        let api = ApiKey::Transactional;
         let bytes = ask.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
-        let request = self.connections.open_request(ctx, slot, api);
+        let request = self.queue_request(ctx, broker, ApiKey::Transactional, bytes);
         ctx.requests.get_mut(request).transaction = Some(Transact::asking(ask));
-        let out = Outgoing {
-            request,
-            api,
-            bytes,
-            queued: ctx.now,
-            deadline: self.socket_deadline(ctx.now),
-        };
-        self.threads[broker.index()].outbufs.push_back(out);
-        self.wake_thread(broker, ctx.now);
     }
 
     /// A connection stands: if it is the coordinator's, what waited for it goes on.
