@@ -6,7 +6,6 @@
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::{Disconnect, Fact, Flow, UnassignedEnd};
 use crate::sim::producer::api::Closing;
-use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -52,13 +51,7 @@ impl Rdkafka {
         }
         for place in 0..self.toppars.len() as u32 {
             let toppar = &mut self.toppars[place as usize];
-            let mut gone: Vec<(u64, Message)> = Vec::new();
-            while let Some(returned) = toppar.pop_returned() {
-                gone.push((returned.ordinal, returned.message));
-            }
-            while let Some(fresh) = toppar.pop_fresh() {
-                gone.push(fresh);
-            }
+            let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
             self.fail(ctx, place, &gone, &exception(RdkafkaError::PurgeQueue));
         }
     }

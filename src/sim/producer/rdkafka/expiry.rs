@@ -58,11 +58,7 @@ impl Rdkafka {
         while let Some((head, _)) = self.toppars[place as usize].head()
             && self.expires_at(&head) <= ctx.now
         {
-            let toppar = &mut self.toppars[place as usize];
-            match toppar.pop_returned() {
-                Some(returned) => gone.push((returned.ordinal, returned.message)),
-                None => gone.extend(toppar.pop_fresh()),
-            }
+            gone.extend(self.toppars[place as usize].pop());
         }
         self.fail(ctx, place, &gone, &exception(RdkafkaError::MsgTimedOut));
         if self.transactions.is_some() {

@@ -235,8 +235,8 @@ impl Rdkafka {
         exception: Arc<Exception>,
     ) {
         let producer = self.me;
+        self.counts.failed += u64::from(records);
         let (flow, fact) = if let (Some(partition), Some((_, first_ordinal))) = (partition, at) {
-            self.counts.failed += u64::from(records);
             ctx.trace(Trace {
                 at: ctx.now,
                 producer,
@@ -261,7 +261,6 @@ impl Rdkafka {
             };
             (flow, fact)
         } else {
-            self.counts.failed += u64::from(records);
             let flow = Flow::Unassigned {
                 producer,
                 topic,

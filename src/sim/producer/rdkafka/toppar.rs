@@ -263,6 +263,12 @@ impl Toppar {
         Some((ordinal, message))
     }
 
+    /// Takes the first message, with its number: those that came back go before fresh ones.
+    pub(super) fn pop(&mut self) -> Option<(u64, Message)> {
+        let returned = self.pop_returned().map(|it| (it.ordinal, it.message));
+        returned.or_else(|| self.pop_fresh())
+    }
+
     /// The thread takes over what came.
     pub fn take_over(&mut self) {
         self.arrived = Tally::default();

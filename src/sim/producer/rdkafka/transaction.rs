@@ -215,6 +215,14 @@ impl Transactions {
         }
     }
 
+    fn ask_next(&mut self, kind: QuestionKind, at: SimTime, retries: u32) {
+        self.question = Some(Question {
+            kind,
+            stage: Timed::At(at),
+            retries,
+        });
+    }
+
     /// A message failed (`rd_kafka_dr_msgq`).
     pub fn count_failed(&mut self, messages: u64) {
         self.failed += messages;

@@ -293,7 +293,7 @@ impl Rdkafka {
                 QuestionKind::CommitOffsets
             }
         };
-        own.ask_next(follows, (ctx.now, 0));
+        own.ask_next(follows, ctx.now, 0);
     }
 
     fn end_failed(
@@ -383,7 +383,7 @@ impl Rdkafka {
                 Some(_) => QuestionKind::CommitOffsets,
                 None => QuestionKind::FindGroupCoordinator,
             };
-            own.ask_next(again, (ctx.now + RETRY_INTERVAL, retries + 1));
+            own.ask_next(again, ctx.now + RETRY_INTERVAL, retries + 1);
             return;
         }
         own.question = None;
@@ -429,17 +429,7 @@ impl Rdkafka {
             own.schedule_query(ctx.now + REFRESH_INTERVAL);
         }
         let at = ctx.now + SimSpan::from_micros(wait_us);
-        own.ask_next(kind, (at, retries + 1));
-    }
-}
-
-impl super::Transactions {
-    fn ask_next(&mut self, kind: QuestionKind, (at, retries): (SimTime, u32)) {
-        self.question = Some(super::Question {
-            kind,
-            stage: Timed::At(at),
-            retries,
-        });
+        own.ask_next(kind, at, retries + 1);
     }
 }
 

@@ -19,7 +19,7 @@ use crate::sim::producer::api::Transacted;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::{State, normalized};
 use crate::sim::producer::rdkafka::transaction::{
-    ApiCall, Caller, Question, QuestionKind, SentOffsets, Stage, Timed, Transactions,
+    ApiCall, Caller, QuestionKind, SentOffsets, Stage, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
 use crate::sim::runtime::context::Context;
@@ -267,11 +267,7 @@ impl Transactions {
             offsets: offsets.to_vec(),
             deadline,
         });
-        self.question = Some(Question {
-            kind: QuestionKind::AddOffsets,
-            stage: Timed::At(now),
-            retries: 0,
-        });
+        self.ask_next(QuestionKind::AddOffsets, now, 0);
         self.call = Some(ApiCall::new(
             AwaitedOperation::AddOffsetsToTxn,
             Stage::Asking,

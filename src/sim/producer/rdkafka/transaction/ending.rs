@@ -11,7 +11,7 @@ use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::idempotence::State as IdState;
 use crate::sim::producer::rdkafka::transaction::state::State;
 use crate::sim::producer::rdkafka::transaction::{
-    ApiCall, Bump, Caller, Question, QuestionKind, Stage, Timed, Transactions,
+    ApiCall, Bump, Caller, QuestionKind, Stage, Transactions,
 };
 use crate::sim::producer::rdkafka::{Rdkafka, exception_for};
 use crate::sim::runtime::context::Context;
@@ -105,7 +105,7 @@ impl Rdkafka {
             return self.ended(ctx, TransactionResult::Commit);
         }
         own.state = State::CommittingTransaction;
-        own.ask_end(TransactionResult::Commit, ctx);
+        own.ask_next(QuestionKind::EndTxn(TransactionResult::Commit), ctx.now, 0);
         self.wake_by(ctx.now);
     }
 
@@ -131,7 +131,7 @@ impl Rdkafka {
         // Otherwise another epoch is on its way, and ends this call.
         if is_certain {
             own.state = State::AbortingTransaction;
-            own.ask_end(TransactionResult::Abort, ctx);
+            own.ask_next(QuestionKind::EndTxn(TransactionResult::Abort), ctx.now, 0);
             self.wake_by(ctx.now);
         }
     }
@@ -203,14 +203,6 @@ impl Transactions {
             self.memberships.replace(Membership::Asked, Membership::Out);
         }
         Ok(())
-    }
-
-    fn ask_end(&mut self, result: TransactionResult, ctx: &Context<'_>) {
-        self.question = Some(Question {
-            kind: QuestionKind::EndTxn(result),
-            stage: Timed::At(ctx.now),
-            retries: 0,
-        });
     }
 
     /// The application knows that it is over (`rd_kafka_txn_complete`).

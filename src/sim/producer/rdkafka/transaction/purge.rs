@@ -6,7 +6,6 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::producer::rdkafka::batch::Batch;
-use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::ApiKey;
@@ -53,13 +52,7 @@ impl Rdkafka {
         }
         for place in 0..self.toppars.len() as u32 {
             let toppar = &mut self.toppars[place as usize];
-            let mut gone: Vec<(u64, Message)> = Vec::new();
-            while let Some(returned) = toppar.pop_returned() {
-                gone.push((returned.ordinal, returned.message));
-            }
-            while let Some(fresh) = toppar.pop_fresh() {
-                gone.push(fresh);
-            }
+            let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
             if !gone.is_empty() {
                 toppar.sequences.base += gone.len() as u64;
                 self.fail(ctx, place, &gone, &purged());
