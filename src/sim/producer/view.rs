@@ -38,7 +38,8 @@ impl Producer {
                 .map(|app| app.threads_at(now))
                 .unwrap_or_default(),
             connections: client
-                .map(|client| with_client!(client, client => client.connection_views(network, now)))
+                .map(|client| with_client!(client, client => client.connections()))
+                .map(|connections| connections.views(network, now))
                 .unwrap_or_default(),
             producer_id: client
                 .and_then(|client| with_client!(client, client => client.producer_id())),
@@ -255,17 +256,19 @@ impl Client {
         view.oldest_batch_age = oldest.map(|created| now.since(created));
         view
     }
+}
 
-    fn connection_views(&self, network: &Network, now: SimTime) -> Vec<ConnectionView> {
-        self.connections
-            .iter()
+impl Connections {
+    /// All of them, as far as any was ever made.
+    fn views(&self, network: &Network, now: SimTime) -> Vec<ConnectionView> {
+        self.iter()
             .filter(|(_, connection)| connection.generation > 0)
             .map(|(slot, connection)| ConnectionView {
-                node: self.connections.node_of(slot),
+                node: self.node_of(slot),
                 state: connection.state,
                 in_flight: connection.in_flight.len() as u32,
                 is_throttled: connection.is_throttled(now),
-                link: network.state(network.client(self.me, self.connections.broker_of(slot))),
+                link: network.state(network.client(self.me, self.broker_of(slot))),
             })
             .collect()
     }

@@ -4,9 +4,8 @@ use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::toppar::Toppar;
-use crate::sim::runtime::network::Network;
 use crate::sim::time::SimTime;
-use crate::sim::view::{ConnectionView, QueueView, TransactionalClientView};
+use crate::sim::view::{QueueView, TransactionalClientView};
 
 impl Rdkafka {
     /// Messages without an outcome that were taken at such a moment.
@@ -57,21 +56,6 @@ impl Rdkafka {
         let oldest = waiting.chain(on_wire).chain(self.oldest_unassigned()).min();
         view.oldest_age = oldest.map(|enqueued| now.since(enqueued));
         view
-    }
-
-    /// Its connections, as far as any was ever made.
-    pub fn connection_views(&self, network: &Network, now: SimTime) -> Vec<ConnectionView> {
-        self.connections
-            .iter()
-            .filter(|(_, connection)| connection.generation > 0)
-            .map(|(slot, connection)| ConnectionView {
-                node: self.connections.node_of(slot),
-                state: connection.state,
-                in_flight: connection.in_flight.len() as u32,
-                is_throttled: connection.is_throttled(now),
-                link: network.state(network.client(self.me, self.connections.broker_of(slot))),
-            })
-            .collect()
     }
 
     /// Producer id and epoch, once assigned.
