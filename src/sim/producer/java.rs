@@ -49,7 +49,7 @@ use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 use crate::sim::tracking::records::{NotedValue, Room};
 use crate::sim::workload::HashedKey;
 
@@ -303,17 +303,12 @@ impl Dialect for Client {
             .filter(|b| b.stage != Stage::ExpiredInFlight);
         for batch in held {
             lost += u64::from(batch.records);
-            ctx.trace(Trace {
-                at: ctx.now,
-                producer: self.me,
-                partition: self.accumulator.queues[batch.queue as usize].partition,
-                first_ordinal: batch.first_ordinal,
-                records: batch.records,
-                step: TraceStep::Abandoned,
-            });
+            let partition = self.accumulator.queues[batch.queue as usize].partition;
+            let step = TraceStep::Abandoned;
+            ctx.trace_now(self.me, partition, batch.first_ordinal, batch.records, step);
             let flow = Flow::Abandoned {
                 producer: self.me,
-                partition: self.accumulator.queues[batch.queue as usize].partition,
+                partition,
                 first_ordinal: batch.first_ordinal,
                 records: batch.records,
             };

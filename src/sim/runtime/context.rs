@@ -8,7 +8,7 @@ use std::sync::Arc;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Fact, Flow};
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::log_event::{BrokerEvent, LogEntry, LogEvent, Process};
 use crate::sim::protocol::consumer::Calls;
 use crate::sim::protocol::request::Requests;
@@ -19,7 +19,7 @@ use crate::sim::runtime::output::Outbox;
 use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::symptom::{Detail, Symptom};
 use crate::sim::time::SimTime;
-use crate::sim::trace::Trace;
+use crate::sim::trace::{Trace, TraceStep};
 use crate::sim::tracking::coverage::Coverage;
 use crate::sim::tracking::key_places::KeyPlaces;
 use crate::sim::tracking::read_order::ReadOrder;
@@ -104,6 +104,25 @@ impl Context<'_> {
     /// A step of records that somebody may follow.
     pub fn trace(&mut self, trace: Trace) {
         self.outbox.trace(trace);
+    }
+
+    /// The same for so many records from an ordinal on, which take the step now.
+    pub(crate) fn trace_now(
+        &mut self,
+        producer: ProducerIndex,
+        partition: PartitionIndex,
+        first_ordinal: u64,
+        records: u32,
+        step: TraceStep,
+    ) {
+        self.trace(Trace {
+            at: self.now,
+            producer,
+            partition,
+            first_ordinal,
+            records,
+            step,
+        });
     }
 
     /// A batch passed now.

@@ -13,7 +13,7 @@ use crate::sim::producer::java::batch::{BatchId, Stage};
 use crate::sim::producer::java::client::{Client, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 
 impl Client {
     /// Fails batches older than `delivery.timeout.ms`, queued or in flight.
@@ -126,16 +126,9 @@ impl Client {
                 records,
             },
         );
-        ctx.trace(Trace {
-            at: ctx.now,
-            producer,
-            partition,
-            first_ordinal,
-            records,
-            step: TraceStep::Failed {
-                error: exception.class,
-            },
-        });
+        let error = exception.class;
+        let step = TraceStep::Failed { error };
+        ctx.trace_now(producer, partition, first_ordinal, records, step);
         ctx.fact(
             self.rank,
             Fact::BatchFailed {

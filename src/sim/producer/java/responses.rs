@@ -18,7 +18,7 @@ use crate::sim::producer::java::metadata::{News, Standing};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 
 /// A response to a produce request of one partition, with its frame: what byte counters take any
 /// response for.
@@ -441,15 +441,8 @@ impl Client {
             attempts,
             error,
         };
-        let trace = Trace {
-            at: ctx.now,
-            producer: self.me,
-            partition,
-            first_ordinal: batch.first_ordinal,
-            records,
-            step: TraceStep::Retried { error },
-        };
-        ctx.trace(trace);
+        let step = TraceStep::Retried { error };
+        ctx.trace_now(self.me, partition, batch.first_ordinal, records, step);
         ctx.fact(self.rank, fact);
     }
 }

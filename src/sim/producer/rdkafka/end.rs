@@ -9,7 +9,7 @@ use crate::sim::producer::api::Closing;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 use crate::sim::view::ConnectionState;
 
 impl Rdkafka {
@@ -113,14 +113,8 @@ impl Rdkafka {
         for (place, first_ordinal, records) in stretches.into_iter().filter(|(.., n)| *n > 0) {
             lost += u64::from(records);
             let partition = self.partition_at(place);
-            ctx.trace(Trace {
-                at: ctx.now,
-                producer,
-                partition,
-                first_ordinal,
-                records,
-                step: TraceStep::Abandoned,
-            });
+            let step = TraceStep::Abandoned;
+            ctx.trace_now(producer, partition, first_ordinal, records, step);
             let flow = Flow::Abandoned {
                 producer,
                 partition,

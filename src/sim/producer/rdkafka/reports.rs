@@ -17,7 +17,7 @@ use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::producer::rdkafka::{Rdkafka, Woken};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 
 /// Reports that wait, and who waits for which message.
 #[derive(Clone, Debug, Default)]
@@ -237,16 +237,9 @@ impl Rdkafka {
         let producer = self.me;
         self.counts.failed += u64::from(records);
         let (flow, fact) = if let (Some(partition), Some((_, first_ordinal))) = (partition, at) {
-            ctx.trace(Trace {
-                at: ctx.now,
-                producer,
-                partition,
-                first_ordinal,
-                records,
-                step: TraceStep::Failed {
-                    error: exception.class,
-                },
-            });
+            let error = exception.class;
+            let step = TraceStep::Failed { error };
+            ctx.trace_now(producer, partition, first_ordinal, records, step);
             let flow = Flow::Failed {
                 producer,
                 partition,

@@ -15,7 +15,7 @@ use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::trace::{Trace, TraceStep};
+use crate::sim::trace::TraceStep;
 
 /// How far the jitter goes to either side, in percent.
 const JITTER_PERCENT: u64 = 20;
@@ -252,21 +252,16 @@ impl Rdkafka {
             .collect();
         self.activate(place);
         self.toppars[place as usize].put_back(&returned);
+        let partition = self.partition_at(place);
         let fact = Fact::BatchRetried {
             producer: self.me,
-            partition: self.partition_at(place),
+            partition,
             records: run.count,
             attempts: retries,
             error: again.code,
         };
-        ctx.trace(Trace {
-            at: ctx.now,
-            producer: self.me,
-            partition: self.partition_at(place),
-            first_ordinal: run.first,
-            records: run.count,
-            step: TraceStep::Retried { error: again.code },
-        });
+        let step = TraceStep::Retried { error: again.code };
+        ctx.trace_now(self.me, partition, run.first, run.count, step);
         ctx.fact(self.rank, fact);
     }
 
