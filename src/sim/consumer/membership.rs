@@ -13,7 +13,7 @@ use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
 use crate::sim::consumer::in_flight::{About, Sent};
-use crate::sim::fact::{Exception, Remedy};
+use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log_event::{ConsumerEvent, listed};
 use crate::sim::protocol::consumer::{
@@ -138,13 +138,9 @@ impl Consumer {
     pub(super) fn throw_if_fenced(&mut self, ctx: &mut Context<'_>) -> bool {
         if self.membership.is_fenced {
             let error = ErrorCode::FencedInstanceId;
-            let exception = Exception {
-                class: error.exception().into(),
-                text: error.default_message().to_owned(),
-                remedy: Remedy::None,
-            };
+            let exception = Exception::shared(error.exception(), error.default_message());
             self.membership.forget();
-            self.fail(ctx, Arc::new(exception));
+            self.fail(ctx, exception);
         }
         self.membership.is_fenced
     }

@@ -95,15 +95,8 @@ impl Consumer {
             "Undefined offset with no reset policy for partitions: [{}]",
             names.join(", ")
         );
-        let class = ExceptionClass::NoOffsetForPartition.into();
-        self.fail(
-            ctx,
-            std::sync::Arc::new(Exception {
-                class,
-                text,
-                remedy: crate::sim::fact::Remedy::None,
-            }),
-        );
+        let class = ExceptionClass::NoOffsetForPartition;
+        self.fail(ctx, Exception::shared(class, text));
     }
 
     /// The group's committed offsets.

@@ -1,6 +1,7 @@
 //! Errors as applications see them, from either client.
 
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::rdkafka_error::RdkafkaError;
@@ -23,6 +24,15 @@ pub(crate) const AUTHENTICATION_SUBCLASSES: [&str; 2] =
     ["SaslAuthenticationException", "SslAuthenticationException"];
 
 impl Exception {
+    /// One without a remedy.
+    pub(crate) fn shared(class: impl Into<ErrorClass>, text: impl Into<String>) -> Arc<Self> {
+        Arc::new(Self {
+            class: class.into(),
+            text: text.into(),
+            remedy: Remedy::None,
+        })
+    }
+
     /// The most specific name. An authentication failure's subclass follows from its message.
     pub(crate) fn name(&self) -> &'static str {
         if self.class != ErrorClass::Java(ExceptionClass::Authentication) {

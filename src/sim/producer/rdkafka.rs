@@ -294,11 +294,7 @@ impl Rdkafka {
 
 /// An error with its text, to hand to the application.
 fn exception(error: RdkafkaError) -> Arc<Exception> {
-    exception_with(error, error.text())
-}
-
-fn exception_with(error: RdkafkaError, text: impl Into<String>) -> Arc<Exception> {
-    exception_for(error, text, Remedy::None)
+    Exception::shared(error, error.text())
 }
 
 fn exception_for(error: RdkafkaError, text: impl Into<String>, remedy: Remedy) -> Arc<Exception> {

@@ -8,7 +8,7 @@ use crate::kafka::acl::{AclOperation, CLUSTER, ResourceType};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
 use crate::sim::environment::ClientIndex;
-use crate::sim::fact::{Exception, Remedy};
+use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
 use crate::sim::log_event::{BrokerEvent, Denial};
 use crate::sim::protocol::consumer::{CallId, ConsumerRequest};
@@ -201,10 +201,6 @@ pub(super) fn call(ctx: &mut Context<'_>, id: CallId) -> Option<Arc<Exception>> 
                 config.groups[consumer.group.index()].name
             ),
         };
-        Some(Arc::new(Exception {
-            class: error.exception().into(),
-            text,
-            remedy: Remedy::None,
-        }))
+        Some(Exception::shared(error.exception(), text))
     })
 }

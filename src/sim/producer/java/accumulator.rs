@@ -119,6 +119,18 @@ pub struct Sequences {
     pub unresolved: Option<i32>,
 }
 
+impl Sequences {
+    /// Those under a producer id or epoch of which nothing is acknowledged yet.
+    pub(super) const fn starting(producer_id: (i64, i16), next: i32) -> Self {
+        Self {
+            producer_id,
+            next,
+            last_acked: -1,
+            unresolved: None,
+        }
+    }
+}
+
 impl Queue {
     /// A partition without batches.
     pub fn new(partition: PartitionIndex) -> Self {
@@ -132,12 +144,7 @@ impl Queue {
             leader_epoch: 0,
             is_used: false,
             next_ordinal: 0,
-            sequences: Sequences {
-                producer_id: (-1, -1),
-                next: 0,
-                last_acked: -1,
-                unresolved: None,
-            },
+            sequences: Sequences::starting((-1, -1), 0),
         }
     }
 }

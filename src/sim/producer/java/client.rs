@@ -14,7 +14,7 @@ use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::Sparse;
 use crate::sim::config::Config;
-use crate::sim::fact::{Exception, Remedy};
+use crate::sim::fact::Exception;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::compressor::Compressor;
@@ -330,9 +330,5 @@ pub(crate) fn exception(
     class: crate::kafka::exception::ExceptionClass,
     text: impl Into<String>,
 ) -> Arc<Exception> {
-    Arc::new(Exception {
-        remedy: Remedy::None,
-        class: class.into(),
-        text: text.into(),
-    })
+    Exception::shared(class, text)
 }

@@ -131,12 +131,7 @@ impl Idempotence {
         }
         let sequences = &mut accumulator.queues[batch.queue as usize].sequences;
         if sequences.producer_id != (producer_id, epoch) {
-            *sequences = Sequences {
-                producer_id: (producer_id, epoch),
-                next: 0,
-                last_acked: -1,
-                unresolved: None,
-            };
+            *sequences = Sequences::starting((producer_id, epoch), 0);
         }
         batch.base_sequence = sequences.next;
         (batch.producer_id, batch.epoch) = (producer_id, epoch);
@@ -173,12 +168,7 @@ impl Idempotence {
                 (batch.producer_id, batch.epoch) = current;
                 next = next_sequence(next, batch.records as i32);
             }
-            accumulator.queues[place as usize].sequences = Sequences {
-                producer_id: current,
-                next,
-                last_acked: -1,
-                unresolved: None,
-            };
+            accumulator.queues[place as usize].sequences = Sequences::starting(current, next);
         }
         true
     }

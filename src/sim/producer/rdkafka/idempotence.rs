@@ -10,15 +10,15 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{RdkafkaIdempotence, RdkafkaProducerSettings};
 use crate::kafka::wire::init_producer_id_request_bytes;
-use crate::sim::fact::Fact;
 use crate::sim::fact::exception::Remedy;
+use crate::sim::fact::{Exception, Fact};
 use crate::sim::log::partition::next_sequence;
 use crate::sim::log_event::RdkafkaEvent;
 use crate::sim::producer::rdkafka::batch::Batch;
 use crate::sim::producer::rdkafka::retry::{Again, Counts, Leader, again};
 use crate::sim::producer::rdkafka::toppar::{Drain, Persisted};
 use crate::sim::producer::rdkafka::transaction::Bump;
-use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for, exception_with};
+use crate::sim::producer::rdkafka::{Rdkafka, exception, exception_for};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -433,7 +433,7 @@ impl Rdkafka {
         let fatal = if self.transactions.is_some() {
             exception_for(error, text, Remedy::NewClient)
         } else {
-            exception_with(error, text)
+            Exception::shared(error, text)
         };
         let fact = Fact::ClientFailed {
             producer: self.me,

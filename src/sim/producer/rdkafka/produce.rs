@@ -12,7 +12,7 @@ use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::{OnFull, Route, SendCall, Sent};
 use crate::sim::producer::rdkafka::partitioning::{Knowledge, ToNote, Unassigned};
 use crate::sim::producer::rdkafka::toppar::{Message, Signal};
-use crate::sim::producer::rdkafka::{QueueCount, Rdkafka, Woken, exception, exception_with};
+use crate::sim::producer::rdkafka::{QueueCount, Rdkafka, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::{NotedValue, Room};
@@ -36,7 +36,7 @@ impl Rdkafka {
                 "Producing not allowed since a previous fatal error was raised: {}",
                 fatal.text
             );
-            return Sent::Failed(exception_with(RdkafkaError::Fatal, text));
+            return Sent::Failed(Exception::shared(RdkafkaError::Fatal, text));
         }
         if self.closing != Closing::No {
             return Sent::Failed(exception(RdkafkaError::State));
@@ -46,7 +46,7 @@ impl Rdkafka {
                 "Producing not allowed in transactional state {}",
                 state.name()
             );
-            return Sent::Failed(exception_with(RdkafkaError::State, text));
+            return Sent::Failed(Exception::shared(RdkafkaError::State, text));
         }
         if !self.takes_size(&message) {
             return Sent::Failed(exception(RdkafkaError::MsgSizeTooLarge));
