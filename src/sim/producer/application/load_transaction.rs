@@ -166,14 +166,7 @@ impl Application {
             _ => AwaitedOperation::Abort,
         };
         match (client.transact(ctx, call), call) {
-            (Transacted::Returned, Call::BeginTransaction) => {
-                let phase = Phase::Open {
-                    records: 0,
-                    since: ctx.now,
-                    state: Open::Whole,
-                };
-                self.enter_phase(ctx, phase);
-            }
+            (Transacted::Returned, Call::BeginTransaction) => self.enter_open(ctx, Open::Whole),
             (Transacted::Threw(thrown), Call::BeginTransaction) => {
                 self.say_thrown(ctx, operation, &thrown);
                 self.broken(ctx);
@@ -189,6 +182,16 @@ impl Application {
         }
     }
 
+    /// A transaction is open from now on, with no records counted.
+    pub(super) fn enter_open(&mut self, ctx: &Context<'_>, state: Open) {
+        let phase = Phase::Open {
+            records: 0,
+            since: ctx.now,
+            state,
+        };
+        self.enter_phase(ctx, phase);
+    }
+
     /// A call of the loop is over.
     pub(super) fn after_call(
         &mut self,
@@ -196,35 +199,22 @@ impl Application {
         operation: AwaitedOperation,
         outcome: Outcome,
     ) {
+        if let Err(thrown) = &outcome {
+            self.say_thrown(ctx, operation, thrown);
+        }
         if sends_offsets(operation) {
-            if let Err(thrown) = &outcome {
-                self.say_thrown(ctx, operation, thrown);
-            }
             return self.offsets_sent(ctx, &outcome);
         }
         match (outcome, operation) {
             (Ok(()), _) => self.enter_phase(ctx, Phase::Ready),
             (Err(thrown), operation) if thrown.remedy == Remedy::Retry => {
-                self.say_thrown(ctx, operation, &thrown);
                 self.enter_phase(ctx, Phase::Again(operation));
             }
             (Err(thrown), AwaitedOperation::Abort) if thrown.remedy == Remedy::Abort => {
-                self.say_thrown(ctx, AwaitedOperation::Abort, &thrown);
                 self.enter_phase(ctx, Phase::Again(AwaitedOperation::Abort));
             }
-            (Err(thrown), AwaitedOperation::Commit) => {
-                self.say_thrown(ctx, operation, &thrown);
-                let phase = Phase::Open {
-                    records: 0,
-                    since: ctx.now,
-                    state: Open::Spoiled,
-                };
-                self.enter_phase(ctx, phase);
-            }
-            (Err(thrown), operation) => {
-                self.say_thrown(ctx, operation, &thrown);
-                self.broken(ctx);
-            }
+            (Err(_), AwaitedOperation::Commit) => self.enter_open(ctx, Open::Spoiled),
+            (Err(_), _) => self.broken(ctx),
         }
     }
 

@@ -25,14 +25,7 @@ impl Application {
         }
         client.poll(ctx);
         for place in 0..self.threads.len() {
-            let is_in_poll = matches!(
-                self.threads[place].waiting,
-                Waiting::Blocked {
-                    on: BlockedOn::Reports,
-                    ..
-                }
-            );
-            if is_in_poll {
+            if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Reports) {
                 self.unblock(ctx, place);
                 self.end_poll(ctx, place);
             }
@@ -42,14 +35,7 @@ impl Application {
     /// There is room in the queue, in a way that wakes who waits for it.
     pub fn on_room(&mut self, ctx: &mut Context<'_>) {
         for place in 0..self.threads.len() {
-            let waits = matches!(
-                self.threads[place].waiting,
-                Waiting::Blocked {
-                    on: BlockedOn::Room,
-                    ..
-                }
-            );
-            if waits {
+            if self.threads[place].waiting.blocked_on() == Some(BlockedOn::Room) {
                 self.unblock(ctx, place);
             }
         }

@@ -152,12 +152,7 @@ impl Application {
             (Err(thrown), _) if thrown.remedy == Remedy::Retry => Open::Whole,
             _ => Open::Spoiled,
         };
-        let phase = Phase::Open {
-            records: 0,
-            since: ctx.now,
-            state,
-        };
-        self.enter_phase(ctx, phase);
+        self.enter_open(ctx, state);
     }
 
     /// A send failed or the client was replaced, so unconfirmed records must be read again.

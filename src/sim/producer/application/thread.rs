@@ -94,6 +94,17 @@ pub enum Waiting {
     Done,
 }
 
+impl Waiting {
+    /// What it waits for within a client call, if it does.
+    #[inline]
+    pub(super) const fn blocked_on(self) -> Option<BlockedOn> {
+        match self {
+            Self::Blocked { on, .. } => Some(on),
+            _ => None,
+        }
+    }
+}
+
 /// Whether a wait was said as a fact.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Said {

@@ -6,7 +6,6 @@ use crate::sim::config::Call;
 use crate::sim::fact::{BlockedOn, Exception, Fact};
 use crate::sim::producer::api::Transacted;
 use crate::sim::producer::application::Application;
-use crate::sim::producer::application::thread::Waiting;
 use crate::sim::producer::dialect::Dialect;
 use crate::sim::runtime::context::Context;
 
@@ -30,24 +29,15 @@ impl Application {
 
     /// It is known what became of the call that waits.
     pub fn on_transacted<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
-        let waits = self.threads.iter().position(|thread| {
-            matches!(
-                thread.waiting,
-                Waiting::Blocked {
-                    on: BlockedOn::Transaction(_),
-                    ..
-                }
-            )
+        let mut threads = self.threads.iter().enumerate();
+        let waits = threads.find_map(|(place, thread)| match thread.waiting.blocked_on()? {
+            BlockedOn::Transaction(operation) => Some((place, operation)),
+            _ => None,
         });
-        let Some(place) = waits else { return };
-        let Some(outcome) = client.transacted(ctx) else {
+        let Some((place, operation)) = waits else {
             return;
         };
-        let Waiting::Blocked {
-            on: BlockedOn::Transaction(operation),
-            ..
-        } = self.threads[place].waiting
-        else {
+        let Some(outcome) = client.transacted(ctx) else {
             return;
         };
         self.unblock(ctx, place);
