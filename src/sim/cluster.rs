@@ -202,7 +202,7 @@ impl Cluster {
             Event::GroupRebalance { group, turn } => self.on_group_rebalance(ctx, group, turn),
 
             Event::Loopback(message) => self.on_loopback(ctx, message),
-            Event::PeerCallExpired(call) => self.on_peer_call_expired(ctx, call),
+            Event::PeerCallExpired(call) => self.lose_peer_call(ctx, call),
             Event::StateAppendExpired(append) => self.on_state_append_expired(ctx, append),
             Event::TransactionCompletion(place) => self.go_on_completing(ctx, place),
             Event::TransactionScan {

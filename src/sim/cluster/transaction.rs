@@ -45,7 +45,7 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::view::{EndedBy, TransactionStep, TransactionView};
 
-use metadata::{Participant, TransactionMetadata};
+use metadata::TransactionMetadata;
 
 use peers::Peers;
 pub(super) use timeouts::{schedule_scan, schedule_scans};
@@ -251,14 +251,7 @@ impl Cluster {
                 coordinator: partition.serving.map(|(leader, _)| leader),
                 state: metadata.state,
                 producer: metadata.producer(),
-                partitions: metadata
-                    .participants
-                    .iter()
-                    .filter_map(|participant| match participant {
-                        Participant::Partition(index) => Some(*index),
-                        Participant::Offsets(_) => None,
-                    })
-                    .collect(),
+                partitions: metadata.partitions().collect(),
                 started: metadata.started,
                 updated: metadata.updated,
                 timeout_ms: metadata.timeout_ms,

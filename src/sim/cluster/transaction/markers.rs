@@ -66,10 +66,7 @@ pub struct MarkerQueue {
 pub struct MarkerOrder {
     place: IdPlace,
     participant: Participant,
-    producer: ProducerIdAndEpoch,
-    result: TransactionResult,
-    coordinator_epoch: u32,
-    version: TransactionVersion,
+    control: ControlRecord,
 }
 
 /// What a control record says.
@@ -83,17 +80,6 @@ pub struct ControlRecord {
     pub coordinator_epoch: u32,
     /// Under which version the transaction ran.
     pub version: TransactionVersion,
-}
-
-impl MarkerOrder {
-    fn control_record(&self) -> ControlRecord {
-        ControlRecord {
-            producer: self.producer,
-            result: self.result,
-            coordinator_epoch: self.coordinator_epoch,
-            version: self.version,
-        }
-    }
 }
 
 /// A marker that waits for its replicas.
@@ -226,13 +212,16 @@ impl Cluster {
         let Some(result) = metadata.state.prepared() else {
             return;
         };
-        let order = MarkerOrder {
-            place,
-            participant,
+        let control = ControlRecord {
             producer: metadata.producer(),
             result,
             coordinator_epoch: epoch.map_or(0, |(_, epoch)| epoch),
             version: metadata.version,
+        };
+        let order = MarkerOrder {
+            place,
+            participant,
+            control,
         };
         let completions = self.transactions.completions.iter_mut();
         for completion in completions.filter(|known| known.place == place) {
@@ -269,11 +258,7 @@ impl Cluster {
             kept.answers.clone_from(&answers);
         }
         self.serve_fetchers_of(ctx, at);
-        let partitions = orders.iter().filter_map(|order| match order.participant {
-            Participant::Partition(index) => Some(index),
-            Participant::Offsets(_) => None,
-        });
-        for index in partitions {
+        for index in orders.iter().filter_map(|it| it.participant.partition()) {
             self.check_purgatory(ctx, index);
         }
         self.answer_written_markers(ctx, call);
@@ -285,13 +270,13 @@ impl Cluster {
         (at, call): (BrokerIndex, PeerCallId),
         order: &MarkerOrder,
     ) -> Result<(), ErrorCode> {
+        let control = order.control;
         let index = match order.participant {
             Participant::Partition(index) => index,
             Participant::Offsets(group) => {
-                return self.end_offsets(ctx, at, (group, order.producer), order.result);
+                return self.end_offsets(ctx, at, (group, control.producer), control.result);
             }
         };
-        let control = order.control_record();
         self.check_control_record((at, index), &control)?;
         let offset = self.write_control_record(ctx, (at, index), &control);
         self.transactions.marker_waits.push(MarkerWait {

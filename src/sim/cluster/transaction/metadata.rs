@@ -25,6 +25,16 @@ pub enum Participant {
     Offsets(GroupIndex),
 }
 
+impl Participant {
+    /// Its partition, unless it stands for a group's offsets.
+    pub(super) const fn partition(self) -> Option<PartitionIndex> {
+        match self {
+            Self::Partition(index) => Some(index),
+            Self::Offsets(_) => None,
+        }
+    }
+}
+
 /// `TransactionMetadata`, as it is written into `__transaction_state`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TransactionMetadata {
@@ -90,6 +100,11 @@ impl TransactionMetadata {
     /// Its producer id and epoch.
     pub fn producer(&self) -> ProducerIdAndEpoch {
         (self.producer_id, self.epoch)
+    }
+
+    /// The partitions of topics that take part.
+    pub(super) fn partitions(&self) -> impl Iterator<Item = PartitionIndex> {
+        self.participants.iter().filter_map(|it| it.partition())
     }
 
     fn is_epoch_exhausted(&self) -> bool {

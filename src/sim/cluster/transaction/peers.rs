@@ -202,7 +202,7 @@ impl Cluster {
         carry(ctx, ends, Message::PeerResponse(id), bytes);
     }
 
-    /// There will be no response: who asked is told, a trip later.
+    /// There will be no response, or `request.timeout.ms` is over: who asked is told, a trip later.
     pub(in crate::sim) fn lose_peer_call(&mut self, ctx: &mut Context<'_>, id: PeerCallId) {
         let Some(call) = self.transactions.peers.get_mut(id) else {
             return;
@@ -214,15 +214,6 @@ impl Cluster {
         let trip = if from == to { LOOPBACK } else { latency };
         let event = Event::Loopback(Message::PeerResponse(id));
         ctx.queue.push(ctx.now + trip, Rank::broker(to), event);
-    }
-
-    /// `request.timeout.ms` is over.
-    pub(in crate::sim::cluster) fn on_peer_call_expired(
-        &mut self,
-        ctx: &mut Context<'_>,
-        id: PeerCallId,
-    ) {
-        self.lose_peer_call(ctx, id);
     }
 
     /// A response is back.
@@ -251,7 +242,7 @@ impl Cluster {
             if from == at {
                 self.transactions.peers.take(id);
             } else if to == at {
-                self.on_peer_call_expired(ctx, id);
+                self.lose_peer_call(ctx, id);
             }
         }
         self.transactions

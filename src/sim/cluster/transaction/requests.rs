@@ -279,10 +279,8 @@ impl Cluster {
             Known::Refused(error) => return Err(error),
             Known::Unknown => return Err(ErrorCode::InvalidProducerIdMapping),
         };
-        match metadata.verify(owner.producer, participant) {
-            None => Ok(()),
-            Some(error) => Err(error),
-        }
+        let error = metadata.verify(owner.producer, participant);
+        error.map_or(Ok(()), Err)
     }
 
     fn known_owner(

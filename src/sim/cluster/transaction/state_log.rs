@@ -10,7 +10,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::NO_PRODUCER_EPOCH;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Space;
-use crate::sim::cluster::transaction::metadata::{Participant, TransactionMetadata};
+use crate::sim::cluster::transaction::metadata::TransactionMetadata;
 use crate::sim::cluster::transaction::terminate::ask_again;
 use crate::sim::cluster::transaction::{IdPlace, Loaded};
 use crate::sim::fact::Fact;
@@ -300,14 +300,7 @@ impl Cluster {
             state: metadata.state,
             producer_id: metadata.producer_id,
             epoch: metadata.epoch,
-            partitions: metadata
-                .participants
-                .iter()
-                .filter_map(|participant| match participant {
-                    Participant::Partition(index) => Some(*index),
-                    Participant::Offsets(_) => None,
-                })
-                .collect(),
+            partitions: metadata.partitions().collect(),
         };
         ctx.fact(Rank::broker(at), fact);
     }
