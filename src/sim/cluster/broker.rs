@@ -25,6 +25,7 @@ pub(super) mod retention;
 mod sockets;
 
 pub use disk::Space;
+pub(super) use disk::transfer_time;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -42,11 +43,12 @@ use crate::sim::cluster::controller::reassign::ReplicationQuota;
 use crate::sim::config::BrokerConfig;
 use crate::sim::environment::{BrokerHost, Capacity};
 use crate::sim::fact::BrokerState;
-use crate::sim::ids::PartitionIndex;
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{CallId, ConnectionId};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::RequestId;
-use crate::sim::runtime::event::{Channel, Message};
+use crate::sim::runtime::event::{Channel, Event, Message};
+use crate::sim::runtime::queue::{EventQueue, Rank};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The incarnation of the processes that run at time zero.
@@ -163,6 +165,27 @@ impl Broker {
             throttled: SimSpan::ZERO,
             meters: Meters::default(),
         }
+    }
+
+    /// Its process begins to serve: the first heartbeat, and the first look for followers that lag.
+    pub(super) fn schedule_tasks(
+        &self,
+        queue: &mut EventQueue<Event>,
+        broker: BrokerIndex,
+        now: SimTime,
+    ) {
+        let incarnation = self.incarnation;
+        let heartbeat = Event::Heartbeat {
+            broker,
+            incarnation,
+        };
+        queue.push(now, Rank::broker(broker), heartbeat);
+        let period = SimSpan::from_millis((self.settings.replication.lag_time_max_ms / 2).max(1));
+        let expiration = Event::IsrExpiration {
+            broker,
+            incarnation,
+        };
+        queue.push(now + period, Rank::broker(broker), expiration);
     }
 
     /// Whether its log directory takes nothing more.

@@ -220,48 +220,20 @@ fn schedule(brokers: &[Broker], queue: &mut EventQueue<Event>) {
     let Some(first) = brokers.first() else { return };
     let settings = &first.settings.controller;
     let rebalance = SimSpan::from_seconds(settings.leader_imbalance_check_interval_seconds.max(1));
-    queue.push(
-        SimTime::ZERO + session_check_period(brokers),
-        Rank::CONTROLLER,
-        Event::SessionCheck,
-    );
-    queue.push(
-        SimTime::ZERO + rebalance,
-        Rank::CONTROLLER,
-        Event::LeaderRebalance,
-    );
     let unclean = SimSpan::from_millis(settings.unclean_leader_election_interval_ms.max(1));
-    queue.push(
-        SimTime::ZERO + unclean,
-        Rank::CONTROLLER,
-        Event::UncleanElection,
-    );
-    queue.push(
-        SimTime::ZERO + RETENTION_DELAY,
-        Rank::CONTROLLER,
-        Event::LogRetention,
-    );
     let expiration = first.settings.transactions;
     let expiration = SimSpan::from_millis(expiration.producer_id_expiration_check_interval_ms);
-    queue.push(
-        SimTime::ZERO + expiration,
-        Rank::CONTROLLER,
-        Event::ProducerIdExpiration,
-    );
-    for (place, broker) in brokers.iter().enumerate() {
-        let (index, incarnation) = (BrokerIndex(place as u16), broker.incarnation);
-        let heartbeat = Event::Heartbeat {
-            broker: index,
-            incarnation,
-        };
-        queue.push(SimTime::ZERO, Rank::broker(index), heartbeat);
-        let lag_time =
-            SimSpan::from_millis((broker.settings.replication.lag_time_max_ms / 2).max(1));
-        let expiration = Event::IsrExpiration {
-            broker: index,
-            incarnation,
-        };
-        queue.push(SimTime::ZERO + lag_time, Rank::broker(index), expiration);
+    for (delay, event) in [
+        (session_check_period(brokers), Event::SessionCheck),
+        (rebalance, Event::LeaderRebalance),
+        (unclean, Event::UncleanElection),
+        (RETENTION_DELAY, Event::LogRetention),
+        (expiration, Event::ProducerIdExpiration),
+    ] {
+        queue.push(SimTime::ZERO + delay, Rank::CONTROLLER, event);
+    }
+    for (at, broker) in (0..).map(BrokerIndex).zip(brokers) {
+        broker.schedule_tasks(queue, at, SimTime::ZERO);
     }
 }
 

@@ -358,27 +358,14 @@ impl Cluster {
             };
             return ctx.queue.push(ctx.now + interval, Rank::broker(at), event);
         }
-        self.enter(ctx, at, incarnation);
+        self.enter(ctx, at);
     }
 
-    fn enter(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, incarnation: u32) {
+    fn enter(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
         broker.process = Process::Up;
-        let lag_time = broker.settings.replication.lag_time_max_ms;
+        broker.schedule_tasks(ctx.queue, at, ctx.now);
         self.controller.renew_session(at, ctx.now);
-        let isr_check = ctx.now + SimSpan::from_millis((lag_time / 2).max(1));
-        let (heartbeat, expiration) = (
-            Event::Heartbeat {
-                broker: at,
-                incarnation,
-            },
-            Event::IsrExpiration {
-                broker: at,
-                incarnation,
-            },
-        );
-        ctx.queue.push(ctx.now, Rank::broker(at), heartbeat);
-        ctx.queue.push(isr_check, Rank::broker(at), expiration);
         if !self.transactions.state_log().is_empty() {
             let broker = (at, &self.brokers[at.index()]);
             schedule_scan(ctx.queue, broker, ctx.now);

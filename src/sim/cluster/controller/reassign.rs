@@ -15,6 +15,7 @@ use std::borrow::Cow;
 
 use crate::kafka::message::REASSIGNMENT_EXISTS;
 use crate::sim::cluster::Cluster;
+use crate::sim::cluster::broker::transfer_time;
 use crate::sim::cluster::controller::election::Election;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
 use crate::sim::command::{EarlierMoves, Placement, Reassign, Throttles};
@@ -24,7 +25,7 @@ use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
-use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
+use crate::sim::time::SimTime;
 
 /// What a broker may send to, or take as, replicas that are not in sync.
 #[derive(Clone, Copy, Debug, Default)]
@@ -51,9 +52,7 @@ impl ReplicationQuota {
 
     fn take(&mut self, now: SimTime, bytes: u64) {
         let Some(rate) = self.rate else { return };
-        let span = u128::from(bytes) * u128::from(NANOS_PER_SECOND) / u128::from(rate.max(1));
-        let span = SimSpan::from_nanos(u64::try_from(span).unwrap_or(u64::MAX));
-        self.free_at = self.free_at.max(now) + span;
+        self.free_at = self.free_at.max(now) + transfer_time(bytes, rate);
     }
 }
 

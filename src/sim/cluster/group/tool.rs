@@ -42,7 +42,7 @@ impl Cluster {
             )
             .into());
         }
-        let partitions = self.in_scope(group, &reset.scope);
+        let partitions = self.partitions_in_scope(reset.group, &reset.scope);
         let planned = partitions.into_iter().map(|partition| {
             let offset = self.offset_after(group, partition, reset.to)?;
             Ok((partition, offset))
@@ -80,7 +80,7 @@ impl Cluster {
         index: GroupIndex,
         scope: &GroupScope,
     ) -> Result<(), Refusal> {
-        let mut partitions = self.in_scope(&self.groups[index.index()], scope);
+        let mut partitions = self.partitions_in_scope(index, scope);
         let asked = partitions.len();
         partitions.retain(|it| self.check_delete_offsets(index, it.name().topic).is_ok());
         if asked > 0 && partitions.is_empty() {
@@ -125,10 +125,7 @@ impl Cluster {
         index: GroupIndex,
         scope: &GroupScope,
     ) -> Vec<PartitionIndex> {
-        self.in_scope(&self.groups[index.index()], scope)
-    }
-
-    fn in_scope(&self, group: &Group, scope: &GroupScope) -> Vec<PartitionIndex> {
+        let group = &self.groups[index.index()];
         let mut partitions: Vec<PartitionIndex> = match scope {
             GroupScope::AllTopics => group.committed.keys().copied().collect(),
             GroupScope::Topics(topics) => self
