@@ -10,15 +10,12 @@ use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault};
 use crate::sim::config::{Config, ExistingTopic, Peer};
 use crate::sim::fact::{Consumed, Fact, Flow, MemberLoss};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex};
-use crate::sim::tests::support::{Run, load, topic, with_group, world};
+use crate::sim::tests::support::{KILL, Run, load, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, GroupState, GroupView};
 
 const GROUP: GroupIndex = GroupIndex(0);
 const EARLIEST: (&str, &str) = ("auto.offset.reset", "earliest");
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
 
 /// A producer of so many records per second and a group of so many members.
 fn read(rate: u64, members: u16, given: &[(&str, &str)]) -> Config {

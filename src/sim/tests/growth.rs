@@ -5,11 +5,11 @@ use proptest::prelude::*;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::settings::CleanupPolicy;
-use crate::sim::command::{BrokerFault, Command};
+use crate::sim::command::Command;
 use crate::sim::config::{Config, HistoryDetail, KeyChoice, KeyConfig, OnRefused};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::tests::support::{Run, keyless, load, producer, topic, world};
+use crate::sim::tests::support::{KILL, Run, keyless, load, producer, topic, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
@@ -179,10 +179,7 @@ fn a_topic_never_shrinks_and_the_refusal_is_kafkas() {
 fn a_dead_broker_gets_replicas_of_new_partitions_but_leads_none() {
     let mut config = growing();
     config.topics[0] = topic("events", 3, 3);
-    let kill = BrokerFault::Kill {
-        lose_tail_records: 0,
-    };
-    let dies = Command::Broker(BrokerIndex(1), kill);
+    let dies = Command::Broker(BrokerIndex(1), KILL);
     config.timeline = vec![
         (SimTime::from_seconds(1), dies),
         (SimTime::from_seconds(20), to(9)),

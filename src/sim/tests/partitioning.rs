@@ -5,16 +5,13 @@ use std::sync::Arc;
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::version::KafkaVersion;
-use crate::sim::command::{BrokerFault, Command};
+use crate::sim::command::Command;
 use crate::sim::config::{AtEnd, Config, KeyChoice, KeyConfig, LoadConfig};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::tests::support::{Run, TRIPS, keyless, load, producer_of, world};
+use crate::sim::tests::support::{KILL, Run, TRIPS, keyless, load, producer_of, world};
 use crate::sim::time::{SimSpan, SimTime};
 
 const RACK_AWARE: &[(&str, &str)] = &[("partitioner.rack.aware", "true"), ("client.rack", "a")];
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
 
 /// A world whose only producer is a client of this version and configuration under this load.
 fn with(version: (u16, u16), given: &[(&str, &str)], load: LoadConfig) -> Config {

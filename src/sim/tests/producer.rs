@@ -13,7 +13,9 @@ use crate::sim::config::{
 };
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
-use crate::sim::tests::support::{Run, TRIPS, keyless, load, producer, producer_of, topic, world};
+use crate::sim::tests::support::{
+    KILL, Run, TRIPS, keyless, load, producer, producer_of, topic, world,
+};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
@@ -56,10 +58,6 @@ fn one_key_for_each_partition(count: u32) -> std::sync::Arc<KeyConfig> {
         explicit_partition: None,
     })
 }
-
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
 
 fn cut(at_seconds: u64, fault: LinkFault) -> (SimTime, Command) {
     let command = Command::Link(Peer::Producer(TRIPS), Peer::Any, fault);
@@ -497,21 +495,13 @@ fn eventful(seed: u64) -> Config {
     config.producers.push(producer("other", &[]));
     config.producers[1].loads.push(load(2_000));
     config.duration = SimSpan::from_seconds(30);
+    let at = SimTime::from_seconds;
     config.timeline = vec![
         cut(3, LinkFault::Cut),
         cut(6, LinkFault::Heal),
-        (
-            SimTime::from_seconds(8),
-            Command::Broker(BrokerIndex(1), KILL),
-        ),
-        (
-            SimTime::from_seconds(14),
-            Command::Broker(BrokerIndex(1), BrokerFault::Start),
-        ),
-        (
-            SimTime::from_seconds(20),
-            Command::Producer(TRIPS, ProducerFault::Restart),
-        ),
+        (at(8), Command::Broker(BrokerIndex(1), KILL)),
+        (at(14), Command::Broker(BrokerIndex(1), BrokerFault::Start)),
+        (at(20), Command::Producer(TRIPS, ProducerFault::Restart)),
         grown(11, 0, 14),
         grown(16, 1, 8),
         grown(21, 0, 15),

@@ -4,16 +4,13 @@ use crate::sim::command::{BrokerFault, Command, ElectionType, LinkFault};
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::tests::support::{Run, load, topic, world};
+use crate::sim::tests::support::{KILL, Run, load, topic, world};
 use crate::sim::time::SimTime;
 
 const EVENTS: PartitionIndex = PartitionIndex::of_first_topic(0);
 const FIRST: BrokerIndex = BrokerIndex(0);
 const SECOND: BrokerIndex = BrokerIndex(1);
 const THIRD: BrokerIndex = BrokerIndex(2);
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
 
 /// One partition on three brokers that are controllers, too; the first leads and controls.
 fn combined(timeline: &[(u64, BrokerIndex, BrokerFault)]) -> Config {

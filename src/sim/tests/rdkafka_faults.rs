@@ -5,32 +5,38 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::rdkafka_version::RdkafkaVersion;
 use crate::kafka::settings::RecoveryStrategy;
 use crate::kafka::settings::{Acks, RdkafkaIdempotence, RequiredAcks};
-use crate::sim::command::{BrokerFault, Command, LinkFault};
+use crate::sim::command::{Command, LinkFault};
 use crate::sim::config::{
-    AwaitAcks, Call, HistoryDetail, LoadConfig, OnRefused, Peer, Polling, ValueConfig,
+    AwaitAcks, Call, Config, HistoryDetail, LoadConfig, OnRefused, Peer, Polling, ValueConfig,
 };
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::tests::rdkafka::{
     at_once, configured, failures, loaded, polling, queue, record, refusals, retries, step,
 };
-use crate::sim::tests::support::{Run, TRIPS, keyless, load, topic};
+use crate::sim::tests::support::{KILL, Run, TRIPS, at, keyless, load, topic};
 use crate::sim::time::{SimSpan, SimTime};
 
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
+/// The next batches for the first partition are refused.
+fn inject(error: ErrorCode, count: u32) -> Command {
+    Command::Inject {
+        error,
+        partition: PartitionIndex::of_first_topic(0).name(),
+        count,
+    }
+}
+
+fn kill_all(config: &mut Config, millis: u64) {
+    for broker in (0..3).map(BrokerIndex) {
+        at(config, millis, Command::Broker(broker, KILL));
+    }
+}
 
 /// One record to a partition whose broker refuses it three times.
 fn refused(error: ErrorCode) -> Run {
     let mut config = at_once(configured(|client| client.linger_us = 0), 500, 1);
     config.producers[0].script.insert(0, record(0));
-    let inject = Command::Inject {
-        error,
-        partition: PartitionIndex::of_first_topic(0).name(),
-        count: 3,
-    };
-    config.timeline.push((SimTime::from_millis(400), inject));
+    at(&mut config, 400, inject(error, 3));
     let mut run = Run::new(config);
     run.to(5_000);
     run
@@ -88,12 +94,7 @@ fn a_retried_batch_is_overtaken_without_idempotence_and_not_with_it() {
         if let Some(existing) = &mut config.topics[0].existing {
             existing.history = HistoryDetail::Batches;
         }
-        let inject = Command::Inject {
-            error: ErrorCode::NotEnoughReplicas,
-            partition: PartitionIndex::of_first_topic(0).name(),
-            count: 1,
-        };
-        config.timeline.push((SimTime::from_millis(900), inject));
+        at(&mut config, 900, inject(ErrorCode::NotEnoughReplicas, 1));
         let mut run = Run::new(config);
         run.to(5_000);
         run.simulation.log_lines(PartitionIndex::of_first_topic(0))
@@ -143,22 +144,20 @@ fn the_idempotent_gate_counts_messages() {
     assert_eq!([1, 3, 100].map(in_flight), [5, 6, 100]);
 }
 
-#[test]
-fn an_idempotent_producer_goes_on_with_the_next_epoch_after_a_gap() {
-    let mut config = at_once(
-        configured(|client| client.idempotence = RdkafkaIdempotence::On),
-        1_000,
-        3,
-    );
+/// A batch of three records fails for good, and one more record follows.
+fn after_a_gap(idempotence: RdkafkaIdempotence) -> Run {
+    let config = configured(|client| client.idempotence = idempotence);
+    let mut config = at_once(config, 1_000, 3);
     config.producers[0].script.push(record(2_000));
-    let inject = Command::Inject {
-        error: ErrorCode::MessageTooLarge,
-        partition: PartitionIndex::of_first_topic(0).name(),
-        count: 1,
-    };
-    config.timeline.push((SimTime::from_millis(900), inject));
+    at(&mut config, 900, inject(ErrorCode::MessageTooLarge, 1));
     let mut run = Run::new(config);
     run.to(5_000);
+    run
+}
+
+#[test]
+fn an_idempotent_producer_goes_on_with_the_next_epoch_after_a_gap() {
+    let run = after_a_gap(RdkafkaIdempotence::On);
     let epochs: Vec<i16> = run
         .facts
         .iter()
@@ -178,20 +177,7 @@ fn an_idempotent_producer_goes_on_with_the_next_epoch_after_a_gap() {
 
 #[test]
 fn without_gaps_allowed_the_same_error_is_fatal() {
-    let mut config = at_once(
-        configured(|client| client.idempotence = RdkafkaIdempotence::Gapless),
-        1_000,
-        3,
-    );
-    config.producers[0].script.push(record(2_000));
-    let inject = Command::Inject {
-        error: ErrorCode::MessageTooLarge,
-        partition: PartitionIndex::of_first_topic(0).name(),
-        count: 1,
-    };
-    config.timeline.push((SimTime::from_millis(900), inject));
-    let mut run = Run::new(config);
-    run.to(5_000);
+    let run = after_a_gap(RdkafkaIdempotence::Gapless);
     let fatal = run.first(|fact| matches!(fact, Fact::ClientFailed { .. }));
     assert!(fatal.is_some());
     assert_eq!(refusals(&run, RdkafkaError::Fatal), 1);
@@ -214,10 +200,7 @@ fn dead_brokers(version: RdkafkaVersion) -> Vec<u64> {
         let call = Call::Poll(SimSpan::from_millis(100));
         config.producers[0].script.push(step(at, call));
     }
-    for broker in 0..3 {
-        let kill = Command::Broker(BrokerIndex(broker), KILL);
-        config.timeline.push((SimTime::from_seconds(10), kill));
-    }
+    kill_all(&mut config, 10_000);
     let mut run = Run::new(config);
     run.to(40_000);
     failures(&run, RdkafkaError::MsgTimedOut)
@@ -322,10 +305,7 @@ fn after_a_dead_leader_messages_go_to_the_next_one_and_nothing_is_lost() {
 fn without_rebootstrapping_the_reconnect_backoff_grows_fourfold_with_each_failure() {
     let settings = configured(|it| it.metadata.recovery = RecoveryStrategy::None);
     let mut config = at_once(settings, 1_000, 1);
-    for broker in 0..3 {
-        let kill = Command::Broker(BrokerIndex(broker), KILL);
-        config.timeline.push((SimTime::from_millis(500), kill));
-    }
+    kill_all(&mut config, 500);
     config.producers[0].script.insert(0, record(0));
     let mut run = Run::new(config);
     run.to(60_000);
@@ -350,10 +330,7 @@ fn without_rebootstrapping_the_reconnect_backoff_grows_fourfold_with_each_failur
 #[test]
 fn all_brokers_down_sends_the_client_back_to_its_bootstrap_list() {
     let mut config = at_once(configured(|_| {}), 1_000, 1);
-    for broker in 0..3 {
-        let kill = Command::Broker(BrokerIndex(broker), KILL);
-        config.timeline.push((SimTime::from_millis(500), kill));
-    }
+    kill_all(&mut config, 500);
     config.producers[0].script.insert(0, record(0));
     let mut run = Run::new(config);
     run.to(60_000);

@@ -11,7 +11,7 @@ use crate::sim::config::{
 use crate::sim::fact::exception::Remedy;
 use crate::sim::fact::{ErrorClass, Exception, Fact};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
-use crate::sim::tests::support::{Run, TRIPS, load, rdkafka, topic, with_group, world};
+use crate::sim::tests::support::{KILL, Run, TRIPS, at, load, rdkafka, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 
 fn transactional(settings: &mut RdkafkaProducerSettings) {
@@ -311,10 +311,7 @@ fn a_coordinator_that_dies_is_found_again() {
     calls.push((61_000, Call::CommitTransaction));
     let mut run = told(&calls);
     run.to(2_900);
-    let kill = BrokerFault::Kill {
-        lose_tail_records: 0,
-    };
-    run.command(Command::Broker(COORDINATOR, kill));
+    run.command(Command::Broker(COORDINATOR, KILL));
     run.to(90_000);
     assert_eq!(names(&run), []);
     let states = run.simulation.transactions();
@@ -398,20 +395,11 @@ fn how_a_run_with_transactions_of_librdkafka_is_cut_changes_nothing() {
         second.name = "other".to_owned();
         second.start = SimTime::from_millis(8_000);
         config.producers.push(second);
-        config.timeline = vec![
-            (
-                SimTime::from_millis(3_010),
-                Command::Producer(TRIPS, ProducerFault::Pause),
-            ),
-            (
-                SimTime::from_millis(4_200),
-                Command::Producer(TRIPS, ProducerFault::Resume),
-            ),
-            (
-                SimTime::from_millis(5_500),
-                Command::Broker(COORDINATOR, BrokerFault::Stop),
-            ),
-        ];
+        let trips = |fault| Command::Producer(TRIPS, fault);
+        at(&mut config, 3_010, trips(ProducerFault::Pause));
+        at(&mut config, 4_200, trips(ProducerFault::Resume));
+        let stop = Command::Broker(COORDINATOR, BrokerFault::Stop);
+        at(&mut config, 5_500, stop);
         Run::new(config)
     };
     let mut whole = eventful();

@@ -7,8 +7,8 @@ use crate::sim::command::{
 use crate::sim::config::{Config, HistoryDetail, Peer};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
-use crate::sim::tests::support::{Run, TRIPS, load, producer, topic, world};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::tests::support::{KILL, Run, TRIPS, at, load, producer, topic, world};
+use crate::sim::time::SimSpan;
 use crate::sim::view::PartitionView;
 
 const EVENTS: PartitionIndex = PartitionIndex::of_first_topic(0);
@@ -19,9 +19,6 @@ const NAME: TopicPartition = TopicPartition {
 const FIRST: BrokerIndex = BrokerIndex(0);
 const SECOND: BrokerIndex = BrokerIndex(1);
 const THIRD: BrokerIndex = BrokerIndex(2);
-const KILL: BrokerFault = BrokerFault::Kill {
-    lose_tail_records: 0,
-};
 
 /// One partition on three brokers, the first leading; 100 records/s.
 fn replicated(given: &[(&str, &str)], min_isr: u32) -> Config {
@@ -40,12 +37,6 @@ fn replicated(given: &[(&str, &str)], min_isr: u32) -> Config {
 }
 
 const ACKS_1: &[(&str, &str)] = &[("acks", "1"), ("enable.idempotence", "false")];
-
-fn at(config: &mut Config, millis: u64, command: Command) {
-    config
-        .timeline
-        .push((SimTime::from_millis(millis), command));
-}
 
 fn broker(broker: BrokerIndex, fault: BrokerFault) -> Command {
     Command::Broker(broker, fault)

@@ -8,7 +8,7 @@ use crate::kafka::settings::{BrokerSettings, RdkafkaProducerSettings, TopicSetti
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::Output;
-use crate::sim::command::Command;
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::{
     Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
     ExistingTopic, GroupConfig, HistoryDetail, KeyChoice, KeyConfig, LinkConfig, LoadConfig,
@@ -22,6 +22,11 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// The only producer.
 pub const TRIPS: ProducerIndex = ProducerIndex(0);
+
+/// A crash that loses no records.
+pub const KILL: BrokerFault = BrokerFault::Kill {
+    lose_tail_records: 0,
+};
 
 /// Three brokers, topic `events` with 12 partitions, one idle producer `trips`.
 pub fn world() -> Config {
@@ -189,6 +194,12 @@ pub fn keyless(load: LoadConfig) -> LoadConfig {
         keys: Arc::new(no_keys),
         ..load
     }
+}
+
+/// Adds a command to the timeline.
+pub fn at(config: &mut Config, millis: u64, command: Command) {
+    let at = SimTime::from_millis(millis);
+    config.timeline.push((at, command));
 }
 
 /// A run whose facts are kept.

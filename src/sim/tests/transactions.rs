@@ -9,7 +9,7 @@ use crate::sim::config::{
 };
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
-use crate::sim::tests::support::{Run, TRIPS, producer, topic, with_group, world};
+use crate::sim::tests::support::{KILL, Run, TRIPS, at, producer, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Three brokers, topic `events` with three partitions on three replicas, and one transactional
@@ -142,6 +142,14 @@ fn the_last_stable_offset_stands_at_the_open_transaction() {
 /// The broker that coordinates the id `fares`: partition 19 of 50 in a ring of three.
 const COORDINATOR: BrokerIndex = BrokerIndex(1);
 
+fn kill_coordinator(lose_tail_records: u64) -> Command {
+    Command::KillCoordinator(CoordinatorKill {
+        transactional_id: "fares".to_owned(),
+        lose_tail_records,
+        found: None,
+    })
+}
+
 /// A commit of which one marker is written, and the other is still on its way.
 fn in_the_middle() -> Run {
     let mut config = owner(&committing());
@@ -183,11 +191,7 @@ fn a_coordinator_whose_disk_is_full_halts_and_its_successor_completes_the_commit
 #[test]
 fn the_coordinator_of_an_id_can_be_killed_without_knowing_who_it_is() {
     let mut run = in_the_middle();
-    run.command(Command::KillCoordinator(CoordinatorKill {
-        transactional_id: "fares".to_owned(),
-        lose_tail_records: 0,
-        found: None,
-    }));
+    run.command(kill_coordinator(0));
     run.to(2_500);
     let killed = run.first(|fact| {
         matches!(fact, Fact::CommandApplied(command)
@@ -195,11 +199,7 @@ fn the_coordinator_of_an_id_can_be_killed_without_knowing_who_it_is() {
                 if kill.found == Some(COORDINATOR)))
     });
     assert!(killed.is_some());
-    run.command(Command::KillCoordinator(CoordinatorKill {
-        transactional_id: "fares".to_owned(),
-        lose_tail_records: 0,
-        found: None,
-    }));
+    run.command(kill_coordinator(0));
     run.to(2_600);
     let refused = run.first(|fact| matches!(fact, Fact::CommandRefused { .. }));
     assert!(
@@ -218,11 +218,7 @@ fn after_losing(records: u64) -> Run {
     }
     let mut run = Run::new(config);
     run.to(3_000);
-    run.command(Command::KillCoordinator(CoordinatorKill {
-        transactional_id: "fares".to_owned(),
-        lose_tail_records: records,
-        found: None,
-    }));
+    run.command(kill_coordinator(records));
     run.to(3_100);
     run.command(Command::Broker(COORDINATOR, BrokerFault::Start));
     run.to(40_000);
@@ -245,12 +241,7 @@ fn a_coordinator_that_loses_the_tail_of_its_log_goes_on_from_the_record_before()
 #[test]
 fn a_coordinator_that_dies_in_the_middle_changes_nothing_but_may_write_a_marker_twice() {
     let mut run = in_the_middle();
-    run.command(Command::Broker(
-        COORDINATOR,
-        BrokerFault::Kill {
-            lose_tail_records: 0,
-        },
-    ));
+    run.command(Command::Broker(COORDINATOR, KILL));
     run.to(40_000);
     for number in [1, 2] {
         let lines = lines(&run, number);
@@ -390,20 +381,11 @@ fn how_a_run_with_transactions_is_cut_changes_nothing() {
             (5_000, Call::CommitTransaction),
         ];
         config.producers.push(scripted("other", &second));
-        config.timeline = vec![
-            (
-                SimTime::from_millis(1_010),
-                Command::Producer(TRIPS, ProducerFault::Pause),
-            ),
-            (
-                SimTime::from_millis(4_200),
-                Command::Producer(TRIPS, ProducerFault::Resume),
-            ),
-            (
-                SimTime::from_millis(4_500),
-                Command::Broker(COORDINATOR, BrokerFault::Stop),
-            ),
-        ];
+        let trips = |fault| Command::Producer(TRIPS, fault);
+        at(&mut config, 1_010, trips(ProducerFault::Pause));
+        at(&mut config, 4_200, trips(ProducerFault::Resume));
+        let stop = Command::Broker(COORDINATOR, BrokerFault::Stop);
+        at(&mut config, 4_500, stop);
         Run::new(config)
     };
     let mut whole = eventful();
