@@ -10,7 +10,7 @@ use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault};
 use crate::sim::config::{Config, ExistingTopic, Peer};
 use crate::sim::fact::{Consumed, Fact, Flow, MemberLoss};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex};
-use crate::sim::tests::support::{KILL, Run, load, topic, with_group, world};
+use crate::sim::tests::support::{KILL, Run, load, slow, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupPartitionView, GroupState, GroupView};
 
@@ -31,13 +31,6 @@ fn read(rate: u64, members: u16, given: &[(&str, &str)]) -> Config {
 fn cooperative() -> (&'static str, &'static str) {
     let class = Assignor::CooperativeSticky.class();
     ("partition.assignment.strategy", class)
-}
-
-fn slow(mut config: Config, records_per_second: u64) -> Config {
-    for consumer in &mut config.consumers {
-        consumer.micro_records_per_second = Some(records_per_second * 1_000_000);
-    }
-    config
 }
 
 fn group(run: &Run) -> GroupView {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::sim::Output;
-use crate::sim::config::{Arrival, Config, ExistingTopic, Pacing, ValueConfig};
+use crate::sim::config::{Arrival, Config, Pacing, ValueConfig};
 use crate::sim::fact::Flow;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::simulation::Simulation;
@@ -22,14 +22,9 @@ fn queue() -> Config {
     let mut config = world();
     config.duration = SimSpan::from_seconds(200);
     config.brokers[0].append_rate = Some(BATCH_BYTES * 1000);
-    let one = ExistingTopic {
-        replicas: vec![vec![BrokerIndex(0)]],
-        ..existing(&config)
-    };
-    config.topics[0].existing = Some(ExistingTopic {
-        start_offsets: vec![0],
-        ..one
-    });
+    let existing = config.topics[0].existing.as_mut().expect("it exists");
+    existing.replicas = vec![vec![BrokerIndex(0)]];
+    existing.start_offsets = vec![0];
     config.producers = (0..PRODUCERS)
         .map(|n| {
             let mut load = keyless(load(RATE));
@@ -41,13 +36,6 @@ fn queue() -> Config {
         })
         .collect();
     config
-}
-
-fn existing(config: &Config) -> ExistingTopic {
-    config.topics[0]
-        .existing
-        .clone()
-        .expect("the world's topic exists")
 }
 
 #[test]

@@ -6,7 +6,7 @@ use crate::sim::command::Command;
 use crate::sim::config::{Config, HistoryDetail};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::tests::support::{Run, load, producer, rdkafka, topic, with_group, world};
+use crate::sim::tests::support::{Run, load, producer, rdkafka, slow, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::read_order::GroupReads;
 use crate::sim::view::GroupPartitionView;
@@ -32,14 +32,6 @@ fn growing((learned, discovered): (u64, u64), reset: &str) -> Config {
     let age = (discovered * 1000).to_string();
     let given = [("metadata.max.age.ms", &*age), ("auto.offset.reset", reset)];
     with_group(config, 3, &given)
-}
-
-/// The same, with members that process so many records a second.
-fn slow(mut config: Config, records_per_second: u64) -> Config {
-    for consumer in &mut config.consumers {
-        consumer.micro_records_per_second = Some(records_per_second * 1_000_000);
-    }
-    config
 }
 
 /// Records that were written to partitions 3, 4 and 5 and that the group began behind.

@@ -6,10 +6,10 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::settings::CleanupPolicy;
 use crate::sim::command::Command;
-use crate::sim::config::{Config, HistoryDetail, KeyChoice, KeyConfig, OnRefused};
+use crate::sim::config::{Config, HistoryDetail, OnRefused};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::tests::support::{KILL, Run, keyless, load, producer, topic, world};
+use crate::sim::tests::support::{KILL, Run, cycle, keyless, load, producer, topic, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
 
@@ -286,11 +286,7 @@ fn compacted() -> Config {
     existing.settings.segment_ms = 2_000;
     existing.settings.min_cleanable_dirty_ratio = 0.0;
     let keys = (1..=10).map(|n| format!("user-{n}").into_bytes()).collect();
-    let keys = std::sync::Arc::new(KeyConfig {
-        keys,
-        choice: KeyChoice::Cycle,
-        explicit_partition: None,
-    });
+    let keys = cycle(keys, None);
     for producer in &mut config.producers {
         producer.loads[0].keys = keys.clone();
     }
@@ -401,12 +397,7 @@ proptest! {
 fn a_send_to_a_partition_that_does_not_exist_yet_goes_on_when_it_does() {
     let mut config = growing();
     for producer in &mut config.producers {
-        let keys = KeyConfig {
-            keys: Vec::new(),
-            choice: KeyChoice::Cycle,
-            explicit_partition: Some(5),
-        };
-        producer.loads[0].keys = std::sync::Arc::new(keys);
+        producer.loads[0].keys = cycle(Vec::new(), Some(5));
     }
     let mut run = Run::new(config);
     run.to(10_000);

@@ -1,14 +1,12 @@
 //! Tests: which partition a record goes to.
 
-use std::sync::Arc;
-
 use crate::kafka::hash::murmur2_partition;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
-use crate::sim::config::{AtEnd, Config, KeyChoice, KeyConfig, LoadConfig};
+use crate::sim::config::{AtEnd, Config, LoadConfig};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::tests::support::{KILL, Run, TRIPS, keyless, load, producer_of, world};
+use crate::sim::tests::support::{KILL, Run, TRIPS, cycle, keyless, load, producer_of, world};
 use crate::sim::time::{SimSpan, SimTime};
 
 const RACK_AWARE: &[(&str, &str)] = &[("partitioner.rack.aware", "true"), ("client.rack", "a")];
@@ -122,15 +120,11 @@ const ROUND_ROBIN: &str = "org.apache.kafka.clients.producer.RoundRobinPartition
 
 /// So many records of each of these keys in turn, then a flush.
 fn turns(keys: &[&str], each: u64) -> LoadConfig {
-    let keys = KeyConfig {
-        keys: keys.iter().map(|key| key.as_bytes().to_vec()).collect(),
-        choice: KeyChoice::Cycle,
-        explicit_partition: None,
-    };
+    let keys: Vec<_> = keys.iter().map(|key| key.as_bytes().to_vec()).collect();
     LoadConfig {
-        records_max: Some(each * keys.keys.len() as u64),
+        records_max: Some(each * keys.len() as u64),
         at_end: AtEnd::Flush,
-        keys: Arc::new(keys),
+        keys: cycle(keys, None),
         ..load(1_000)
     }
 }
@@ -149,15 +143,9 @@ fn all_in(partition: u32, count: u64) -> Vec<u64> {
 
 #[test]
 fn a_partition_that_the_record_names_is_taken_whatever_class_and_key_would_say() {
-    let named = |load: LoadConfig| {
-        let keys = KeyConfig {
-            explicit_partition: Some(5),
-            ..KeyConfig::clone(&load.keys)
-        };
-        LoadConfig {
-            keys: Arc::new(keys),
-            ..load
-        }
+    let named = |load: LoadConfig| LoadConfig {
+        keys: cycle(load.keys.keys.clone(), Some(5)),
+        ..load
     };
     let spread = [("partitioner.class", SPREAD), ("hot.keys", "a")];
     let ignoring = [("partitioner.ignore.keys", "true")];

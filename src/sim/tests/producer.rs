@@ -8,13 +8,13 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
 use crate::sim::config::{
-    Arrival, AtEnd, AwaitAcks, Config, KeyChoice, KeyConfig, LoadConfig, OnFailed, OnRefused,
-    Pacing, Peer, ValueConfig,
+    Arrival, AtEnd, AwaitAcks, Config, KeyConfig, LoadConfig, OnFailed, OnRefused, Pacing, Peer,
+    ValueConfig,
 };
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::tests::support::{
-    KILL, Run, TRIPS, keyless, load, producer, producer_of, topic, world,
+    KILL, Run, TRIPS, cycle, keyless, load, producer, producer_of, topic, world,
 };
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::PartitionView;
@@ -51,12 +51,7 @@ fn one_key_for_each_partition(count: u32) -> std::sync::Arc<KeyConfig> {
             .find(|key| murmur2_partition(key, count) == wanted)
             .unwrap()
     };
-    let keys = (0..count).map(key_of).collect();
-    std::sync::Arc::new(KeyConfig {
-        keys,
-        choice: KeyChoice::Cycle,
-        explicit_partition: None,
-    })
+    cycle((0..count).map(key_of).collect(), None)
 }
 
 fn cut(at_seconds: u64, fault: LinkFault) -> (SimTime, Command) {

@@ -1,16 +1,13 @@
 //! Tests: what a librdkafka producer and its cluster do, a few lines each.
 
-use std::sync::Arc;
-
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::{DeliveryReports, RdkafkaProducerSettings};
 use crate::sim::config::{
-    AwaitAcks, Call, Config, KeyChoice, KeyConfig, LoadConfig, OnRefused, Polling, ScriptRecord,
-    ScriptStep,
+    AwaitAcks, Call, Config, LoadConfig, OnRefused, Polling, ScriptRecord, ScriptStep,
 };
 use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
-use crate::sim::tests::support::{Run, TRIPS, keyless, load, rdkafka, topic, world};
+use crate::sim::tests::support::{Run, TRIPS, cycle, keyless, load, rdkafka, topic, world};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::QueueView;
 
@@ -192,11 +189,7 @@ fn a_retry_on_a_full_queue_polls_and_loses_nothing() {
 #[test]
 fn linger_counts_from_the_oldest_message() {
     let mut slow = polling(load(1_000), Polling::Calls(1));
-    slow.keys = Arc::new(KeyConfig {
-        keys: Vec::new(),
-        choice: KeyChoice::Cycle,
-        explicit_partition: Some(0),
-    });
+    slow.keys = cycle(Vec::new(), Some(0));
     slow.records_max = Some(1_000);
     let mut config = loaded(slow, |_| {});
     config.topics[0] = topic("events", 1, 1);

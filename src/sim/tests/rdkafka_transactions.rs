@@ -6,12 +6,13 @@ use crate::kafka::transaction::TransactionState;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
 use crate::sim::config::{
     AwaitAcks, Call, Config, LoadTransaction, OnFenced, Polling, ProducerConfig, ScriptRecord,
-    ScriptStep, TransactionEnd,
+    TransactionEnd,
 };
 use crate::sim::fact::exception::Remedy;
 use crate::sim::fact::{ErrorClass, Exception, Fact};
-use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::tests::support::{KILL, Run, TRIPS, at, load, rdkafka, topic, with_group, world};
+use crate::sim::tests::transactions::{COORDINATOR, lines, script};
 use crate::sim::time::{SimSpan, SimTime};
 
 fn transactional(settings: &mut RdkafkaProducerSettings) {
@@ -29,12 +30,7 @@ fn scripted(
         transactional(settings);
         configure(settings);
     });
-    let step = |(at_ms, call): &(u64, Call)| ScriptStep {
-        at: SimTime::from_millis(*at_ms),
-        call: call.clone(),
-        text: String::new(),
-    };
-    owner.script = calls.iter().map(step).collect();
+    owner.script = script(calls);
     owner
 }
 
@@ -74,15 +70,6 @@ fn begun(at_ms: u64) -> Vec<(u64, Call)> {
     vec![(0, Call::InitTransactions), (at_ms, Call::BeginTransaction)]
 }
 
-fn lines(run: &Run, number: u32) -> Vec<String> {
-    let topic = TopicIndex(0);
-    let name = TopicPartition { topic, number };
-    let index = run.simulation.find_partition(name);
-    let all = index.map(|index| run.simulation.log_lines(index));
-    let short = |line: String| line.replace(" trips#", " #");
-    all.unwrap_or_default().into_iter().map(short).collect()
-}
-
 fn returned(run: &Run) -> Vec<&Exception> {
     let facts = run.facts.iter();
     let errors = facts.filter_map(|stamped| match &stamped.fact {
@@ -112,9 +99,6 @@ fn failures(run: &Run, error: RdkafkaError) -> u32 {
     });
     records.sum()
 }
-
-/// The broker that coordinates the id `fares`: partition 19 of 50 in a ring of three.
-const COORDINATOR: BrokerIndex = BrokerIndex(1);
 
 #[test]
 fn a_commit_delivers_what_is_queued_and_leaves_the_epoch_as_it_is() {
@@ -326,10 +310,7 @@ fn a_coordinator_that_dies_is_found_again() {
 
 #[test]
 fn offsets_of_a_group_count_when_their_transaction_is_committed() {
-    let name = TopicPartition {
-        topic: TopicIndex(0),
-        number: 0,
-    };
+    let name = PartitionIndex::of_first_topic(0).name();
     let offsets = Call::SendOffsets(GroupIndex(0), vec![(name, 7)]);
     let mut calls = begun(2_000);
     calls.push((2_000, offsets.clone()));

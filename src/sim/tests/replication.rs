@@ -6,16 +6,13 @@ use crate::sim::command::{
 };
 use crate::sim::config::{Config, HistoryDetail, Peer};
 use crate::sim::fact::Fact;
-use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicPartition};
 use crate::sim::tests::support::{KILL, Run, TRIPS, at, load, producer, topic, world};
 use crate::sim::time::SimSpan;
 use crate::sim::view::PartitionView;
 
 const EVENTS: PartitionIndex = PartitionIndex::of_first_topic(0);
-const NAME: TopicPartition = TopicPartition {
-    topic: TopicIndex(0),
-    number: 0,
-};
+const NAME: TopicPartition = EVENTS.name();
 const FIRST: BrokerIndex = BrokerIndex(0);
 const SECOND: BrokerIndex = BrokerIndex(1);
 const THIRD: BrokerIndex = BrokerIndex(2);

@@ -95,10 +95,7 @@ pub fn producer(name: &str, given: &[(&str, &str)]) -> ProducerConfig {
 
 /// A producer of some version, without load.
 pub fn producer_of(version: KafkaVersion, name: &str, given: &[(&str, &str)]) -> ProducerConfig {
-    let given: Vec<_> = given
-        .iter()
-        .map(|(k, v)| (k.to_string(), v.to_string()))
-        .collect();
+    let given = owned(given);
     let (settings, _) = java::validate(version, &given).expect("a valid client");
     ProducerConfig {
         name: name.to_string(),
@@ -114,12 +111,14 @@ pub fn producer_of(version: KafkaVersion, name: &str, given: &[(&str, &str)]) ->
     }
 }
 
+fn owned(given: &[(&str, &str)]) -> Vec<(String, String)> {
+    let pairs = given.iter().map(|(k, v)| (k.to_string(), v.to_string()));
+    pairs.collect()
+}
+
 /// The same world with a group of so many members that read its topic.
 pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> Config {
-    let pairs: Vec<_> = given
-        .iter()
-        .map(|(k, v)| (k.to_string(), v.to_string()))
-        .collect();
+    let pairs = owned(given);
     let (settings, _) =
         consumer_config::validate(KafkaVersion::DEFAULT, &pairs).expect("a valid client");
     let group = GroupIndex(config.groups.len() as u16);
@@ -139,6 +138,14 @@ pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> C
     config
 }
 
+/// The same, with members that process so many records a second.
+pub fn slow(mut config: Config, records_per_second: u64) -> Config {
+    for consumer in &mut config.consumers {
+        consumer.micro_records_per_second = Some(records_per_second * 1_000_000);
+    }
+    config
+}
+
 /// A librdkafka producer without load, configured from the defaults.
 pub fn rdkafka(name: &str, configure: impl Fn(&mut RdkafkaProducerSettings)) -> ProducerConfig {
     let mut settings = RdkafkaProducerSettings::defaults(RdkafkaVersion::DEFAULT);
@@ -147,6 +154,15 @@ pub fn rdkafka(name: &str, configure: impl Fn(&mut RdkafkaProducerSettings)) -> 
         client: ClientConfig::Rdkafka(Box::new(settings)),
         ..producer(name, &[])
     }
+}
+
+/// These keys in turn, and the partition that records name, if any.
+pub fn cycle(keys: Vec<Vec<u8>>, explicit_partition: Option<u32>) -> Arc<KeyConfig> {
+    Arc::new(KeyConfig {
+        keys,
+        choice: KeyChoice::Cycle,
+        explicit_partition,
+    })
 }
 
 /// A closed loop of 1,024-byte values under evenly spread keys.
@@ -165,11 +181,7 @@ pub fn load(records_per_second: u64) -> LoadConfig {
         pacing: Pacing::Closed,
         arrival: Arrival::Constant,
         threads: 1,
-        keys: Arc::new(KeyConfig {
-            keys,
-            choice: KeyChoice::Cycle,
-            explicit_partition: None,
-        }),
+        keys: cycle(keys, None),
         values: ValueConfig::Fixed(1024),
         compresses_to_ppm: None,
         await_acks: AwaitAcks::None,
@@ -185,13 +197,8 @@ pub fn load(records_per_second: u64) -> LoadConfig {
 
 /// The same without keys.
 pub fn keyless(load: LoadConfig) -> LoadConfig {
-    let no_keys = KeyConfig {
-        keys: Vec::new(),
-        choice: KeyChoice::Cycle,
-        explicit_partition: None,
-    };
     LoadConfig {
-        keys: Arc::new(no_keys),
+        keys: cycle(Vec::new(), None),
         ..load
     }
 }

@@ -8,7 +8,10 @@ use crate::sim::config::{
     ScriptStep,
 };
 use crate::sim::fact::{Exception, Fact};
-use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{
+    BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex, TopicPartition,
+};
+use crate::sim::tests::rdkafka::step;
 use crate::sim::tests::support::{KILL, Run, TRIPS, at, producer, topic, with_group, world};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -22,14 +25,14 @@ fn owner(calls: &[(u64, Call)]) -> Config {
     config
 }
 
+pub(super) fn script(calls: &[(u64, Call)]) -> Vec<ScriptStep> {
+    let steps = calls.iter().map(|(at_ms, call)| step(*at_ms, call.clone()));
+    steps.collect()
+}
+
 fn scripted(name: &str, calls: &[(u64, Call)]) -> ProducerConfig {
     let mut owner = producer(name, &[("transactional.id", "fares")]);
-    let step = |(at_ms, call): &(u64, Call)| ScriptStep {
-        at: SimTime::from_millis(*at_ms),
-        call: call.clone(),
-        text: String::new(),
-    };
-    owner.script = calls.iter().map(step).collect();
+    owner.script = script(calls);
     owner.start = owner.script.first().map_or(SimTime::ZERO, |first| first.at);
     owner
 }
@@ -44,7 +47,7 @@ fn record(partition: u32) -> Call {
     })
 }
 
-fn lines(run: &Run, number: u32) -> Vec<String> {
+pub(super) fn lines(run: &Run, number: u32) -> Vec<String> {
     let topic = TopicIndex(0);
     let index = run
         .simulation
@@ -125,10 +128,7 @@ fn the_last_stable_offset_stands_at_the_open_transaction() {
     config.producers[0].script[4].at = SimTime::from_seconds(50);
     let mut run = Run::new(config);
     let view = |run: &Run| {
-        let name = TopicPartition {
-            topic: TopicIndex(0),
-            number: 0,
-        };
+        let name = PartitionIndex::of_first_topic(0).name();
         let index = run.simulation.find_partition(name).unwrap();
         let view = run.simulation.partition(index);
         (view.last_stable_offset, view.high_watermark)
@@ -140,7 +140,7 @@ fn the_last_stable_offset_stands_at_the_open_transaction() {
 }
 
 /// The broker that coordinates the id `fares`: partition 19 of 50 in a ring of three.
-const COORDINATOR: BrokerIndex = BrokerIndex(1);
+pub(super) const COORDINATOR: BrokerIndex = BrokerIndex(1);
 
 fn kill_coordinator(lose_tail_records: u64) -> Command {
     Command::KillCoordinator(CoordinatorKill {
@@ -339,10 +339,7 @@ fn a_batch_that_is_never_acknowledged_can_only_be_aborted() {
 
 #[test]
 fn offsets_of_a_group_count_when_their_transaction_is_committed() {
-    let name = TopicPartition {
-        topic: TopicIndex(0),
-        number: 0,
-    };
+    let name = PartitionIndex::of_first_topic(0).name();
     let offsets = Call::SendOffsets(GroupIndex(0), vec![(name, 7)]);
     let calls = [
         (0, Call::InitTransactions),
