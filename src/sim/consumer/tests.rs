@@ -41,6 +41,11 @@ fn lag(run: &Run) -> u64 {
     group(run).lag().expect("something is committed")
 }
 
+fn unread(run: &Run) -> u64 {
+    let views = group(run).partitions;
+    views.iter().filter_map(GroupPartitionView::unread).sum()
+}
+
 fn partitions_of_members(run: &Run) -> Vec<usize> {
     let count = run.simulation.config().consumers.len() as u16;
     (0..count)
@@ -85,11 +90,7 @@ fn a_new_group_waits_three_seconds_and_three_more_if_somebody_else_came() {
 fn a_group_that_keeps_up_has_read_everything_that_is_committed() {
     let mut run = Run::new(read(1000, 3, &[]));
     run.to(60_000);
-    let unread: u64 = group(&run)
-        .partitions
-        .iter()
-        .filter_map(GroupPartitionView::unread)
-        .sum();
+    let unread = unread(&run);
     assert!(unread < 100, "{unread}");
     assert!(consumed(&run) > 59_000, "{}", consumed(&run));
 }
@@ -255,11 +256,7 @@ fn fetches_follow_a_partition_to_its_next_leader() {
     run.to(20_000)
         .command(Command::Broker(BrokerIndex(1), KILL));
     run.to(90_000);
-    let unread: u64 = group(&run)
-        .partitions
-        .iter()
-        .filter_map(GroupPartitionView::unread)
-        .sum();
+    let unread = unread(&run);
     assert!(unread < 200, "{unread}");
 }
 

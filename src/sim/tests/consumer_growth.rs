@@ -118,10 +118,7 @@ fn a_group_at_earliest_skips_nothing() {
 fn a_group_at_latest_that_discovers_new_partitions_first_skips_nothing() {
     let mut run = Run::new(growing((30, 12), "latest"));
     run.to(60_000);
-    assert!(
-        run.first(|fact| matches!(fact, Fact::PartitionsLearned { .. }))
-            .is_some()
-    );
+    assert!(run.saw(|fact| matches!(fact, Fact::PartitionsLearned { .. })));
     assert_eq!(skipped(&run), 0);
 }
 

@@ -35,11 +35,6 @@ fn to(partitions: u32) -> Command {
     Command::AddPartitions { topic, partitions }
 }
 
-fn records(run: &Run) -> Vec<u64> {
-    let views = run.simulation.partition_views();
-    views.iter().map(|view| view.records_in).collect()
-}
-
 fn learned(run: &Run, who: u16) -> Option<u64> {
     run.first(|fact| {
         matches!(fact, Fact::PartitionsLearned { producer, from: 3, to: 6, .. }
@@ -51,7 +46,7 @@ fn learned(run: &Run, who: u16) -> Option<u64> {
 fn each_producer_learns_of_new_partitions_at_its_own_next_refresh() {
     let mut run = Run::new(growing());
     run.to(4_900);
-    assert_eq!(records(&run)[3..6], [0, 0, 0]);
+    assert_eq!(run.records_in()[3..6], [0, 0, 0]);
     run.to(20_000);
     let (soon, late) = (learned(&run, 0).unwrap(), learned(&run, 1).unwrap());
     assert!((5_000..5_020).contains(&soon), "{soon}");
@@ -62,7 +57,7 @@ fn each_producer_learns_of_new_partitions_at_its_own_next_refresh() {
 fn from_then_on_keys_go_where_the_hash_sends_them_among_all_partitions() {
     let mut run = Run::new(growing());
     run.to(10_500);
-    let before = records(&run);
+    let before = run.records_in();
     run.to(20_500);
     let keys = (1..=5_000).map(|n| format!("rider-{n}"));
     let mut expected = [0_u64; 6];
@@ -70,7 +65,7 @@ fn from_then_on_keys_go_where_the_hash_sends_them_among_all_partitions() {
         // 500 records/s of two producers for ten seconds are every key twice.
         expected[murmur2_partition(key.as_bytes(), 6) as usize] += 2;
     }
-    let came = records(&run);
+    let came = run.records_in();
     for number in 0..6 {
         let got = came[number] - before[number];
         assert!(got.abs_diff(expected[number]) <= 20, "{number}: {got}");
@@ -151,23 +146,16 @@ fn keyless_records_are_spread_over_new_partitions_too() {
     }
     let mut run = Run::new(config);
     run.to(60_000);
-    assert!(records(&run)[3..6].iter().all(|&records| records > 20_000));
+    let new = &run.records_in()[3..6];
+    assert!(new.iter().all(|&records| records > 20_000));
 }
 
 #[test]
 fn a_topic_never_shrinks_and_the_refusal_is_kafkas() {
     let mut run = Run::new(growing());
     run.to(4_000).command(to(4)).command(to(6)).to(4_001);
-    let reasons: Vec<_> = run
-        .facts
-        .iter()
-        .filter_map(|stamped| match &stamped.fact {
-            Fact::CommandRefused { reason, .. } => Some(reason.as_ref()),
-            _ => None,
-        })
-        .collect();
     assert_eq!(
-        reasons,
+        run.refusal_reasons(),
         [
             "The topic events currently has 6 partition(s); 4 would not be an increase.",
             "Topic already has 6 partition(s)."
@@ -326,8 +314,8 @@ fn a_compacted_topic_refuses_records_without_a_key() {
         matches!(fact, Fact::BatchFailed { exception, .. }
         if exception.class.is_java(ExceptionClass::InvalidRecord))
     };
-    assert!(run.first(is_refused).is_some());
-    assert_eq!(records(&run)[..3], [0, 0, 0]);
+    assert!(run.saw(is_refused));
+    assert_eq!(run.records_in()[..3], [0, 0, 0]);
 }
 
 /// The same world, in which a third producer copies `events` into `orders`, which has six.
@@ -404,5 +392,5 @@ fn a_send_to_a_partition_that_does_not_exist_yet_goes_on_when_it_does() {
     // Its thread asks for metadata again and again, so it does not wait for the next refresh.
     let learned = learned(&run, 0).unwrap();
     assert!((3_000..4_100).contains(&learned), "{learned}");
-    assert!(records(&run)[5] > 3_000);
+    assert!(run.records_in()[5] > 3_000);
 }

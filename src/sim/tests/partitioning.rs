@@ -28,14 +28,9 @@ fn racked(mut config: Config) -> Config {
     config
 }
 
-fn records(run: &Run) -> Vec<u64> {
-    let views = run.simulation.partition_views();
-    views.iter().map(|view| view.records_in).collect()
-}
-
 /// Records of the partitions that a broker led at the start.
 fn records_of(run: &Run, broker: usize) -> u64 {
-    records(run).iter().skip(broker).step_by(3).sum()
+    run.records_in().iter().skip(broker).step_by(3).sum()
 }
 
 // === Racks
@@ -44,7 +39,7 @@ fn records_of(run: &Run, broker: usize) -> u64 {
 fn a_rack_aware_client_sends_keyless_records_to_leaders_in_its_rack_alone() {
     let mut run = Run::new(racked(with((4, 4), RACK_AWARE, keyless(load(10_000)))));
     run.to(10_000);
-    assert!(records_of(&run, 0) > 99_000, "{:?}", records(&run));
+    assert!(records_of(&run, 0) > 99_000, "{:?}", run.records_in());
     assert_eq!([records_of(&run, 1), records_of(&run, 2)], [0, 0]);
     assert_eq!(run.simulation.producer_totals(TRIPS).cross_rack_bytes, 0);
 }
@@ -54,7 +49,7 @@ fn a_rack_without_leaders_leaves_all_partitions() {
     let elsewhere = [("partitioner.rack.aware", "true"), ("client.rack", "z")];
     let mut run = Run::new(racked(with((4, 4), &elsewhere, keyless(load(10_000)))));
     run.to(10_000);
-    assert!(records(&run).iter().all(|&records| records > 5_000));
+    assert!(run.records_in().iter().all(|&records| records > 5_000));
 }
 
 #[test]
@@ -73,10 +68,10 @@ fn when_the_racks_leaders_die_the_others_serve_from_the_next_metadata_on() {
 fn keyed_records_go_where_their_keys_say_whatever_the_rack() {
     let aware = {
         let mut run = Run::new(racked(with((4, 4), RACK_AWARE, load(10_000))));
-        records(run.to(10_000))
+        run.to(10_000).records_in()
     };
     let mut run = Run::new(racked(with((4, 4), &[], load(10_000))));
-    assert_eq!(aware, records(run.to(10_000)));
+    assert_eq!(aware, run.to(10_000).records_in());
 }
 
 #[test]
@@ -132,7 +127,7 @@ fn turns(keys: &[&str], each: u64) -> LoadConfig {
 /// Records by partition when all of them have arrived.
 fn placed(version: (u16, u16), given: &[(&str, &str)], load: LoadConfig) -> Vec<u64> {
     let mut run = Run::new(with(version, given, load));
-    records(run.to(20_000))
+    run.to(20_000).records_in()
 }
 
 /// All of `count` records in one partition of twelve.
@@ -251,7 +246,7 @@ fn share_of_slow_leader(given: &[(&str, &str)], load: LoadConfig) -> f64 {
     config.producers[0].loads[0].records_max = Some(100_000);
     let mut run = Run::new(config);
     run.to(60_000);
-    records_of(&run, 2) as f64 / records(&run).iter().sum::<u64>() as f64
+    records_of(&run, 2) as f64 / run.records_in().iter().sum::<u64>() as f64
 }
 
 #[test]
@@ -272,7 +267,7 @@ fn keyed_records_wait_for_their_slow_leader() {
     let fast = {
         let mut run = Run::new(with((4, 3), &[], load(10_000)));
         run.to(10_000);
-        records_of(&run, 2) as f64 / records(&run).iter().sum::<u64>() as f64
+        records_of(&run, 2) as f64 / run.records_in().iter().sum::<u64>() as f64
     };
     let late = [("partitioner.availability.timeout.ms", "5")];
     let slow = share_of_slow_leader(&late, load(10_000));

@@ -67,12 +67,8 @@ fn the_first_batch_needs_three_round_trips_for_metadata_and_two_for_its_leader()
         run.first(|f| matches!(f, Fact::MetadataUpdated { .. })),
         Some(3)
     );
-    let connected = run
-        .facts
-        .iter()
-        .filter(|s| matches!(s.fact, Fact::Connected { .. }))
-        .count();
-    assert_eq!(connected, 4);
+    let connected = run.moments(|f| matches!(f, Fact::Connected { .. }));
+    assert_eq!(connected.len(), 4);
 }
 
 #[test]
@@ -314,10 +310,7 @@ fn close_sends_what_is_left_before_it_returns() {
     let mut run = Run::new(client(loaded(short), &[("linger.ms", "1000")]));
     run.to(5_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 1_000);
-    assert!(
-        run.first(|f| matches!(f, Fact::ClientClosed { .. }))
-            .is_some()
-    );
+    assert!(run.saw(|f| matches!(f, Fact::ClientClosed { .. })));
 }
 
 #[test]
@@ -350,12 +343,7 @@ fn a_healed_cut_lets_everything_through_and_nothing_stands_twice() {
     config.timeline.push(cut(50, LinkFault::Heal));
     let mut run = Run::new(config);
     run.to(120_000);
-    let appended: u64 = run
-        .simulation
-        .partition_views()
-        .iter()
-        .map(|partition| partition.records_in)
-        .sum();
+    let appended: u64 = run.records_in().iter().sum();
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!(
         (totals.records_acked, appended),
@@ -420,8 +408,7 @@ fn gone_round(version: KafkaVersion) -> Vec<u64> {
     config.producers[0].loads.push(load(10));
     let mut run = Run::new(config);
     run.to(120_050);
-    let views = run.simulation.partition_views();
-    views.iter().map(|view| view.records_in).collect()
+    run.records_in()
 }
 
 #[test]

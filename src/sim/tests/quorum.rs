@@ -35,18 +35,9 @@ fn elected(run: &Run) -> Vec<(u64, Option<BrokerIndex>)> {
 }
 
 fn leader_after(run: &Run, since: u64) -> Option<u64> {
-    let facts = run.facts.iter();
-    let led = facts.filter(|stamped| {
-        matches!(
-            stamped.fact,
-            Fact::LeaderChanged {
-                leader: Some(_),
-                ..
-            }
-        )
-    });
-    led.map(|stamped| stamped.at.as_millis())
-        .find(|&at| since <= at)
+    let is_led =
+        |fact: &Fact| matches!(fact, Fact::LeaderChanged { leader, .. } if leader.is_some());
+    run.moments(is_led).into_iter().find(|&at| since <= at)
 }
 
 #[test]
@@ -86,11 +77,7 @@ fn one_controller_of_three_decides_nothing_until_another_is_back() {
         partition: None,
     });
     run.to(59_500);
-    let refusals = run.facts.iter().filter_map(|stamped| match &stamped.fact {
-        Fact::CommandRefused { reason, .. } => Some(reason.as_ref()),
-        _ => None,
-    });
-    assert_eq!(refusals.collect::<Vec<_>>(), ["no controller is active"]);
+    assert_eq!(run.refusal_reasons(), ["no controller is active"]);
     run.to(100_000);
     let (at, broker) = elected(&run)[1];
     assert!((63_000..65_000).contains(&at), "{at}");

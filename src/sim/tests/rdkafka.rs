@@ -66,7 +66,7 @@ pub(crate) fn refusals(run: &Run, error: RdkafkaError) -> usize {
         matches!(fact, Fact::RecordRefused { exception, .. }
             if exception.class == ErrorClass::Rdkafka(error))
     };
-    run.facts.iter().filter(|s| is_so(&s.fact)).count()
+    run.moments(is_so).len()
 }
 
 pub(crate) fn failures(run: &Run, error: RdkafkaError) -> Vec<u64> {
@@ -76,14 +76,11 @@ pub(crate) fn failures(run: &Run, error: RdkafkaError) -> Vec<u64> {
         }
         _ => false,
     };
-    let failed = run.facts.iter().filter(|s| is_so(&s.fact));
-    failed.map(|stamped| stamped.at.as_millis()).collect()
+    run.moments(is_so)
 }
 
 pub(crate) fn retries(run: &Run) -> Vec<u64> {
-    let is_retry = |s: &&crate::sim::fact::Stamped| matches!(s.fact, Fact::BatchRetried { .. });
-    let moments = run.facts.iter().filter(is_retry);
-    moments.map(|stamped| stamped.at.as_millis()).collect()
+    run.moments(|fact| matches!(fact, Fact::BatchRetried { .. }))
 }
 
 #[test]
@@ -117,12 +114,7 @@ fn an_application_that_never_polls_fills_the_queue_of_a_healthy_client() {
     );
     assert!(refusals(&run, RdkafkaError::QueueFull) > 4_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 0);
-    let written: u64 = run
-        .simulation
-        .partition_views()
-        .iter()
-        .map(|p| p.records_in)
-        .sum();
+    let written: u64 = run.records_in().iter().sum();
     assert_eq!(written, 500);
 }
 

@@ -231,12 +231,7 @@ fn acks_0_is_done_when_it_is_written() {
     }));
     run.to(5_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 1_000);
-    let written: u64 = run
-        .simulation
-        .partition_views()
-        .iter()
-        .map(|p| p.records_in)
-        .sum();
+    let written: u64 = run.records_in().iter().sum();
     assert_eq!(written, 1_000);
 }
 
@@ -309,16 +304,10 @@ fn without_rebootstrapping_the_reconnect_backoff_grows_fourfold_with_each_failur
     config.producers[0].script.insert(0, record(0));
     let mut run = Run::new(config);
     run.to(60_000);
-    let refused = |s: &&crate::sim::fact::Stamped| {
-        matches!(s.fact, Fact::Disconnected { node: crate::sim::fact::Node::Broker(b), .. }
-            if b == BrokerIndex(0))
-    };
-    let moments: Vec<u64> = run
-        .facts
-        .iter()
-        .filter(refused)
-        .map(|s| s.at.as_millis())
-        .collect();
+    let moments = run.moments(|fact| {
+        matches!(fact, Fact::Disconnected { node: crate::sim::fact::Node::Broker(b), .. }
+            if *b == BrokerIndex(0))
+    });
     let gaps: Vec<u64> = moments.windows(2).map(|two| two[1] - two[0]).collect();
     assert!(
         gaps.len() >= 5 && gaps.iter().any(|gap| *gap > 5_000),
@@ -334,10 +323,7 @@ fn all_brokers_down_sends_the_client_back_to_its_bootstrap_list() {
     config.producers[0].script.insert(0, record(0));
     let mut run = Run::new(config);
     run.to(60_000);
-    assert!(
-        run.first(|fact| matches!(fact, Fact::Rebootstrapped { .. }))
-            .is_some()
-    );
+    assert!(run.saw(|fact| matches!(fact, Fact::Rebootstrapped { .. })));
 }
 
 #[test]

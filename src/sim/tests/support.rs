@@ -248,6 +248,32 @@ impl Run {
         self
     }
 
+    /// Records appended so far, by partition.
+    pub fn records_in(&self) -> Vec<u64> {
+        let views = self.simulation.partition_views();
+        views.iter().map(|view| view.records_in).collect()
+    }
+
+    /// Why commands were refused.
+    pub fn refusal_reasons(&self) -> Vec<&str> {
+        let reasons = self.facts.iter().filter_map(|stamped| match &stamped.fact {
+            Fact::CommandRefused { reason, .. } => Some(reason.as_ref()),
+            _ => None,
+        });
+        reasons.collect()
+    }
+
+    /// When facts like this came, in milliseconds.
+    pub fn moments(&self, is: impl Fn(&Fact) -> bool) -> Vec<u64> {
+        let found = self.facts.iter().filter(|stamped| is(&stamped.fact));
+        found.map(|stamped| stamped.at.as_millis()).collect()
+    }
+
+    /// Whether a fact like this came.
+    pub fn saw(&self, is: impl Fn(&Fact) -> bool) -> bool {
+        self.first(is).is_some()
+    }
+
     /// When the first fact like this came, in milliseconds.
     pub fn first(&self, is: impl Fn(&Fact) -> bool) -> Option<u64> {
         self.facts

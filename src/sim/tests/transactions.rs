@@ -116,10 +116,7 @@ fn close_aborts_what_is_open() {
     let mut run = Run::new(owner(&calls));
     run.to(5_000);
     assert_eq!(lines(&run, 0), ["0 #0 aborted", "1 ABORT 0/1"]);
-    assert!(
-        run.first(|fact| matches!(fact, Fact::ClientClosed { .. }))
-            .is_some()
-    );
+    assert!(run.saw(|fact| matches!(fact, Fact::ClientClosed { .. })));
 }
 
 #[test]
