@@ -75,8 +75,7 @@ fn left(run: &Run, consumer: u16, wanted: MemberLoss) -> Option<u64> {
 
 #[test]
 fn a_new_group_waits_three_seconds_and_three_more_if_somebody_else_came() {
-    let mut alone = Run::new(read(100, 1, &[]));
-    alone.to(3_500);
+    let alone = Run::until(read(100, 1, &[]), 3_500);
     assert_eq!(group(&alone).state, GroupState::Stable);
     let mut run = Run::new(read(100, 3, &[]));
     run.to(5_900);
@@ -88,8 +87,7 @@ fn a_new_group_waits_three_seconds_and_three_more_if_somebody_else_came() {
 
 #[test]
 fn a_group_that_keeps_up_has_read_everything_that_is_committed() {
-    let mut run = Run::new(read(1000, 3, &[]));
-    run.to(60_000);
+    let run = Run::until(read(1000, 3, &[]), 60_000);
     let unread = unread(&run);
     assert!(unread < 100, "{unread}");
     assert!(consumed(&run) > 59_000, "{}", consumed(&run));
@@ -123,16 +121,14 @@ fn nothing_is_read_twice_and_nothing_left_out_while_nobody_fails() {
 
 #[test]
 fn members_beyond_the_partitions_are_idle() {
-    let mut run = Run::new(read(100, 15, &[]));
-    run.to(20_000);
+    let run = Run::until(read(100, 15, &[]), 20_000);
     assert_eq!((group(&run).members, group(&run).idle), (15, 3));
     assert_eq!(partitions_of_members(&run)[12..], [0, 0, 0]);
 }
 
 #[test]
 fn a_slow_application_falls_behind_by_what_it_cannot_process() {
-    let mut run = Run::new(slow(read(3000, 3, &[]), 500));
-    run.to(66_000);
+    let run = Run::until(slow(read(3000, 3, &[]), 500), 66_000);
     // 6 s without a group, then 60 s in which 1,500 of 3,000 are read.
     let lag = lag(&run);
     assert!((105_000..116_000).contains(&lag), "{lag}");
@@ -201,16 +197,14 @@ fn an_application_that_is_too_long_with_its_records_leaves_its_group() {
         ("session.timeout.ms", "10000"),
     ];
     // 500 records at 10 a second take 50 s.
-    let mut run = Run::new(slow(read(3000, 2, &given), 10));
-    run.to(60_000);
+    let run = Run::until(slow(read(3000, 2, &given), 10), 60_000);
     let at = left(&run, 0, MemberLoss::PollInterval).expect("left");
     assert!((26_000..27_000).contains(&at), "{at}");
 }
 
 #[test]
 fn without_a_reset_policy_poll_throws() {
-    let mut run = Run::new(read(100, 1, &[("auto.offset.reset", "none")]));
-    run.to(10_000);
+    let run = Run::until(read(100, 1, &[("auto.offset.reset", "none")]), 10_000);
     let thrown = run.facts.iter().find_map(|stamped| match &stamped.fact {
         Fact::ConsumerFailed { exception, .. } => Some(exception.clone()),
         _ => None,
@@ -223,8 +217,7 @@ fn without_a_reset_policy_poll_throws() {
 
 #[test]
 fn a_group_that_begins_at_latest_never_reads_what_was_there() {
-    let mut run = Run::new(read(1000, 2, &[("auto.offset.reset", "latest")]));
-    run.to(30_000);
+    let run = Run::until(read(1000, 2, &[("auto.offset.reset", "latest")]), 30_000);
     let read = consumed(&run);
     // Everything but the six seconds before the group was stable.
     assert!((23_500..24_300).contains(&read), "{read}");
@@ -304,8 +297,7 @@ fn a_refused_member_comes_back_after_the_firewall_is_open_again() {
 #[test]
 fn a_fetch_waits_for_its_bytes_and_no_longer_than_it_may() {
     let given = [("fetch.min.bytes", "1000000"), ("fetch.max.wait.ms", "500")];
-    let mut run = Run::new(read(100, 1, &given));
-    run.to(60_000);
+    let run = Run::until(read(100, 1, &given), 60_000);
     let metric = |metric| run.simulation.consumer_metric(ConsumerIndex(0), metric);
     let latency = metric(ConsumerMetric::FetchLatencyAvg).expect("a latency");
     assert!((500.0..503.0).contains(&latency), "{latency}");
@@ -318,8 +310,7 @@ fn a_slow_link_limits_what_a_member_reads() {
     let member = Peer::Member(GROUP, 1);
     let command = Command::Link(member, Peer::Any, limit);
     config.timeline.push((SimTime::ZERO, command));
-    let mut run = Run::new(config);
-    run.to(60_000);
+    let run = Run::until(config, 60_000);
     let bytes = run.simulation.consumer(ConsumerIndex(0)).totals.bytes;
     assert!((60_000_000..90_000_000).contains(&bytes), "{bytes}");
 }
@@ -329,8 +320,7 @@ fn a_topic_that_only_consumers_ask_for_is_created_for_them() {
     let mut config = with_group(world(), 1, &[]);
     config.topics[0].existing = None::<ExistingTopic>;
     config.producers.clear();
-    let mut run = Run::new(config);
-    run.to(20_000);
+    let run = Run::until(config, 20_000);
     assert_eq!(partitions_of_members(&run), [1]);
 }
 
@@ -349,8 +339,7 @@ fn no_call_is_forgotten_whatever_befalls_the_group() {
         (at(110), cut(LinkFault::Heal)),
         (at(120), do_to(1, ConsumerFault::Restart)),
     ];
-    let mut run = Run::new(config);
-    run.to(189_000);
+    let run = Run::until(config, 189_000);
     // A fetch to each broker, and now and then a heartbeat or a commit.
     let live = run.simulation.calls.live();
     assert!(live <= 18, "{live}");
@@ -397,8 +386,7 @@ proptest! {
         is_cooperative: bool,
     ) {
         let strategy = is_cooperative.then(cooperative);
-        let mut whole = Run::new(eventful(members, strategy));
-        whole.to(80_000);
+        let whole = Run::until(eventful(members, strategy), 80_000);
         let mut sliced = Run::new(eventful(members, strategy));
         let mut cuts = cuts;
         cuts.sort_unstable();

@@ -57,9 +57,7 @@ fn stored_with(mut config: Config, codec: CompressionType) -> Config {
 }
 
 fn at_10_s(config: Config) -> Run {
-    let mut run = Run::new(config);
-    run.to(10_000);
-    run
+    Run::until(config, 10_000)
 }
 
 fn log_bytes(run: &Run) -> u64 {

@@ -77,8 +77,7 @@ fn a_group_rejoins_when_its_leader_discovers_new_partitions_and_they_come_in_ord
 
 #[test]
 fn lag_of_new_partitions_counts_once_the_group_commits_there() {
-    let mut run = Run::new(growing((12, 20), "earliest"));
-    run.to(40_000);
+    let run = Run::until(growing((12, 20), "earliest"), 40_000);
     let group = run.simulation.group(GROUP);
     assert_eq!(group.partitions.len(), 6);
     let lags: Vec<_> = group
@@ -94,8 +93,7 @@ fn lag_of_new_partitions_counts_once_the_group_commits_there() {
 
 #[test]
 fn a_group_at_latest_never_reads_what_new_partitions_got_before_it_looked() {
-    let mut run = Run::new(growing((12, 20), "latest"));
-    run.to(40_000);
+    let run = Run::until(growing((12, 20), "latest"), 40_000);
     // Half of 1,000 records/s for eight seconds, and until the group is stable again.
     let skipped = skipped(&run);
     assert!((3_900..5_900).contains(&skipped), "{skipped}");
@@ -109,23 +107,20 @@ fn a_group_at_latest_never_reads_what_new_partitions_got_before_it_looked() {
 
 #[test]
 fn a_group_at_earliest_skips_nothing() {
-    let mut run = Run::new(growing((12, 20), "earliest"));
-    run.to(40_000);
+    let run = Run::until(growing((12, 20), "earliest"), 40_000);
     assert_eq!(skipped(&run), 0);
 }
 
 #[test]
 fn a_group_at_latest_that_discovers_new_partitions_first_skips_nothing() {
-    let mut run = Run::new(growing((30, 12), "latest"));
-    run.to(60_000);
+    let run = Run::until(growing((30, 12), "latest"), 60_000);
     assert!(run.saw(|fact| matches!(fact, Fact::PartitionsLearned { .. })));
     assert_eq!(skipped(&run), 0);
 }
 
 #[test]
 fn a_group_that_keeps_up_reads_every_key_in_order() {
-    let mut run = Run::new(growing((12, 11), "earliest"));
-    run.to(40_000);
+    let run = Run::until(growing((12, 11), "earliest"), 40_000);
     assert!(
         run.simulation
             .split_keys(EVENTS)
@@ -137,8 +132,7 @@ fn a_group_that_keeps_up_reads_every_key_in_order() {
 #[test]
 fn a_group_that_is_behind_on_the_old_half_reads_keys_out_of_order() {
     // 600 of 1,000 records/s: members with old partitions are behind, new ones begin at the end.
-    let mut run = Run::new(slow(growing((12, 11), "earliest"), 200));
-    run.to(60_000);
+    let run = Run::until(slow(growing((12, 11), "earliest"), 200), 60_000);
     let keys = reads(&run).keys;
     assert!(keys > 100, "{keys}");
     let said = run.facts.iter();
@@ -149,8 +143,7 @@ fn a_group_that_is_behind_on_the_old_half_reads_keys_out_of_order() {
 
 #[test]
 fn a_record_out_of_order_is_on_the_old_partition_and_overtaken_on_the_new_one() {
-    let mut run = Run::new(slow(growing((12, 11), "earliest"), 200));
-    run.to(60_000);
+    let run = Run::until(slow(growing((12, 11), "earliest"), 200), 60_000);
     let late = reads(&run).first.expect("out of order");
     assert!(late.partition.name().number < 3 && late.overtaken_on.name().number >= 3);
     assert!(late.written < late.overtaken_by);

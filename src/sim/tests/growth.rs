@@ -80,8 +80,7 @@ fn new_partitions_stand_on_the_brokers_that_the_operator_names() {
     let three = SimTime::from_seconds(3);
     config.timeline = vec![(three, Command::PlacePartitions { topic, replicas })];
     let before = Run::new(config.clone()).simulation.partition_views();
-    let mut run = Run::new(config);
-    run.to(4_000);
+    let run = Run::until(config, 4_000);
     let views = run.simulation.partition_views();
     let placed = |views: &[PartitionView]| -> Vec<Vec<BrokerIndex>> {
         views.iter().map(|view| view.replicas.clone()).collect()
@@ -96,8 +95,7 @@ fn new_partitions_stand_on_the_brokers_that_the_operator_names() {
 
 #[test]
 fn new_partitions_come_behind_all_others_and_are_shown_with_their_topic() {
-    let mut run = Run::new(growing());
-    run.to(4_000);
+    let run = Run::until(growing(), 4_000);
     let names: Vec<_> = run
         .simulation
         .partitions()
@@ -118,8 +116,7 @@ fn new_partitions_come_behind_all_others_and_are_shown_with_their_topic() {
 
 #[test]
 fn new_partitions_have_as_many_replicas_and_are_led_by_different_brokers() {
-    let mut run = Run::new(growing());
-    run.to(4_000);
+    let run = Run::until(growing(), 4_000);
     let views = run.simulation.partition_views();
     let mut leaders: Vec<_> = views[3..6].iter().filter_map(|view| view.leader).collect();
     leaders.sort_unstable();
@@ -129,8 +126,7 @@ fn new_partitions_have_as_many_replicas_and_are_led_by_different_brokers() {
 
 #[test]
 fn what_is_written_to_new_partitions_is_replicated() {
-    let mut run = Run::new(growing());
-    run.to(20_000);
+    let run = Run::until(growing(), 20_000);
     let views = run.simulation.partition_views();
     for view in &views[3..6] {
         assert!(view.log_end_offset - view.high_watermark < 200, "{view:?}");
@@ -144,8 +140,7 @@ fn keyless_records_are_spread_over_new_partitions_too() {
     for producer in &mut config.producers {
         producer.loads = vec![keyless(load(3_000))];
     }
-    let mut run = Run::new(config);
-    run.to(60_000);
+    let run = Run::until(config, 60_000);
     let new = &run.records_in()[3..6];
     assert!(new.iter().all(|&records| records > 20_000));
 }
@@ -172,8 +167,7 @@ fn a_dead_broker_gets_replicas_of_new_partitions_but_leads_none() {
         (SimTime::from_seconds(1), dies),
         (SimTime::from_seconds(20), to(9)),
     ];
-    let mut run = Run::new(config);
-    run.to(22_000);
+    let run = Run::until(config, 22_000);
     let views = run.simulation.partition_views();
     let new = &views[3..9];
     assert!(
@@ -222,8 +216,7 @@ fn remembering_records_changes_nothing() {
 
 #[test]
 fn keys_that_moved_are_found_on_both_partitions() {
-    let mut run = Run::new(remembered());
-    run.to(30_000);
+    let run = Run::until(remembered(), 30_000);
     let moved = (1..=5_000)
         .map(|n| format!("rider-{n}"))
         .filter(|key| {
@@ -240,8 +233,7 @@ fn keys_that_moved_are_found_on_both_partitions() {
 
 #[test]
 fn a_split_key_is_said_with_its_partitions_when_it_first_is() {
-    let mut run = Run::new(remembered());
-    run.to(12_000);
+    let run = Run::until(remembered(), 12_000);
     let first = run.facts.iter().find_map(|stamped| match &stamped.fact {
         Fact::KeySplit {
             key, partitions, ..
@@ -258,8 +250,7 @@ fn a_split_key_is_said_with_its_partitions_when_it_first_is() {
 
 #[test]
 fn a_log_whose_records_are_remembered_tells_their_keys() {
-    let mut run = Run::new(remembered());
-    run.to(2_000);
+    let run = Run::until(remembered(), 2_000);
     let index = run.simulation.partitions().next().unwrap();
     let lines = run.simulation.log_lines(index);
     let first = (1..100).find(|n| murmur2_partition(format!("rider-{n}").as_bytes(), 3) == 0);
@@ -283,8 +274,7 @@ fn compacted() -> Config {
 
 #[test]
 fn a_compacted_topic_keeps_a_value_of_a_moved_key_on_each_of_its_partitions() {
-    let mut run = Run::new(compacted());
-    run.to(60_000);
+    let run = Run::until(compacted(), 60_000);
     let moved = (1..=10).map(|n| format!("user-{n}")).filter(|key| {
         let [before, after] = [3, 6].map(|count| murmur2_partition(key.as_bytes(), count));
         before != after
@@ -308,8 +298,7 @@ fn a_compacted_topic_refuses_records_without_a_key() {
     for producer in &mut config.producers {
         producer.loads = vec![keyless(load(100))];
     }
-    let mut run = Run::new(config);
-    run.to(2_000);
+    let run = Run::until(config, 2_000);
     let is_refused = |fact: &Fact| {
         matches!(fact, Fact::BatchFailed { exception, .. }
         if exception.class.is_java(ExceptionClass::InvalidRecord))
@@ -338,8 +327,7 @@ fn copied() -> Config {
 
 #[test]
 fn a_copy_brings_every_record_with_its_key_and_splits_none() {
-    let mut run = Run::new(copied());
-    run.to(20_000);
+    let run = Run::until(copied(), 20_000);
     let simulation = &run.simulation;
     let views = simulation.partition_views();
     let count = |topic: usize| -> u64 {
@@ -387,8 +375,7 @@ fn a_send_to_a_partition_that_does_not_exist_yet_goes_on_when_it_does() {
     for producer in &mut config.producers {
         producer.loads[0].keys = cycle(Vec::new(), Some(5));
     }
-    let mut run = Run::new(config);
-    run.to(10_000);
+    let run = Run::until(config, 10_000);
     // Its thread asks for metadata again and again, so it does not wait for the next refresh.
     let learned = learned(&run, 0).unwrap();
     assert!((3_000..4_100).contains(&learned), "{learned}");

@@ -77,8 +77,7 @@ fn keyed_records_go_where_their_keys_say_whatever_the_rack() {
 #[test]
 fn bytes_to_brokers_of_other_racks_are_counted() {
     let in_a = [("client.rack", "a")];
-    let mut run = Run::new(racked(with((4, 4), &in_a, load(10_000))));
-    run.to(10_000);
+    let run = Run::until(racked(with((4, 4), &in_a, load(10_000))), 10_000);
     let elsewhere: u64 = run
         .simulation
         .partition_views()
@@ -103,8 +102,7 @@ fn bytes_to_brokers_of_other_racks_are_counted() {
 fn where_an_older_client_stands_is_known_from_its_machine() {
     let mut config = racked(with((4, 3), &[], load(1_000)));
     config.producers[0].rack = Some("b".to_string());
-    let mut run = Run::new(config);
-    run.to(10_000);
+    let run = Run::until(config, 10_000);
     assert!(run.simulation.producer_totals(TRIPS).cross_rack_bytes > 0);
 }
 
@@ -244,8 +242,7 @@ fn share_of_slow_leader(given: &[(&str, &str)], load: LoadConfig) -> f64 {
     let mut config = with((4, 3), given, load);
     config.brokers[2].request_time = SimSpan::from_millis(20);
     config.producers[0].loads[0].records_max = Some(100_000);
-    let mut run = Run::new(config);
-    run.to(60_000);
+    let run = Run::until(config, 60_000);
     records_of(&run, 2) as f64 / run.records_in().iter().sum::<u64>() as f64
 }
 
@@ -265,8 +262,7 @@ fn keyless_records_avoid_a_slow_leader_and_more_so_one_that_is_late() {
 #[test]
 fn keyed_records_wait_for_their_slow_leader() {
     let fast = {
-        let mut run = Run::new(with((4, 3), &[], load(10_000)));
-        run.to(10_000);
+        let run = Run::until(with((4, 3), &[], load(10_000)), 10_000);
         records_of(&run, 2) as f64 / run.records_in().iter().sum::<u64>() as f64
     };
     let late = [("partitioner.availability.timeout.ms", "5")];

@@ -61,8 +61,7 @@ fn cut(at_seconds: u64, fault: LinkFault) -> (SimTime, Command) {
 
 #[test]
 fn the_first_batch_needs_three_round_trips_for_metadata_and_two_for_its_leader() {
-    let mut run = Run::new(loaded(load(1000)));
-    run.to(20);
+    let run = Run::until(loaded(load(1000)), 20);
     assert_eq!(
         run.first(|f| matches!(f, Fact::MetadataUpdated { .. })),
         Some(3)
@@ -75,8 +74,7 @@ fn the_first_batch_needs_three_round_trips_for_metadata_and_two_for_its_leader()
 fn a_healthy_producer_acknowledges_everything_and_keeps_nothing() {
     let mut limited = load(10_000);
     limited.records_max = Some(50_000);
-    let mut run = Run::new(loaded(limited));
-    run.to(10_000);
+    let run = Run::until(loaded(limited), 10_000);
     let view = run.simulation.producer(TRIPS);
     assert_eq!(
         (view.totals.records_sent, view.totals.records_acked),
@@ -92,8 +90,7 @@ fn no_request_is_forgotten_by_both_client_and_world() {
     config.timeline.push(cut(70, LinkFault::Heal));
     let kill = Command::Broker(BrokerIndex(1), KILL);
     config.timeline.push((SimTime::from_seconds(80), kill));
-    let mut run = Run::new(config);
-    run.to(190_000);
+    let run = Run::until(config, 190_000);
     // What two brokers have in flight, one request that waits for a dead one's metadata.
     assert!(
         run.simulation.requests.live() <= 12,
@@ -104,8 +101,7 @@ fn no_request_is_forgotten_by_both_client_and_world() {
 
 #[test]
 fn the_pool_is_full_when_2048_batches_wait_and_not_when_the_bytes_say_so() {
-    let mut run = Run::new(slow_disks(loaded(load(10_000))));
-    run.to(10_000);
+    let run = Run::until(slow_disks(loaded(load(10_000))), 10_000);
     let full = run
         .first(|f| matches!(f, Fact::PoolExhausted { .. }))
         .unwrap();
@@ -186,8 +182,7 @@ fn the_wait_ratio_climbs_late() {
 fn a_record_that_finds_no_memory_for_a_minute_is_refused_in_the_clients_own_words() {
     let mut config = slow_disks(loaded(load(10_000)));
     config.timeline.push(cut(60, LinkFault::Cut));
-    let mut run = Run::new(config);
-    run.to(125_000);
+    let run = Run::until(config, 125_000);
     let refusals: Vec<_> = run
         .facts
         .iter()
@@ -212,8 +207,7 @@ fn a_record_that_finds_no_memory_for_a_minute_is_refused_in_the_clients_own_word
 fn refused_connections_wipe_topics_and_the_next_send_waits_for_metadata() {
     let mut config = slow_disks(loaded(load(10_000)));
     config.timeline.push(cut(60, LinkFault::Refuse));
-    let mut run = Run::new(config);
-    run.to(185_000);
+    let run = Run::until(config, 185_000);
     let wiped = run
         .first(|f| matches!(f, Fact::Rebootstrapped { .. }))
         .unwrap();
@@ -245,8 +239,7 @@ fn one_dead_leader_pins_the_pool_of_healthy_partitions_too() {
         .collect();
     let kill = Command::Broker(BrokerIndex(0), KILL);
     config.timeline.push((SimTime::from_seconds(10), kill));
-    let mut run = Run::new(config);
-    run.to(190_000);
+    let run = Run::until(config, 190_000);
     let first_wait = run
         .first(|f| matches!(f, Fact::PoolExhausted { .. }))
         .unwrap();
@@ -258,8 +251,7 @@ fn one_dead_leader_pins_the_pool_of_healthy_partitions_too() {
 fn a_waited_for_record_lingers_alone() {
     let mut synchronous = load(1_000_000);
     synchronous.await_acks = AwaitAcks::Every(1);
-    let mut run = Run::new(client(loaded(synchronous), &[("linger.ms", "100")]));
-    run.to(10_000);
+    let run = Run::until(client(loaded(synchronous), &[("linger.ms", "100")]), 10_000);
     let sent = run.simulation.producer(TRIPS).totals.records_sent;
     assert!((97..=99).contains(&sent), "{sent}");
 }
@@ -271,8 +263,7 @@ fn an_unknown_topic_blocks_send_for_max_block_ms() {
     for broker in &mut config.brokers {
         broker.settings.auto_create_topics = false;
     }
-    let mut run = Run::new(config);
-    run.to(130_000);
+    let run = Run::until(config, 130_000);
     let refused = run
         .first(|f| matches!(f, Fact::RecordRefused { .. }))
         .unwrap();
@@ -284,8 +275,7 @@ fn an_unknown_topic_blocks_send_for_max_block_ms() {
 fn brokers_create_a_missing_topic_unless_they_are_told_not_to() {
     let mut config = loaded(load(1000));
     config.topics[0].existing = None;
-    let mut run = Run::new(config);
-    run.to(5_000);
+    let run = Run::until(config, 5_000);
     assert!(run.simulation.producer(TRIPS).totals.records_acked > 4_000);
 }
 
@@ -293,8 +283,7 @@ fn brokers_create_a_missing_topic_unless_they_are_told_not_to() {
 fn a_process_that_exits_without_flush_loses_what_it_buffered() {
     let mut short = load(10_000);
     (short.records_max, short.at_end) = (Some(1_000), AtEnd::Exit);
-    let mut run = Run::new(client(loaded(short), &[("linger.ms", "1000")]));
-    run.to(5_000);
+    let run = Run::until(client(loaded(short), &[("linger.ms", "1000")]), 5_000);
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!(
         totals.records_sent,
@@ -307,8 +296,7 @@ fn a_process_that_exits_without_flush_loses_what_it_buffered() {
 fn close_sends_what_is_left_before_it_returns() {
     let mut short = load(10_000);
     (short.records_max, short.at_end) = (Some(1_000), AtEnd::Close);
-    let mut run = Run::new(client(loaded(short), &[("linger.ms", "1000")]));
-    run.to(5_000);
+    let run = Run::until(client(loaded(short), &[("linger.ms", "1000")]), 5_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 1_000);
     assert!(run.saw(|f| matches!(f, Fact::ClientClosed { .. })));
 }
@@ -341,8 +329,7 @@ fn a_healed_cut_lets_everything_through_and_nothing_stands_twice() {
     let mut config = loaded(limited);
     config.timeline.push(cut(5, LinkFault::Cut));
     config.timeline.push(cut(50, LinkFault::Heal));
-    let mut run = Run::new(config);
-    run.to(120_000);
+    let run = Run::until(config, 120_000);
     let appended: u64 = run.records_in().iter().sum();
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!(
@@ -354,8 +341,7 @@ fn a_healed_cut_lets_everything_through_and_nothing_stands_twice() {
 
 #[test]
 fn without_keys_every_partition_gets_its_share() {
-    let mut run = Run::new(loaded(keyless(load(20_000))));
-    run.to(30_000);
+    let run = Run::until(loaded(keyless(load(20_000))), 30_000);
     for partition in run.simulation.partition_views() {
         let share = partition.records_in as f64 / 600_000.0;
         assert!((share - 1.0 / 12.0).abs() < 0.01, "{share}");
@@ -368,8 +354,7 @@ fn shares_beside_a_slow_broker(version: KafkaVersion) -> Vec<f64> {
     config.brokers[2].request_time = SimSpan::from_millis(20);
     config.producers[0] = producer_of(version, "trips", &[]);
     config.producers[0].loads.push(keyless(load(10_000)));
-    let mut run = Run::new(config);
-    run.to(10_000);
+    let run = Run::until(config, 10_000);
     let views = run.simulation.partition_views();
     let records = |broker: u16| -> f64 {
         let led = views
@@ -406,8 +391,7 @@ fn gone_round(version: KafkaVersion) -> Vec<u64> {
     let mut config = world();
     config.producers[0] = producer_of(version, "trips", &given);
     config.producers[0].loads.push(load(10));
-    let mut run = Run::new(config);
-    run.to(120_050);
+    let run = Run::until(config, 120_050);
     run.records_in()
 }
 
@@ -428,8 +412,7 @@ fn a_restarted_process_goes_on_with_another_producer_id() {
     let mut config = loaded(load(1000));
     let restart = Command::Producer(TRIPS, ProducerFault::Restart);
     config.timeline.push((SimTime::from_seconds(5), restart));
-    let mut run = Run::new(config);
-    run.to(10_000);
+    let run = Run::until(config, 10_000);
     assert_eq!(run.simulation.producer(TRIPS).producer_id, Some((1000, 0)));
     assert!(run.simulation.producer(TRIPS).totals.records_acked > 9_000);
 }
@@ -553,8 +536,7 @@ fn a_thread_in_arrears_that_waits_for_memory_does_not_wait_out_the_linger() {
     let mut in_arrears = load(10_000);
     in_arrears.pacing = Pacing::Open;
     config.producers[0].loads.push(in_arrears);
-    let mut run = Run::new(config);
-    run.to(2_000);
+    let run = Run::until(config, 2_000);
     // Two batches of a record or two each round trip of a millisecond, not each linger.
     let acked = run.simulation.producer(TRIPS).totals.records_acked;
     assert!(acked > 2_000, "{acked}");

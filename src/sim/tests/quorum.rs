@@ -42,8 +42,7 @@ fn leader_after(run: &Run, since: u64) -> Option<u64> {
 
 #[test]
 fn the_death_of_the_active_controller_costs_a_fetch_timeout_and_a_whole_session() {
-    let mut run = Run::new(combined(&[(20_300, FIRST, KILL)]));
-    run.to(40_000);
+    let run = Run::until(combined(&[(20_300, FIRST, KILL)]), 40_000);
     // The others last heard from it at 20.0 s.
     assert_eq!(elected(&run), [(20_300, None), (22_002, Some(SECOND))]);
     // The eighth of its looks, each an eighth of a session, is a millisecond beyond 9 s.
@@ -54,8 +53,7 @@ fn the_death_of_the_active_controller_costs_a_fetch_timeout_and_a_whole_session(
 fn the_death_of_another_controller_costs_a_session_only() {
     let mut config = combined(&[(20_300, FIRST, KILL)]);
     config.controllers = vec![SECOND, FIRST, THIRD];
-    let mut run = Run::new(config);
-    run.to(40_000);
+    let run = Run::until(config, 40_000);
     assert_eq!(elected(&run), []);
     let led = leader_after(&run, 20_300).unwrap();
     assert!((29_000..30_200).contains(&led), "{led}");
@@ -90,8 +88,7 @@ fn a_controller_cut_off_from_the_others_loses_its_office_and_its_partitions() {
     let mut config = combined(&[]);
     let cut = Command::Link(Peer::Controller, Peer::Broker(FIRST), LinkFault::Cut);
     config.timeline.push((SimTime::from_millis(20_000), cut));
-    let mut run = Run::new(config);
-    run.to(40_000);
+    let run = Run::until(config, 40_000);
     assert_eq!(elected(&run), [(22_002, Some(SECOND))]);
     assert_eq!(run.simulation.partition(EVENTS).leader, Some(SECOND));
 }
@@ -108,8 +105,7 @@ fn a_pause_shorter_than_the_fetch_timeout_changes_no_controller() {
 
 #[test]
 fn a_controller_that_shuts_down_in_order_hands_over_at_once() {
-    let mut run = Run::new(combined(&[(20_000, FIRST, BrokerFault::Stop)]));
-    run.to(40_000);
+    let run = Run::until(combined(&[(20_000, FIRST, BrokerFault::Stop)]), 40_000);
     let changes = elected(&run);
     let gap = changes[1].0 - changes[0].0;
     assert!(gap <= 2, "{changes:?}");

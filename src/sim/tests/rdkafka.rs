@@ -89,8 +89,7 @@ fn a_healthy_producer_that_polls_hears_of_everything_and_keeps_nothing() {
         records_max: Some(50_000),
         ..polling(load(10_000), Polling::Calls(1))
     };
-    let mut run = Run::new(loaded(limited, |_| {}));
-    run.to(10_000);
+    let run = Run::until(loaded(limited, |_| {}), 10_000);
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!(
         (totals.records_sent, totals.records_acked),
@@ -157,8 +156,7 @@ fn a_thread_that_blocks_on_a_full_queue_and_alone_polls_never_goes_on() {
     assert_eq!(run.simulation.producer(TRIPS).totals.records_sent, 500);
     // Another thread that polls lets it go on.
     let interval = Polling::Interval(SimSpan::from_millis(10));
-    let mut run = Run::new(config(polling(blocking, interval)));
-    run.to(5_000);
+    let run = Run::until(config(polling(blocking, interval)), 5_000);
     assert!(run.simulation.producer(TRIPS).totals.records_sent > 100_000);
     assert_eq!(refusals(&run, RdkafkaError::QueueFull), 0);
 }
@@ -185,8 +183,7 @@ fn linger_counts_from_the_oldest_message() {
     slow.records_max = Some(1_000);
     let mut config = loaded(slow, |_| {});
     config.topics[0] = topic("events", 1, 1);
-    let mut run = Run::new(config);
-    run.to(5_000);
+    let run = Run::until(config, 5_000);
     // Six records fall into five milliseconds, both ends included.
     let requests: u64 = (0..3)
         .map(|broker| run.simulation.broker(BrokerIndex(broker)).produce_requests)
@@ -197,8 +194,7 @@ fn linger_counts_from_the_oldest_message() {
 #[test]
 fn keyless_messages_stay_with_a_partition_for_a_time_and_not_for_a_size() {
     let many = keyless(polling(load(2_000), Polling::Calls(1)));
-    let mut run = Run::new(loaded(many, |_| {}));
-    run.to(60_000);
+    let run = Run::until(loaded(many, |_| {}), 60_000);
     let views = run.simulation.partition_views();
     let mean = views.iter().map(|p| p.records_in).sum::<u64>() / 12;
     // Each draw brings about 21 records, whatever their size.
@@ -238,8 +234,7 @@ fn a_topic_that_does_not_exist_fails_its_messages_when_it_had_time_to_appear() {
         .script
         .push(step(40_000, Call::Poll(SimSpan::ZERO)));
     config.producers[0].script.push(record(41_000));
-    let mut run = Run::new(config);
-    run.to(45_000);
+    let run = Run::until(config, 45_000);
     assert_eq!(failures(&run, RdkafkaError::UnknownTopicOrPart).len(), 1);
     assert_eq!(refusals(&run, RdkafkaError::UnknownTopic), 1);
 }
@@ -250,7 +245,6 @@ fn a_message_larger_than_the_client_allows_is_refused_at_once() {
     if let Call::Produce(record) = &mut config.producers[0].script[0].call {
         record.value = Some(vec![0; 1_000 - 35]);
     }
-    let mut run = Run::new(config);
-    run.to(1_000);
+    let run = Run::until(config, 1_000);
     assert_eq!(refusals(&run, RdkafkaError::MsgSizeTooLarge), 1);
 }

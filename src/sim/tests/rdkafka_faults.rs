@@ -37,9 +37,7 @@ fn refused(error: ErrorCode) -> Run {
     let mut config = at_once(configured(|client| client.linger_us = 0), 500, 1);
     config.producers[0].script.insert(0, record(0));
     at(&mut config, 400, inject(error, 3));
-    let mut run = Run::new(config);
-    run.to(5_000);
-    run
+    Run::until(config, 5_000)
 }
 
 #[test]
@@ -95,8 +93,7 @@ fn a_retried_batch_is_overtaken_without_idempotence_and_not_with_it() {
             existing.history = HistoryDetail::Batches;
         }
         at(&mut config, 900, inject(ErrorCode::NotEnoughReplicas, 1));
-        let mut run = Run::new(config);
-        run.to(5_000);
+        let run = Run::until(config, 5_000);
         run.simulation.log_lines(PartitionIndex::of_first_topic(0))
     };
     let overtaken = ["0 trips#0", "1 trips#2", "2 trips#3", "3 trips#1"];
@@ -150,9 +147,7 @@ fn after_a_gap(idempotence: RdkafkaIdempotence) -> Run {
     let mut config = at_once(config, 1_000, 3);
     config.producers[0].script.push(record(2_000));
     at(&mut config, 900, inject(ErrorCode::MessageTooLarge, 1));
-    let mut run = Run::new(config);
-    run.to(5_000);
-    run
+    Run::until(config, 5_000)
 }
 
 #[test]
@@ -201,8 +196,7 @@ fn dead_brokers(version: RdkafkaVersion) -> Vec<u64> {
         config.producers[0].script.push(step(at, call));
     }
     kill_all(&mut config, 10_000);
-    let mut run = Run::new(config);
-    run.to(40_000);
+    let run = Run::until(config, 40_000);
     failures(&run, RdkafkaError::MsgTimedOut)
 }
 
@@ -245,8 +239,7 @@ fn close_sends_what_is_left_and_waits_for_it() {
     config.producers[0]
         .script
         .push(step(2_000, Call::Close(None)));
-    let mut run = Run::new(config);
-    run.to(3_000);
+    let run = Run::until(config, 3_000);
     let closed = run.first(|fact| matches!(fact, Fact::ClientClosed { .. }));
     assert!((2_000..2_010).contains(&closed.unwrap()), "{closed:?}");
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 100);
@@ -259,8 +252,7 @@ fn a_close_whose_time_is_over_purges() {
     config.timeline.push((SimTime::from_millis(500), cut));
     let close = Call::Close(Some(SimSpan::from_seconds(1)));
     config.producers[0].script.push(step(2_000, close));
-    let mut run = Run::new(config);
-    run.to(5_000);
+    let run = Run::until(config, 5_000);
     let purged = [RdkafkaError::PurgeQueue, RdkafkaError::PurgeInflight];
     let count: usize = purged.map(|error| failures(&run, error).len()).iter().sum();
     assert!(count > 0);
@@ -274,8 +266,7 @@ fn await_waits_for_each_acknowledgement_from_the_first_record_on() {
         records_max: Some(50),
         ..polling(load(1_000_000), Polling::Calls(1))
     };
-    let mut run = Run::new(loaded(each, |client| client.linger_us = 0));
-    run.to(5_000);
+    let run = Run::until(loaded(each, |client| client.linger_us = 0), 5_000);
     assert_eq!(run.simulation.producer(TRIPS).totals.records_acked, 50);
     assert_eq!(queue(&run).messages, 0);
 }
@@ -290,8 +281,7 @@ fn after_a_dead_leader_messages_go_to_the_next_one_and_nothing_is_lost() {
     config.topics[0] = topic("events", 12, 3);
     let kill = Command::Broker(BrokerIndex(1), KILL);
     config.timeline.push((SimTime::from_seconds(3), kill));
-    let mut run = Run::new(config);
-    run.to(120_000);
+    let run = Run::until(config, 120_000);
     let totals = run.simulation.producer(TRIPS).totals;
     assert_eq!((totals.records_acked, totals.records_failed), (100_000, 0));
 }
@@ -302,8 +292,7 @@ fn without_rebootstrapping_the_reconnect_backoff_grows_fourfold_with_each_failur
     let mut config = at_once(settings, 1_000, 1);
     kill_all(&mut config, 500);
     config.producers[0].script.insert(0, record(0));
-    let mut run = Run::new(config);
-    run.to(60_000);
+    let run = Run::until(config, 60_000);
     let moments = run.moments(|fact| {
         matches!(fact, Fact::Disconnected { node: crate::sim::fact::Node::Broker(b), .. }
             if *b == BrokerIndex(0))
@@ -321,8 +310,7 @@ fn all_brokers_down_sends_the_client_back_to_its_bootstrap_list() {
     let mut config = at_once(configured(|_| {}), 1_000, 1);
     kill_all(&mut config, 500);
     config.producers[0].script.insert(0, record(0));
-    let mut run = Run::new(config);
-    run.to(60_000);
+    let run = Run::until(config, 60_000);
     assert!(run.saw(|fact| matches!(fact, Fact::Rebootstrapped { .. })));
 }
 
@@ -344,8 +332,7 @@ fn how_a_run_is_sliced_changes_nothing() {
         config.timeline.push((SimTime::from_seconds(2), kill));
         config
     };
-    let mut whole = Run::new(config());
-    whole.to(15_000);
+    let whole = Run::until(config(), 15_000);
     let mut sliced = Run::new(config());
     for millis in (0..15_000).step_by(137) {
         sliced.to(millis);

@@ -182,8 +182,7 @@ fn calls_that_the_state_does_not_allow_name_it() {
 fn without_a_transactional_id_there_is_no_such_call() {
     let mut config = owner(&[(0, Call::InitTransactions)], |_| {});
     config.producers[0].client = rdkafka("trips", |_| {}).client;
-    let mut run = Run::new(config);
-    run.to(1_000);
+    let run = Run::until(config, 1_000);
     assert_eq!(names(&run), [("_NOT_CONFIGURED", Remedy::None)]);
 }
 
@@ -346,8 +345,7 @@ fn loaded() -> Config {
 
 #[test]
 fn a_load_commits_its_transactions_one_after_the_other() {
-    let mut run = Run::new(loaded());
-    run.to(20_000);
+    let run = Run::until(loaded(), 20_000);
     let commits = run.facts.iter().filter(|stamped| {
         matches!(&stamped.fact, Fact::TransactionChanged { state, .. }
             if *state == TransactionState::CompleteCommit)

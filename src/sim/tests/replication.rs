@@ -134,8 +134,7 @@ fn an_eligible_replica_leads_and_not_the_one_that_lost_its_tail() {
     assert_eq!(view(&run).leader, Some(THIRD));
 
     config.kafka = KafkaVersion::new(4, 0, 0);
-    let mut before = Run::new(config);
-    before.to(55_000);
+    let before = Run::until(config, 55_000);
     assert_eq!(view(&before).leader, Some(FIRST));
 }
 
@@ -182,8 +181,7 @@ fn an_unclean_election_is_refused_where_somebody_leads() {
         partition: Some(NAME),
     };
     at(&mut config, 10_000, unclean);
-    let mut run = Run::new(config);
-    run.to(12_000);
+    let run = Run::until(config, 12_000);
     assert_eq!(view(&run).leader_epoch, 0);
 }
 

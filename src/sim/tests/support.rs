@@ -226,6 +226,13 @@ impl Run {
         }
     }
 
+    /// A run that has gone on to a moment.
+    pub fn until(config: Config, millis: u64) -> Self {
+        let mut run = Self::new(config);
+        run.to(millis);
+        run
+    }
+
     /// Goes on to a moment.
     pub fn to(&mut self, millis: u64) -> &mut Self {
         self.until_nanos(millis * 1_000_000)

@@ -86,8 +86,7 @@ fn committing() -> Vec<(u64, Call)> {
 
 #[test]
 fn a_commit_ends_in_a_marker_in_every_partition() {
-    let mut run = Run::new(owner(&committing()));
-    run.to(4_000);
+    let run = Run::until(owner(&committing()), 4_000);
     assert!(thrown(&run, TRIPS).is_empty());
     assert_eq!(lines(&run, 0), ["0 #0 committed", "1 COMMIT 0/1"]);
     assert_eq!(lines(&run, 1), ["0 #0 committed", "1 COMMIT 0/1"]);
@@ -100,8 +99,7 @@ fn a_commit_ends_in_a_marker_in_every_partition() {
 fn no_request_is_left_over_when_a_transactional_client_has_closed() {
     let mut calls = committing();
     calls.push((3_000, Call::Close(None)));
-    let mut run = Run::new(owner(&calls));
-    run.to(5_000);
+    let run = Run::until(owner(&calls), 5_000);
     assert_eq!(run.simulation.requests.live(), 0);
 }
 
@@ -113,8 +111,7 @@ fn close_aborts_what_is_open() {
         (1_000, record(0)),
         (2_000, Call::Close(None)),
     ];
-    let mut run = Run::new(owner(&calls));
-    run.to(5_000);
+    let run = Run::until(owner(&calls), 5_000);
     assert_eq!(lines(&run, 0), ["0 #0 aborted", "1 ABORT 0/1"]);
     assert!(run.saw(|fact| matches!(fact, Fact::ClientClosed { .. })));
 }
@@ -263,8 +260,7 @@ fn without_enough_brokers_for_its_log_there_is_no_coordinator_and_the_call_times
     ]);
     config.brokers.truncate(1);
     config.topics = vec![topic("events", 1, 1)];
-    let mut run = Run::new(config);
-    run.to(70_000);
+    let run = Run::until(config, 70_000);
     let thrown = thrown(&run, TRIPS);
     assert!(
         thrown[0].class.is_java(ExceptionClass::Timeout),
@@ -288,8 +284,7 @@ fn a_plain_producer_has_no_transactions() {
     let script = config.producers[0].script.clone();
     config.producers[0] = producer("trips", &[]);
     config.producers[0].script = script;
-    let mut run = Run::new(config);
-    run.to(1_000);
+    let run = Run::until(config, 1_000);
     let texts: Vec<_> = thrown(&run, TRIPS)
         .iter()
         .map(|thrown| &thrown.text)
