@@ -370,15 +370,9 @@ mod tests {
 
     fn batch(records: u32) -> LogBatch {
         LogBatch {
-            base_offset: 0,
             records,
-            bytes: records * 100,
             producer: ProducerIndex(0),
-            first_ordinal: 0,
-            leader_epoch: 0,
-            stamp: Stamp::NONE,
-            codec: CompressionType::None,
-            appended: SimTime::ZERO,
+            ..LogBatch::of_broker(records * 100, Stamp::NONE)
         }
     }
 

@@ -228,14 +228,9 @@ mod tests {
                     .note_append(&self.settings, (self.next, 100), now);
                 self.dirty.push(LogBatch {
                     base_offset: self.next,
-                    records: 1,
-                    bytes: 100,
                     producer: TRIPS,
                     first_ordinal: self.next,
-                    leader_epoch: 0,
-                    stamp: crate::sim::log::batches::Stamp::NONE,
-                    codec: crate::kafka::settings::CompressionType::None,
-                    appended: SimTime::ZERO,
+                    ..LogBatch::of_broker(100, crate::sim::log::batches::Stamp::NONE)
                 });
                 self.next += 1;
             }
