@@ -21,9 +21,9 @@ pub struct Transact {
 
 impl Transact {
     /// What is not answered yet.
-    pub(crate) fn asking(ask: TxnAsk) -> Box<Self> {
+    pub(crate) fn asking(ask: TxnAsk) -> Self {
         let answer = TxnAnswer::Done;
-        Box::new(Self { ask, answer })
+        Self { ask, answer }
     }
 }
 

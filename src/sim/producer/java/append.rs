@@ -15,7 +15,7 @@ use crate::sim::producer::api::{Route, SendCall, Sent};
 use crate::sim::producer::java::accumulator::{Room, Urgency};
 use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::buffer_pool::Allocation;
-use crate::sim::producer::java::client::{Client, exception};
+use crate::sim::producer::java::client::Client;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -111,7 +111,7 @@ impl Client {
             _ => message::topic_not_present(topic, max_block_ms),
         };
         self.metrics.send_failed(ctx.now.as_millis());
-        exception(ExceptionClass::Timeout, text)
+        Exception::shared(ExceptionClass::Timeout, text)
     }
 
     /// `max.block.ms` is over for a thread that waits for memory.
@@ -135,7 +135,7 @@ impl Client {
         }
         .text();
         self.serve_waiters(ctx.now);
-        exception(ExceptionClass::BufferExhausted, text)
+        Exception::shared(ExceptionClass::BufferExhausted, text)
     }
 
     #[cold]
@@ -148,7 +148,7 @@ impl Client {
                 .unwrap_or_else(|| {
                     let text =
                         message::topic_not_authorized(&ctx.config.topics[call.topic.index()].name);
-                    exception(ExceptionClass::TopicAuthorization, text)
+                    Exception::shared(ExceptionClass::TopicAuthorization, text)
                 }),
         )
     }
@@ -222,7 +222,10 @@ impl Client {
                     Allocation::Impossible => {
                         let total = self.pool.total_bytes();
                         let text = message::hard_limit_on_memory(u64::from(size), total);
-                        return Sent::Failed(exception(ExceptionClass::IllegalArgument, text));
+                        return Sent::Failed(Exception::shared(
+                            ExceptionClass::IllegalArgument,
+                            text,
+                        ));
                     }
                 }
                 // Looks again before it makes a batch, as after the allocation in Kafka.
@@ -293,7 +296,7 @@ impl Client {
         if class.is_a(ExceptionClass::Kafka) {
             self.metrics.send_failed(ctx.now.as_millis());
         }
-        Sent::Failed(exception(class, text))
+        Sent::Failed(Exception::shared(class, text))
     }
 
     /// The partition that a call would go to, for facts; none while it is undecided.

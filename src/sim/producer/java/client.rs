@@ -324,11 +324,3 @@ impl Client {
         self.accumulator.batches.is_incomplete(id, serial)
     }
 }
-
-/// An exception to hand to the application.
-pub(crate) fn exception(
-    class: crate::kafka::exception::ExceptionClass,
-    text: impl Into<String>,
-) -> Arc<Exception> {
-    Exception::shared(class, text)
-}

@@ -169,7 +169,7 @@ impl Client {
         if let Some(transaction) = &self.transaction {
             let (transactional_id, version) = transaction.produces();
             let ask = TxnAsk::Produce(transactional_id, version);
-            request.transaction = Some(Transact::asking(ask));
+            request.transaction = Some(Box::new(Transact::asking(ask)));
         }
         request.parts.reserve_exact(batches.len());
         for &batch_id in batches {

@@ -10,7 +10,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::sim::fact::{Exception, Fact, Flow};
 use crate::sim::producer::java::batch::{BatchId, Stage};
-use crate::sim::producer::java::client::{Client, Woken, exception};
+use crate::sim::producer::java::client::{Client, Woken};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
@@ -98,7 +98,7 @@ impl Client {
         let topic = self.accumulator.queues[queue as usize].topic.index();
         self.metrics
             .batch_failed(topic, records, ctx.now.as_millis());
-        let exception = exception(class, text);
+        let exception = Exception::shared(class, text);
         self.fail_transaction(&exception);
         self.report_failure(ctx, id, exception);
     }

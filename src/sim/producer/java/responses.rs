@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
-use crate::sim::fact::{Acknowledged, Fact, Flow, Node};
+use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, Node};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::log::partition::next_sequence;
 use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::{BatchId, LeaderOfRetry, Stage};
-use crate::sim::producer::java::client::{Client, Left, Woken, exception};
+use crate::sim::producer::java::client::{Client, Left, Woken};
 use crate::sim::producer::java::idempotence::{Idempotence, ProducerIdState};
 use crate::sim::producer::java::metadata::{News, Standing};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
@@ -381,7 +381,7 @@ impl Client {
         if self.fatal.is_some() {
             return;
         }
-        let fatal = exception(error.exception(), text);
+        let fatal = Exception::shared(error.exception(), text);
         let fact = Fact::ClientFailed {
             producer: self.me,
             exception: Arc::clone(&fatal),

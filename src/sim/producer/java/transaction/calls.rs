@@ -14,7 +14,7 @@ use crate::sim::ids::{GroupIndex, TopicPartition};
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::Outcome;
 use crate::sim::producer::api::Transacted;
-use crate::sim::producer::java::client::{Client, exception};
+use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::transaction::requests::{For, TxnRequest, TxnRequestKind};
 use crate::sim::producer::java::transaction::state::State;
 use crate::sim::producer::java::transaction::{Awaited, EpochBump, Started, TransactionManager};
@@ -27,7 +27,7 @@ impl Client {
     pub fn transact(&mut self, ctx: &Context<'_>, call: &Call) -> Transacted {
         if self.closing != Closing::No {
             let text = crate::kafka::message::PRODUCER_CLOSED;
-            return Transacted::Threw(exception(ExceptionClass::IllegalState, text));
+            return Transacted::Threw(Exception::shared(ExceptionClass::IllegalState, text));
         }
         let Some(manager) = &mut self.transaction else {
             let text = if self.idempotence.is_on() {
@@ -35,7 +35,7 @@ impl Client {
             } else {
                 message::TRANSACTIONS_NOT_ENABLED
             };
-            return Transacted::Threw(exception(ExceptionClass::IllegalState, text));
+            return Transacted::Threw(Exception::shared(ExceptionClass::IllegalState, text));
         };
         manager.called_at = ctx.now;
         let begun = match call {
@@ -86,7 +86,7 @@ impl Client {
         if is_offsets && let Some(manager) = &mut self.transaction {
             manager.awaited = None;
         }
-        exception(ExceptionClass::Timeout, text)
+        Exception::shared(ExceptionClass::Timeout, text)
     }
 
     /// A record was appended to a queue: its partition joins the transaction
@@ -118,7 +118,7 @@ impl TransactionManager {
         };
         let pending = awaited.operation.method();
         let text = message::previous_call_timed_out(attempted, pending);
-        Err(exception(ExceptionClass::IllegalState, text))
+        Err(Exception::shared(ExceptionClass::IllegalState, text))
     }
 
     /// Whether a call waits for what an earlier one of the same kind began
@@ -163,7 +163,7 @@ impl TransactionManager {
         }
         self.check_error()?;
         self.check_pending("send")?;
-        let illegal = |text| Err(exception(ExceptionClass::IllegalState, text));
+        let illegal = |text| Err(Exception::shared(ExceptionClass::IllegalState, text));
         if self.producer.is_none() {
             return illegal(message::cannot_add_partition_before_init(&name()));
         }
@@ -193,7 +193,7 @@ impl TransactionManager {
         self.check_error()?;
         if self.state != State::InTransaction {
             let text = message::cannot_send_offsets(self.state.name());
-            return Err(exception(ExceptionClass::IllegalState, text));
+            return Err(Exception::shared(ExceptionClass::IllegalState, text));
         }
         let (kind, operation) = match self.version {
             TransactionVersion::Two => {

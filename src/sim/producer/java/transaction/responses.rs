@@ -11,7 +11,7 @@ use crate::kafka::transaction::{
 };
 use crate::kafka::transaction_message as message;
 use crate::sim::fact::Exception;
-use crate::sim::producer::java::client::{Client, exception};
+use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::transaction::requests::{
     CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
 };
@@ -172,8 +172,8 @@ impl TransactionManager {
 
 fn verdict(kind: &TxnRequestKind, error: ErrorCode) -> Verdict {
     use ErrorCode as E;
-    let own = || exception(error.exception(), error.default_message());
-    let kafka = |text: String| exception(ExceptionClass::Kafka, text);
+    let own = || Exception::shared(error.exception(), error.default_message());
+    let kafka = |text: String| Exception::shared(ExceptionClass::Kafka, text);
     let is_commit_of_offsets = *kind == TxnRequestKind::CommitOffsets;
     match error {
         E::NotCoordinator | E::CoordinatorNotAvailable => match kind {
@@ -184,7 +184,10 @@ fn verdict(kind: &TxnRequestKind, error: ErrorCode) -> Verdict {
         error if error.is_retriable() => Verdict::Retry,
         E::InvalidProducerEpoch | E::ProducerFenced => {
             let fenced = E::ProducerFenced;
-            Verdict::Fatal(exception(fenced.exception(), fenced.default_message()))
+            Verdict::Fatal(Exception::shared(
+                fenced.exception(),
+                fenced.default_message(),
+            ))
         }
         E::TransactionAbortable => match kind {
             TxnRequestKind::EndTxn {
@@ -202,7 +205,7 @@ fn verdict(kind: &TxnRequestKind, error: ErrorCode) -> Verdict {
             let text = format!(
                 "Transaction offset Commit failed due to consumer group metadata mismatch: {why}"
             );
-            Verdict::Abortable(exception(ExceptionClass::CommitFailed, text))
+            Verdict::Abortable(Exception::shared(ExceptionClass::CommitFailed, text))
         }
         E::FencedInstanceId | E::GroupAuthorizationFailed if is_commit_of_offsets => {
             Verdict::Abortable(own())

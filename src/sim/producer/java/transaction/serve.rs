@@ -14,7 +14,7 @@ use crate::sim::fact::Exception;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::accumulator::Queue;
 use crate::sim::producer::java::batch::{BatchId, Stage};
-use crate::sim::producer::java::client::{Client, Woken, exception};
+use crate::sim::producer::java::client::{Client, Woken};
 use crate::sim::producer::java::network::LeastLoaded;
 use crate::sim::producer::java::transaction::TransactionManager;
 use crate::sim::producer::java::transaction::requests::{
@@ -120,7 +120,7 @@ impl Client {
             self.abort_records(ctx, &error, Which::Undrained);
         } else if manager.state == State::AbortingTransaction {
             let class = ExceptionClass::TransactionAborted;
-            let error = exception(class, message::BATCH_ABORTED);
+            let error = Exception::shared(class, message::BATCH_ABORTED);
             self.abort_records(ctx, &error, Which::Undrained);
         }
         match manager.next_request(!self.accumulator.is_empty()) {
@@ -239,7 +239,7 @@ impl Client {
             .open_request(ctx, slot, ApiKey::Transactional);
         let ask = self.body_of(manager, &request);
         let bytes = ask.bytes(self.client_id.len() as u32, manager.id().len() as u32);
-        ctx.requests.get_mut(id).transaction = Some(Transact::asking(ask));
+        ctx.requests.get_mut(id).transaction = Some(Box::new(Transact::asking(ask)));
         self.transmit(ctx, slot, id, bytes);
         manager.current = Some(Current::InFlight(request));
         Step::Wait

@@ -7,7 +7,6 @@ use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::transaction_message::{self as message, SequenceRecovery};
 use crate::sim::fact::Exception;
 use crate::sim::log_event::ProducerEvent;
-use crate::sim::producer::java::client::exception;
 use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 
 /// `TransactionManager.State`.
@@ -77,7 +76,7 @@ impl TransactionManager {
         if !target.may_follow(self.state) {
             let (from, to) = (self.state.name(), target.name());
             let text = message::invalid_transition(&self.transactional_id, from, to);
-            return Err(exception(ExceptionClass::IllegalState, text));
+            return Err(Exception::shared(ExceptionClass::IllegalState, text));
         }
         (self.state, self.last_error) = (target, None);
         Ok(())
@@ -118,15 +117,15 @@ impl TransactionManager {
         let is = |class| error.class.is_java(class);
         Err(if is(ExceptionClass::ProducerFenced) {
             let text = message::fenced(id, producer_id, epoch);
-            exception(ExceptionClass::ProducerFenced, text)
+            Exception::shared(ExceptionClass::ProducerFenced, text)
         } else if is(ExceptionClass::InvalidProducerEpoch) {
             let text = message::old_epoch(id, producer_id, epoch);
-            exception(ExceptionClass::InvalidProducerEpoch, text)
+            Exception::shared(ExceptionClass::InvalidProducerEpoch, text)
         } else if is(ExceptionClass::IllegalState) {
             let text = message::invalid_previous_transition(id, producer_id, epoch);
-            exception(ExceptionClass::IllegalState, text)
+            Exception::shared(ExceptionClass::IllegalState, text)
         } else {
-            exception(ExceptionClass::Kafka, message::IN_ERROR_STATE)
+            Exception::shared(ExceptionClass::Kafka, message::IN_ERROR_STATE)
         })
     }
 
@@ -150,7 +149,7 @@ impl TransactionManager {
             && (error.class.is_java(ExceptionClass::Retriable)
                 || error.class.is_java(ExceptionClass::InvalidTxnState));
         let error = if is_wrapped {
-            exception(
+            Exception::shared(
                 ExceptionClass::TransactionAbortable,
                 message::ABORTED_AFTER_RETRIES,
             )
@@ -185,7 +184,7 @@ impl TransactionManager {
             SequenceRecovery::None
         };
         let text = message::unresolved_sequences(recovery);
-        let error = exception(ExceptionClass::Kafka, text);
+        let error = Exception::shared(ExceptionClass::Kafka, text);
         match recovery {
             SequenceRecovery::Abort => {
                 self.want_epoch();

@@ -232,7 +232,7 @@ impl Rdkafka {
     fn ask(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, ask: TxnAsk) {
         let bytes = ask.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
         let request = self.queue_request(ctx, broker, ApiKey::Transactional, bytes);
-        ctx.requests.get_mut(request).transaction = Some(Transact::asking(ask));
+        ctx.requests.get_mut(request).transaction = Some(Box::new(Transact::asking(ask)));
     }
 
     /// A connection stands: if it is the coordinator's, what waited for it goes on.
@@ -274,7 +274,7 @@ impl Rdkafka {
     pub(in crate::sim::producer::rdkafka) fn produce_ask(&self) -> Option<Box<Transact>> {
         let id = self.transactions.as_ref()?.id();
         let ask = TxnAsk::Produce(id, TransactionVersion::One);
-        Some(Transact::asking(ask))
+        Some(Box::new(Transact::asking(ask)))
     }
 
     /// Bytes of the id in a Produce request.
