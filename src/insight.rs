@@ -341,7 +341,9 @@ impl Insight {
 
     /// What became of every record that was sent, now.
     pub fn account(&self, simulation: &Simulation) -> Account {
-        let sent = inventory::producers(&self.config)
+        let sent = self
+            .config
+            .producer_indices()
             .map(|producer| simulation.producer_totals(producer).records_sent)
             .sum();
         self.ledger.account(sent)

@@ -54,8 +54,7 @@ impl Resolver<'_> {
     pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, Problem> {
         let target = target(name, self.names).ok_or_else(|| {
             let known = self.names.producers().chain(self.names.groups());
-            let known: Vec<String> = known.map(str::to_owned).collect();
-            self.unknown("producer or consumer group", name, &known)
+            self.unknown("producer or consumer group", name, known)
         })?;
         let known = keys(&target, self.names);
         let mut application = ApplicationChanges::default();

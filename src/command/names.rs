@@ -308,7 +308,8 @@ impl Names {
 
     /// The names of all topics, groups and producers.
     pub(crate) fn all(&self) -> Vec<&str> {
-        Vec::from_iter(self.topics().chain(self.groups()).chain(self.producers()))
+        let names = self.topics().chain(self.groups());
+        names.chain(self.producers()).collect()
     }
 
     /// All partitions by name.

@@ -377,31 +377,27 @@ impl Resolver<'_> {
             None => self.lasting(Command::Group(self.group(&name)?, fault), lasting),
             Some((group, _)) => {
                 self.group(group)?;
-                let known: Vec<String> = self.names.members().collect();
-                Err(self.unknown("consumer", &name, &known))
+                Err(self.unknown("consumer", &name, self.names.members()))
             }
         }
     }
 
-    fn group(&self, name: &str) -> Result<GroupIndex, Problem> {
-        self.names.group(name).ok_or_else(|| {
-            let known: Vec<String> = self.names.groups().map(str::to_owned).collect();
-            self.unknown("consumer group", name, &known)
-        })
+    pub(super) fn group(&self, name: &str) -> Result<GroupIndex, Problem> {
+        self.names
+            .group(name)
+            .ok_or_else(|| self.unknown("consumer group", name, self.names.groups()))
     }
 
     pub(super) fn broker(&self, id: &str) -> Result<BrokerIndex, Problem> {
-        self.names.broker(id).ok_or_else(|| {
-            let known: Vec<String> = self.names.brokers().map(|id| id.to_string()).collect();
-            self.unknown("broker", id, &known)
-        })
+        self.names
+            .broker(id)
+            .ok_or_else(|| self.unknown("broker", id, self.names.brokers()))
     }
 
     fn producer(&self, name: &str) -> Result<ProducerIndex, Problem> {
-        self.names.producer(name).ok_or_else(|| {
-            let known: Vec<String> = self.names.producers().map(str::to_owned).collect();
-            self.unknown("producer", name, &known)
-        })
+        self.names
+            .producer(name)
+            .ok_or_else(|| self.unknown("producer", name, self.names.producers()))
     }
 
     pub(super) fn partition(&self, name: &str) -> Result<TopicPartition, Problem> {
@@ -412,7 +408,7 @@ impl Resolver<'_> {
                 .topic(topic)
                 .map_or(0, |it| self.names.partitions_of(it))
             {
-                0 => self.unknown("partition", name, &Vec::from_iter(self.names.partitions())),
+                0 => self.unknown("partition", name, self.names.partitions()),
                 count => Problem::new(format!("unknown partition `{name}`"), self.place.of(name))
                     .hint(format!("{topic} has partitions 0 to {}", count - 1)),
             }
@@ -425,12 +421,8 @@ impl Resolver<'_> {
             let brokers = self.names.brokers().map(|id| id.to_string());
             let others = ["controller".to_owned(), "*".to_owned()];
             let groups = self.names.groups().map(str::to_owned);
-            let known: Vec<String> = producers
-                .chain(groups)
-                .chain(brokers)
-                .chain(others)
-                .collect();
-            self.unknown("link endpoint", name, &known)
+            let known = producers.chain(groups).chain(brokers).chain(others);
+            self.unknown("link endpoint", name, known)
         })
     }
 
@@ -445,8 +437,14 @@ impl Resolver<'_> {
         })
     }
 
-    pub(super) fn unknown(&self, what: &str, name: &str, known: &[String]) -> Problem {
+    pub(super) fn unknown(
+        &self,
+        what: &str,
+        name: &str,
+        known: impl IntoIterator<Item: ToString>,
+    ) -> Problem {
         const SHOWN_MAX: usize = 12;
+        let known: Vec<String> = known.into_iter().map(|it| it.to_string()).collect();
         let near = nearest(name, known.iter().map(String::as_str)).filter(|near| near.len() > 1);
         let problem = Problem::new(format!("unknown {what} `{name}`"), self.place.of(name));
         problem.maybe(near, || {

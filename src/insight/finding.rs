@@ -277,7 +277,7 @@ fn most_bound(
     simulation: &Simulation,
     share: impl Fn(BrokerIndex) -> f64,
 ) -> Option<(String, String)> {
-    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = simulation.config().broker_indices();
     let (broker, share) = brokers
         .map(|it| (it, share(it)))
         .max_by(|a, b| a.1.total_cmp(&b.1))?;

@@ -70,7 +70,7 @@ pub fn partition(config: &Config, partition: PartitionIndex) -> String {
 
 /// A partition as `TOPIC-N`, whether it exists already or not.
 pub fn topic_partition(config: &Config, name: TopicPartition) -> String {
-    format!("{}-{}", topic(config, name.topic), name.number)
+    config.partition_name(name)
 }
 
 /// A serialized key as text that a terminal shows and does not obey.

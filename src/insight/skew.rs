@@ -288,7 +288,7 @@ fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerInd
 
 /// Brokers that take less than what comes.
 pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
-    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = simulation.config().broker_indices();
     let views: Vec<BrokerView> = brokers.map(|index| simulation.broker(index)).collect();
     let requests: u32 = views.iter().map(|view| view.requests).sum();
     let mean = f64::from(requests) / views.len().max(1) as f64;

@@ -32,7 +32,6 @@ use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::sim::view::{GroupView, PartitionView, ProducerView};
 
 use super::ledger::Ledger;
-use super::metrics::inventory;
 use super::metrics::reading::of_topic;
 use super::names;
 
@@ -244,15 +243,15 @@ impl Warnings {
 
 fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> {
     match scope {
-        Scope::Producers => Box::new(inventory::producers(config).map(Subject::Producer)),
-        Scope::Brokers => Box::new(inventory::brokers(config).map(Subject::Broker)),
-        Scope::Topics => Box::new(inventory::topics(config).map(Subject::Topic)),
-        Scope::Groups => Box::new(inventory::groups(config).map(Subject::Group)),
+        Scope::Producers => Box::new(config.producer_indices().map(Subject::Producer)),
+        Scope::Brokers => Box::new(config.broker_indices().map(Subject::Broker)),
+        Scope::Topics => Box::new(config.topic_indices().map(Subject::Topic)),
+        Scope::Groups => Box::new(config.group_indices().map(Subject::Group)),
         Scope::Run => Box::new(std::iter::once(Subject::Run)),
     }
 }
 
 /// The names of all warnings.
 pub(crate) fn warning_names() -> Vec<&'static str> {
-    WarningKind::VARIANTS.iter().map(|it| it.name()).collect()
+    WarningKind::VARIANTS.iter().map(|&it| it.name()).collect()
 }

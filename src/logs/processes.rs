@@ -94,7 +94,7 @@ impl Processes {
         if last.is_none_or(|it| it.0 + READING_INTERVAL <= now)
             && now.as_nanos().is_multiple_of(config.sample.as_nanos())
         {
-            let brokers = (0..config.brokers.len() as u16).map(BrokerIndex);
+            let brokers = config.broker_indices();
             let bytes = brokers.map(|it| simulation.disk_written(it)).collect();
             if self.readings.len() == READINGS_MAX {
                 self.readings.pop_front();

@@ -19,7 +19,6 @@ use crate::insight::events::row::Row;
 use crate::insight::expect::judge::Outcome;
 use crate::insight::ledger::LedgerField;
 use crate::insight::metrics::MetricId;
-use crate::insight::metrics::inventory;
 use crate::insight::metrics::latency::Stage;
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::reported;
@@ -49,7 +48,8 @@ impl Report {
             ended: session.is_over(),
             digest: format!("{:016x}", session.digest()),
             totals: totals(session),
-            producers: inventory::producers(config)
+            producers: config
+                .producer_indices()
                 .map(|producer| {
                     (
                         names::producer(config, producer).to_owned(),
@@ -71,7 +71,8 @@ impl Report {
             ledger: ledger::of(session),
             topics: topics::of(session),
             keys: keys(session),
-            consumers: inventory::groups(config)
+            consumers: config
+                .group_indices()
                 .map(|group| of_group(session, group))
                 .collect(),
             transactions: transactions(session),
@@ -108,7 +109,9 @@ fn transactions(session: &Session) -> BTreeMap<String, TransactionSummary> {
 fn totals(session: &Session) -> Totals {
     let simulation = session.simulation();
     let account = session.insight().account(simulation);
-    let refusals = inventory::producers(simulation.config())
+    let refusals = simulation
+        .config()
+        .producer_indices()
         .map(|producer| simulation.producer_totals(producer).records_refused)
         .sum();
     Totals {
@@ -216,7 +219,7 @@ fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
         };
         Some((names::topic(config, topic).to_owned(), summary))
     };
-    inventory::topics(config).filter_map(of_topic).collect()
+    config.topic_indices().filter_map(of_topic).collect()
 }
 
 fn of_span(span: &KeySpan) -> KeyOnPartition {

@@ -28,9 +28,7 @@ impl Machine<'_> {
             "env" => self.transparent(words, "i u=", 0),
             "su" => self.su(words),
             "ssh" => self.ssh(words),
-            "scp" => Options::parse(words, "q r p i= P= o=")
-                .map_err(Into::into)
-                .and_then(|it| self.copy_operands(&it)),
+            "scp" => Options::parse(words, "q r p i= P= o=").and_then(|it| self.copy_operands(&it)),
             "xargs" => self.xargs(words),
             "watch" => self.watch(words),
             _ if is_in(name, SHELLS) => self.shell(words),

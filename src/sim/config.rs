@@ -6,6 +6,7 @@
 mod added;
 mod buffer_limit;
 mod cluster;
+mod indices;
 
 use std::sync::Arc;
 

@@ -94,7 +94,7 @@ impl ClientIndex {
     /// Consumers, then producers, so that clones come last.
     pub(crate) fn all(config: &Config) -> impl Iterator<Item = Self> + use<> {
         let consumers = (0..config.consumers.len() as u16).map(ConsumerIndex);
-        let producers = (0..config.producers.len() as u16).map(ProducerIndex);
+        let producers = config.producer_indices();
         consumers
             .map(Self::Consumer)
             .chain(producers.map(Self::Producer))

@@ -41,7 +41,7 @@ pub trait Rows {
 /// Rows of a format.
 enum Listed {
     Text(TextRows, BufWriter<Stream>),
-    Csv(CsvRows<BufWriter<Stream>>),
+    Csv(Box<CsvRows<BufWriter<Stream>>>),
     Json(JsonRows<BufWriter<Stream>>),
 }
 
@@ -153,11 +153,14 @@ impl<'a> Writing<'a> {
         let listed = match request.format {
             Format::Text => Listed::Text(TextRows::default(), output),
             Format::Json => Listed::Json(JsonRows::new(output, request)?),
-            Format::Csv if request.listed_max() == 0 => {
-                // Partitions are listed, keys are not.
-                Listed::Csv(CsvRows::new(output, partitions, grow, &["partition"])?)
+            Format::Csv => {
+                let columns: &[&str] = match request.listed_max() {
+                    // Partitions are listed, keys are not.
+                    0 => &["partition"],
+                    _ => &["key", "count"],
+                };
+                Listed::Csv(Box::new(CsvRows::new(output, partitions, grow, columns)?))
             }
-            Format::Csv => Listed::Csv(CsvRows::new(output, partitions, grow, &["key", "count"])?),
         };
         Ok(Self {
             request,

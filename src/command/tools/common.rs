@@ -28,10 +28,9 @@ impl Resolver<'_> {
     pub(crate) fn some_topic(&self, name: &str) -> Result<TopicIndex, Problem> {
         let found = self.names.topic(name);
         let exists = |&topic: &TopicIndex| self.names.partitions_of(topic) > 0;
-        found.filter(exists).ok_or_else(|| {
-            let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            self.unknown("topic", name, &known)
-        })
+        found
+            .filter(exists)
+            .ok_or_else(|| self.unknown("topic", name, self.names.topics()))
     }
 
     /// The existing topics whose whole name matches; a comma is an alternative, as in Kafka.
@@ -74,19 +73,19 @@ impl Resolver<'_> {
 }
 
 pub(crate) fn existing_topics(simulation: &Simulation) -> impl Iterator<Item = TopicIndex> {
-    let topics = (0..simulation.config().topics.len() as u16).map(TopicIndex);
+    let topics = simulation.config().topic_indices();
     topics.filter(|&topic| simulation.partitions_of(topic) > 0)
 }
 
 /// The brokers in a metadata response.
 pub(super) fn listed_brokers(simulation: &Simulation) -> Vec<BrokerIndex> {
-    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = simulation.config().broker_indices();
     brokers.filter(|&it| simulation.is_listed(it)).collect()
 }
 
 /// The first broker that responds to a client tool at the bootstrap address.
 pub(super) fn bootstrap_broker(simulation: &Simulation) -> Option<BrokerIndex> {
-    let mut brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let mut brokers = simulation.config().broker_indices();
     brokers.find(|&it| simulation.responds_to_tools(it, Address::Bootstrap))
 }
 

@@ -246,12 +246,7 @@ impl Resolver<'_> {
             (false, true) => return Err(self.end("--group is missing", USAGE)),
             (false, false) => {}
         }
-        let group = |name: &String| {
-            self.names.group(name).ok_or_else(|| {
-                let known: Vec<String> = self.names.groups().map(str::to_owned).collect();
-                self.unknown("consumer group", name, &known)
-            })
-        };
+        let group = |name: &String| self.group(name);
         let mut groups = tool
             .group
             .iter()

@@ -5,10 +5,8 @@
 //! out.
 
 use crate::compact::Sort;
-use crate::kafka::transaction::TRANSACTION_STATE_TOPIC;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ElectionType};
-use crate::sim::config::Config;
 use crate::sim::ids::TopicPartition;
 use crate::sim::operation::Step;
 use crate::sim::view::ElectionOutcome;
@@ -200,7 +198,9 @@ fn report(
         let found = planned
             .iter()
             .filter(move |(_, outcome)| *outcome == wanted);
-        let mut names: Vec<_> = found.map(|(p, _)| shown(*p, simulation.config())).collect();
+        let mut names: Vec<_> = found
+            .map(|(p, _)| simulation.config().partition_name(*p))
+            .collect();
         names.stable_sort();
         names.join(", ")
     };
@@ -227,7 +227,7 @@ fn report(
         .filter_map(|(partition, outcome)| Some((*partition, outcome.error()?)))
         .collect();
     let failures = failed.iter().map(|(partition, error)| {
-        let name = shown(*partition, simulation.config());
+        let name = simulation.config().partition_name(*partition);
         let class = error.exception().qualified_name();
         failure(
             election,
@@ -265,11 +265,4 @@ const fn kind(election: ElectionType) -> &'static str {
         ElectionType::Preferred => "PREFERRED",
         ElectionType::Unclean => "UNCLEAN",
     }
-}
-
-/// `TOPIC-N`.
-fn shown(partition: TopicPartition, config: &Config) -> String {
-    let topic = config.topics.get(partition.topic.index());
-    let topic = topic.map_or(TRANSACTION_STATE_TOPIC, |topic| &topic.name);
-    format!("{topic}-{}", partition.number)
 }

@@ -5,7 +5,6 @@ mod compat;
 use crate::command::{CommandProblem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
-use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Operation, Step};
 
 use super::configs::{output as configs, quotas};
@@ -85,7 +84,7 @@ fn check_reachable(line: &str, simulation: &Simulation) -> Result<(), String> {
     if !needs_broker {
         return Ok(());
     }
-    let brokers = (0..simulation.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = simulation.config().broker_indices();
     let responses = brokers.map(|broker| simulation.check_answers(broker));
     responses
         .reduce(Result::or)

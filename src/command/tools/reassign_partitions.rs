@@ -12,7 +12,7 @@ use crate::kafka::message::REASSIGNMENT_EXISTS;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, EarlierMoves, Inquiry, Placement, Reassign, Throttles};
 use crate::sim::config::Config;
-use crate::sim::ids::{BrokerIndex, TopicPartition};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::view::PartitionView;
 
 use crate::command::names::Names;
@@ -265,7 +265,7 @@ pub(crate) fn list(simulation: &Simulation) -> String {
             &mut text,
             format_args!(
                 "{}: replicas: {}.",
-                shown(view.name(), config),
+                config.partition_name(view.name()),
                 ids(&view.replicas, config)
             ),
         );
@@ -287,7 +287,7 @@ fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) 
     let id = |broker: &BrokerIndex| config.brokers[broker.index()].id;
     let folder = |broker: &BrokerIndex| format!("\"/tmp/kafka-logs-{}\"", id(broker));
     let mut views = views(plan, simulation);
-    views.stable_sort_by_key(|view| (shown(view.name(), config), view.number));
+    views.stable_sort_by_key(|view| (config.partition_name(view.name()), view.number));
     let current = views.iter().map(|view| {
         let folders: Vec<_> = view.replicas.iter().map(folder).collect();
         format!(
@@ -314,7 +314,10 @@ fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) 
             ),
         );
     }
-    let names: Vec<_> = views.iter().map(|v| shown(v.name(), config)).collect();
+    let names: Vec<_> = views
+        .iter()
+        .map(|v| config.partition_name(v.name()))
+        .collect();
     let plural = if names.len() == 1 { "" } else { "s" };
     append(
         &mut text,
@@ -333,7 +336,7 @@ fn verified(plan: &[Placement], throttles: Throttles, simulation: &Simulation) -
     let mut lines = Vec::new();
     let mut is_ongoing = false;
     for placement in plan {
-        let name = shown(placement.partition, config);
+        let name = config.partition_name(placement.partition);
         let index = simulation.find_partition(placement.partition);
         let replicas = index.map(|index| simulation.partition_state(index).replicas);
         let replicas = replicas.unwrap_or_default();
@@ -366,7 +369,7 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
         let index = simulation.find_partition(placement.partition);
         index.is_some_and(|index| moving.contains(&index))
     });
-    let names: Vec<_> = found.map(|p| shown(p.partition, config)).collect();
+    let names: Vec<_> = found.map(|p| config.partition_name(p.partition)).collect();
     let mut text = if names.is_empty() {
         "None of the specified partition reassignments are active.\n".to_owned()
     } else {
@@ -415,9 +418,4 @@ fn views(plan: &[Placement], simulation: &Simulation) -> Vec<PartitionView> {
 fn ids(brokers: &[BrokerIndex], config: &Config) -> String {
     let id = |broker: &BrokerIndex| config.brokers[broker.index()].id.to_string();
     brokers.iter().map(id).collect::<Vec<_>>().join(",")
-}
-
-fn shown(partition: TopicPartition, config: &Config) -> String {
-    let topic = &config.topics[partition.topic.index()].name;
-    format!("{topic}-{}", partition.number)
 }

@@ -143,10 +143,10 @@ impl Resolver<'_> {
     }
 
     fn partition_of(&self, topic: &str, number: u32) -> Result<TopicPartition, Problem> {
-        let known = self.names.topic(topic).ok_or_else(|| {
-            let known: Vec<String> = self.names.topics().map(str::to_owned).collect();
-            self.unknown("topic", topic, &known)
-        })?;
+        let known = self
+            .names
+            .topic(topic)
+            .ok_or_else(|| self.unknown("topic", topic, self.names.topics()))?;
         let partitions = self.names.partitions_of(known);
         if number < partitions {
             let topic = known;

@@ -1,7 +1,7 @@
 //! The processes that Prometheus scrapes: whether they are up, their labels and their subjects.
 
 use super::{Family, Profile, Role};
-use crate::insight::metrics::inventory::{self, brokers};
+use crate::insight::metrics::inventory;
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::subject::{Statistics, Subject};
@@ -47,7 +47,8 @@ impl Target {
     pub(crate) fn all(profile: Profile, run: &Reading<'_>) -> Vec<(Self, bool)> {
         let (simulation, config) = (run.simulation, run.simulation.config());
         let responds = |it| simulation.broker_state_code(it).is_some();
-        let mut all: Vec<_> = brokers(config)
+        let mut all: Vec<_> = config
+            .broker_indices()
             .map(|it| (Self::Broker(it), responds(it)))
             .collect();
         let controllers = match profile {
@@ -79,7 +80,9 @@ impl Target {
             all.push((Self::Burrow, true));
         }
         if profile != Profile::Kdrill {
-            let sized = brokers(config).filter(|&it| simulation.disk_size(it).is_some());
+            let sized = config
+                .broker_indices()
+                .filter(|&it| simulation.disk_size(it).is_some());
             all.extend(sized.map(|it| (Self::Disk(it), true)));
         }
         all.push((Self::Simulator, true));
@@ -269,7 +272,7 @@ impl Target {
 fn of_producer(it: ProducerIndex, scope: Scope, simulation: &Simulation) -> Vec<Subject> {
     let config = simulation.config();
     let is_java = config.producers[it.index()].client.java().is_some();
-    let used = inventory::topics(config).filter(|&topic| {
+    let used = config.topic_indices().filter(|&topic| {
         let value = if is_java {
             simulation.topic_metric(it, topic, ProducerTopicMetric::RecordSendTotal)
         } else {
@@ -282,12 +285,13 @@ fn of_producer(it: ProducerIndex, scope: Scope, simulation: &Simulation) -> Vec<
         (Scope::Java, true) => vec![Subject::Producer(it)],
         (Scope::JavaTopic, true) => used.map(|topic| Subject::JavaTopic(it, topic)).collect(),
         (Scope::JavaNode, true) => {
-            let nodes = brokers(config).map(Node::Broker);
+            let nodes = config.broker_indices().map(Node::Broker);
             nodes.map(|node| Subject::JavaNode(it, node)).collect()
         }
         (Scope::Rdkafka, false) => vec![statistics(Statistics::Client)],
         (Scope::RdkafkaTopic, false) => used.map(Statistics::Topic).map(statistics).collect(),
-        (Scope::RdkafkaBroker, false) => brokers(config)
+        (Scope::RdkafkaBroker, false) => config
+            .broker_indices()
             .map(Statistics::Broker)
             .map(statistics)
             .collect(),

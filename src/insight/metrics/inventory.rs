@@ -9,16 +9,16 @@ use super::subject::{Statistics, Subject, transactional_id};
 use crate::compact::SortedSet;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
-use crate::sim::ids::{
-    BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
-};
+use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::simulation::monitoring::Voter;
 
 pub use compat::{all, matching};
 
 /// The partitions that exist at the start or that the timeline adds.
 pub fn partitions(config: &Config) -> impl Iterator<Item = TopicPartition> {
-    topics(config).flat_map(|topic| partitions_of(config, topic))
+    config
+        .topic_indices()
+        .flat_map(|topic| partitions_of(config, topic))
 }
 
 /// Every metric with a wanted definition.
@@ -34,15 +34,15 @@ pub(crate) fn select(
 }
 
 pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject> + '_> {
-    let producers = producers(config);
+    let producers = config.producer_indices();
     let is_java = move |it: &ProducerIndex| config.producers[it.index()].client.java().is_some();
     let java = producers.clone().filter(is_java);
     let rdkafka = producers.clone().filter(move |it| !is_java(it));
-    let groups = groups(config);
+    let groups = config.group_indices();
     let members = (0..config.consumers.len() as u16).map(ConsumerIndex);
     match scope {
         Scope::Ledger => Box::new([Subject::Ledger].into_iter()),
-        Scope::Broker => Box::new(brokers(config).map(Subject::Broker)),
+        Scope::Broker => Box::new(config.broker_indices().map(Subject::Broker)),
         Scope::Java => Box::new(java.map(Subject::Producer)),
         Scope::Rdkafka => Box::new(rdkafka.map(|it| Subject::Rdkafka(it, Statistics::Client))),
         Scope::Producer => Box::new(producers.map(Subject::Producer)),
@@ -57,29 +57,37 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
         Scope::Group => Box::new(groups.map(Subject::Group)),
         Scope::GroupClient => Box::new(groups.map(Subject::GroupClient)),
         Scope::Member => Box::new(members.map(Subject::Member)),
-        Scope::Topic => Box::new(topics(config).map(Subject::Topic)),
+        Scope::Topic => Box::new(config.topic_indices().map(Subject::Topic)),
         Scope::Partition => Box::new(partitions(config).map(Subject::Partition)),
-        Scope::JavaTopic => Box::new(
-            java.flat_map(move |it| topics(config).map(move |topic| Subject::JavaTopic(it, topic))),
-        ),
+        Scope::JavaTopic => Box::new(java.flat_map(move |it| {
+            config
+                .topic_indices()
+                .map(move |topic| Subject::JavaTopic(it, topic))
+        })),
         Scope::JavaNode => Box::new(java.flat_map(move |it| {
-            brokers(config).map(move |broker| Subject::JavaNode(it, Node::Broker(broker)))
+            config
+                .broker_indices()
+                .map(move |broker| Subject::JavaNode(it, Node::Broker(broker)))
         })),
         Scope::RdkafkaTopic => Box::new(rdkafka.flat_map(move |it| {
-            topics(config).map(move |topic| Subject::Rdkafka(it, Statistics::Topic(topic)))
+            config
+                .topic_indices()
+                .map(move |topic| Subject::Rdkafka(it, Statistics::Topic(topic)))
         })),
         Scope::RdkafkaBroker => Box::new(rdkafka.flat_map(move |it| {
-            brokers(config).map(move |broker| Subject::Rdkafka(it, Statistics::Broker(broker)))
+            config
+                .broker_indices()
+                .map(move |broker| Subject::Rdkafka(it, Statistics::Broker(broker)))
         })),
         Scope::RdkafkaPartition => Box::new(rdkafka.flat_map(move |it| {
             partitions(config).map(move |name| Subject::Rdkafka(it, Statistics::Partition(name)))
         })),
         Scope::Controller => Box::new([Subject::Controller(Voter::Active)].into_iter()),
-        Scope::BrokerTopic => {
-            Box::new(brokers(config).flat_map(move |it| {
-                topics(config).map(move |topic| Subject::BrokerTopic(it, topic))
-            }))
-        }
+        Scope::BrokerTopic => Box::new(config.broker_indices().flat_map(move |it| {
+            config
+                .topic_indices()
+                .map(move |topic| Subject::BrokerTopic(it, topic))
+        })),
         Scope::GroupTopic => {
             Box::new(subscriptions(config).map(|(it, topic)| Subject::GroupTopic(it, topic)))
         }
@@ -88,7 +96,8 @@ pub(crate) fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item =
         })),
         // A reassignment can put a replica on any broker.
         Scope::Replica => Box::new(
-            brokers(config)
+            config
+                .broker_indices()
                 .flat_map(move |it| partitions(config).map(move |name| Subject::Replica(it, name))),
         ),
     }
@@ -102,22 +111,6 @@ fn subscriptions(config: &Config) -> impl Iterator<Item = (GroupIndex, TopicInde
     let members = config.consumers.iter();
     let all = members.flat_map(|it| it.topics.iter().map(|&topic| (it.group, topic)));
     all.collect::<SortedSet<_>>().into_iter()
-}
-
-pub(crate) fn topics(config: &Config) -> impl Iterator<Item = TopicIndex> + use<> {
-    (0..config.topics.len() as u16).map(TopicIndex)
-}
-
-pub(crate) fn brokers(config: &Config) -> impl Iterator<Item = BrokerIndex> + use<> {
-    (0..config.brokers.len() as u16).map(BrokerIndex)
-}
-
-pub(crate) fn producers(config: &Config) -> impl Iterator<Item = ProducerIndex> + Clone + use<> {
-    (0..config.producers.len() as u16).map(ProducerIndex)
-}
-
-pub(crate) fn groups(config: &Config) -> impl Iterator<Item = GroupIndex> + use<> {
-    (0..config.groups.len() as u16).map(GroupIndex)
 }
 
 #[cfg(test)]

@@ -25,7 +25,6 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::RdkafkaFigure;
 
-use super::inventory;
 use super::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, PartitionFigure};
 use super::reading::Reading;
 use super::registry::{Derivation, MetricId, Scope};
@@ -134,7 +133,7 @@ impl Sampler {
         let shown = shown(config);
         let planned = shown.len() + ASKED_EXPECTED;
         let summed = config.producers.len() <= PRODUCERS_SUMMED_MAX;
-        let producers = inventory::producers(config).filter(|_| summed);
+        let producers = config.producer_indices().filter(|_| summed);
         let sums = producers.flat_map(|producer| reported(config, producer));
         let mut sampler = Self {
             entries: Vec::with_capacity(planned),
@@ -430,7 +429,7 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
     }
     let of = |scope: Scope, object| scope.metrics(Subject::Rdkafka(producer, object));
     let mut metrics: Vec<_> = of(Scope::Rdkafka, Statistics::Client).collect();
-    for broker in inventory::brokers(config).take(REPORTED_BROKERS_MAX) {
+    for broker in config.broker_indices().take(REPORTED_BROKERS_MAX) {
         metrics.extend(of(Scope::RdkafkaBroker, Statistics::Broker(broker)));
     }
     let mut topics: Vec<_> = configured.loads.iter().map(|load| load.topic).collect();
@@ -445,10 +444,10 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
 /// What the first screen shows.
 fn shown(config: &Config) -> Vec<Metric> {
     let mut metrics = Vec::new();
-    for producer in inventory::producers(config).take(PRODUCERS_SHOWN_MAX) {
+    for producer in config.producer_indices().take(PRODUCERS_SHOWN_MAX) {
         metrics.extend(shown_of_producer(config, producer));
     }
-    for broker in inventory::brokers(config) {
+    for broker in config.broker_indices() {
         let figures = [
             BrokerFigure::AppendRate,
             BrokerFigure::DiskBacklogMs,
@@ -456,14 +455,14 @@ fn shown(config: &Config) -> Vec<Metric> {
         ];
         metrics.extend(figures.map(|figure| Metric::Broker(broker, figure)));
     }
-    let partitions = inventory::topics(config).flat_map(|topic| {
+    let partitions = config.topic_indices().flat_map(|topic| {
         let numbers = 0..config.partitions_of(topic);
         numbers.map(move |number| TopicPartition { topic, number })
     });
     for partition in partitions.take(PARTITIONS_SHOWN_MAX) {
         metrics.extend(shown_of(partition));
     }
-    for group in inventory::groups(config).take(GROUPS_SHOWN_MAX) {
+    for group in config.group_indices().take(GROUPS_SHOWN_MAX) {
         let figures = [
             GroupFigure::Lag,
             GroupFigure::ConsumeRate,

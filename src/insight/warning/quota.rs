@@ -3,7 +3,7 @@
 use super::{Checkup, Verdict};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
-use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::view::RdkafkaFigure;
 
 /// Brokers answer with throttle times.
@@ -26,7 +26,7 @@ pub(super) fn throttled(producer: ProducerIndex, checkup: &Checkup<'_>) -> Optio
 fn longest_ms(producer: ProducerIndex, checkup: &Checkup<'_>) -> f64 {
     let simulation = checkup.simulation;
     let java = simulation.producer_metric(producer, ProducerMetric::ProduceThrottleTimeMax);
-    let brokers = (0..checkup.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = checkup.config().broker_indices();
     let throttle = RdkafkaBrokerMetric::Throttle(WindowField::Max);
     let rdkafka = brokers.filter_map(|broker| {
         simulation.rdkafka_figure(producer, RdkafkaFigure::Broker(broker, throttle))

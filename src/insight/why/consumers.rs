@@ -2,7 +2,6 @@
 
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
-use crate::insight::metrics::inventory;
 use crate::insight::metrics::metric::{GroupFigure, Metric};
 use crate::insight::metrics::series::Series;
 use crate::insight::metrics::subject::transactional_id;
@@ -25,7 +24,10 @@ impl Case<'_> {
             .filter(|view| transactional_id(self.config(), view.index).is_some())
             .flat_map(|view| self.of_producer(view.index))
             .collect();
-        let stuck = inventory::groups(self.config()).filter(|&it| self.stuck_at(it).is_some());
+        let stuck = self
+            .config()
+            .group_indices()
+            .filter(|&it| self.stuck_at(it).is_some());
         effects.extend(stuck.map(Effect::GroupBehind));
         effects.extend(self.of_warned_groups());
         effects
@@ -216,7 +218,7 @@ impl Case<'_> {
     }
 
     fn any_broker_away(self) -> Cause {
-        let away = inventory::brokers(self.config()).find(|&it| self.is_away(it));
+        let away = self.config().broker_indices().find(|&it| self.is_away(it));
         away.map_or(Cause::Unknown, |broker| Cause::Effect(Effect::Away(broker)))
     }
 }

@@ -3,7 +3,7 @@
 use super::{Case, Cause, Effect, Link};
 use crate::insight::finding::Observed;
 use crate::insight::warning::{Subject, WarningKind};
-use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::ids::BrokerIndex;
 use crate::sim::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 
@@ -84,7 +84,7 @@ impl Case<'_> {
     }
 
     fn churning_producer(self) -> Cause {
-        let producers = (0..self.config().producers.len() as u16).map(ProducerIndex);
+        let producers = self.config().producer_indices();
         let mut subjects = producers.map(Subject::Producer);
         let churning = subjects.find(|&it| {
             WarningKind::ClientChurn

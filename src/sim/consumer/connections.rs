@@ -138,7 +138,7 @@ impl Consumer {
     /// The first metadata has arrived: from now on brokers are reached by their advertised
     /// addresses.
     pub(super) fn end_bootstrap(&mut self, ctx: &mut Context<'_>) {
-        for broker in (0..ctx.config.brokers.len() as u16).map(BrokerIndex) {
+        for broker in ctx.config.broker_indices() {
             let fault =
                 ctx.address_fault(ClientIndex::Consumer(self.me), Address::Advertised(broker));
             let state = self.connections[place(broker, Lane::Regular)].state;

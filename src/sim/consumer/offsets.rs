@@ -86,10 +86,7 @@ impl Consumer {
     /// `auto.offset.reset=none`: `poll()` throws.
     fn refuse_to_reset(&mut self, ctx: &mut Context<'_>) {
         let resets = self.subscription.plan(&self.metadata).resets.iter();
-        let name = |it: &PartitionIndex| {
-            let topic = &ctx.config.topics[it.name().topic.index()].name;
-            format!("{topic}-{}", it.name().number)
-        };
+        let name = |it: &PartitionIndex| ctx.config.partition_name(it.name());
         let names: Vec<String> = resets.map(name).collect();
         let text = format!(
             "Undefined offset with no reset policy for partitions: [{}]",

@@ -8,7 +8,6 @@ use crate::kafka::metric_name::{
 };
 use crate::kafka::quota::Quota;
 use crate::kafka::settings::TopicSettings;
-use crate::kafka::transaction::TRANSACTION_STATE_TOPIC;
 use crate::kafka::transactions_command::TransactionsAnswer;
 use crate::sim::command::{
     AbortTransaction, ElectionType, GroupScope, ResetOffsets, TransactionsInquiry,
@@ -245,10 +244,7 @@ impl Simulation {
 
     /// A partition's name, as in `events-3`.
     pub fn partition_name(&self, index: PartitionIndex) -> String {
-        let partition = self.cluster.partition(index);
-        let topic = self.config.topics.get(partition.topic.index());
-        let topic = topic.map_or(TRANSACTION_STATE_TOPIC, |topic| &topic.name);
-        format!("{topic}-{}", partition.number)
+        self.config.partition_name(index.name())
     }
 
     /// The keys that were sent most often to a topic, over all producers.

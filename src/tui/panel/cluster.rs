@@ -67,7 +67,7 @@ impl<'a> Cluster<'a> {
     /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
     pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
         let (config, height) = (scene.config(), height.saturating_sub(1));
-        let indices = (0..config.brokers.len() as u16).map(BrokerIndex);
+        let indices = config.broker_indices();
         let brokers: Vec<_> = indices.clone().map(|it| read_broker(scene, it)).collect();
         let places = broker_order(scene, &brokers, height);
         let order = producer_order(scene, height.saturating_sub(places.len() as u16));

@@ -135,7 +135,7 @@ fn speed(model: &Model) -> Line<'static> {
     let times = model.theme.glyphs.times;
     let asked = match model.pace.speed {
         Speed::Max => Speed::Max.name(),
-        speed => format!("{times}{}", speed.name()),
+        speed @ Speed::Power(_) => format!("{times}{}", speed.name()),
     };
     let mut spans = vec![
         Span::styled("speed ", styles.text.dim),

@@ -12,7 +12,6 @@ use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::{BrokerFigure, GroupFigure, Metric, OwnFigure, TopicFigure};
 use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
-use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
 use crate::tui::layout::{below, right_of};
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
@@ -162,7 +161,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     };
     match (pane, scene.producer()) {
         (Pane::Partitions, _) => {
-            for topic in (0..config.topics.len() as u16).map(TopicIndex) {
+            for topic in config.topic_indices() {
                 let name = names::topic(config, topic);
                 for (what, figure) in OF_TOPIC {
                     add(name, what, Metric::Topic(topic, figure));
@@ -170,7 +169,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
             }
         }
         (Pane::Cluster, _) => {
-            for broker in (0..config.brokers.len() as u16).map(BrokerIndex) {
+            for broker in config.broker_indices() {
                 let name = format!("broker {}", names::broker(config, broker));
                 let metric = Metric::Broker(broker, BrokerFigure::AppendRate);
                 add(&name, "write rate", metric);
@@ -178,7 +177,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         }
         (Pane::Markers, _) => {
             for (what, figure) in OF_GROUP {
-                for group in (0..config.groups.len() as u16).map(GroupIndex) {
+                for group in config.group_indices() {
                     let name = names::group(config, group);
                     add(name, what, Metric::Group(group, figure));
                 }

@@ -28,19 +28,17 @@ const FIRST_PORT: usize = 19_091;
 
 /// What the tool shows, or why it does not.
 pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result<String, String> {
+    let groups = simulation.config().group_indices();
+    let known = groups.filter(|&group| simulation.is_group_known(group));
     match inquiry {
         GroupsInquiry::List => {
-            let known = groups(simulation).filter(|g| simulation.is_group_known(*g));
             let names = known.map(|group| format!("{}\n", name(simulation, group)));
             Ok(names.collect())
         }
         GroupsInquiry::Describe(Some(group), detail) => describe(simulation, *group, *detail),
-        GroupsInquiry::Describe(None, detail) => {
-            let known = groups(simulation).filter(|g| simulation.is_group_known(*g));
-            known
-                .map(|group| describe(simulation, group, *detail))
-                .collect()
-        }
+        GroupsInquiry::Describe(None, detail) => known
+            .map(|group| describe(simulation, group, *detail))
+            .collect(),
         GroupsInquiry::PlanReset(reset, dry_run) => {
             let note = match dry_run {
                 DryRun::Asked => "",
@@ -63,10 +61,6 @@ pub(crate) fn deleted(group: GroupIndex, simulation: &Simulation) -> Result<Stri
              deleted due to: {why}"
         )),
     }
-}
-
-fn groups(simulation: &Simulation) -> impl Iterator<Item = GroupIndex> {
-    (0..simulation.config().groups.len() as u16).map(GroupIndex)
 }
 
 fn name(simulation: &Simulation, group: GroupIndex) -> &str {

@@ -3,7 +3,6 @@
 //! It has no offsets of a partition whose leader is down, nor of a group whose coordinator is.
 
 use super::exported;
-use crate::insight::metrics::inventory;
 use crate::insight::metrics::reading::Reading;
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
@@ -107,7 +106,10 @@ table! {
 
 /// Whether any broker responds to a Metadata request.
 fn has_broker(run: &Reading<'_>) -> bool {
-    inventory::brokers(run.simulation.config()).any(|it| run.simulation.is_serving(it))
+    run.simulation
+        .config()
+        .broker_indices()
+        .any(|it| run.simulation.is_serving(it))
 }
 
 fn listed<'a>(run: &Reading<'_>, partition: &'a PartitionView) -> Option<&'a PartitionView> {

@@ -144,7 +144,7 @@ impl Cluster {
 
     fn participant_name(&self, config: &Config, participant: Participant) -> String {
         match participant {
-            Participant::Partition(index) => partition_name(config, index.name()),
+            Participant::Partition(index) => config.partition_name(index.name()),
             Participant::Offsets(group) => {
                 let settings = self.brokers.first().map(|broker| broker.settings.groups);
                 let count = settings.map_or(1, |groups| groups.offsets_num_partitions);
@@ -160,7 +160,7 @@ impl Cluster {
         broker: Option<BrokerIndex>,
         config: &Config,
     ) -> Result<Vec<ActiveProducer>, String> {
-        let name = partition_name(config, partition);
+        let name = config.partition_name(partition);
         let whom = broker.map_or_else(
             || "leader".to_owned(),
             |broker| format!("broker {}", broker_id(config, broker)),
@@ -289,7 +289,7 @@ impl Cluster {
         abort: &AbortTransaction,
         config: &Config,
     ) -> Result<(BrokerIndex, ControlRecord), Cow<'static, str>> {
-        let name = partition_name(config, abort.partition);
+        let name = config.partition_name(abort.partition);
         let what = || format!("Failed to validate producer state for partition {name}");
         let index = self.find(abort.partition);
         let led = index.and_then(|index| Some((index, self.answering_leader(index)?)));
@@ -356,7 +356,7 @@ fn spec_of(
     config: &Config,
 ) -> AbortTransactionSpec {
     AbortTransactionSpec {
-        partition: partition_name(config, partition),
+        partition: config.partition_name(partition),
         producer: control.producer,
         coordinator_epoch: control.coordinator_epoch,
     }
@@ -364,9 +364,4 @@ fn spec_of(
 
 fn broker_id(config: &Config, broker: BrokerIndex) -> u32 {
     config.brokers[broker.index()].id
-}
-
-fn partition_name(config: &Config, partition: TopicPartition) -> String {
-    let topic = &config.topics[partition.topic.index()].name;
-    format!("{topic}-{}", partition.number)
 }

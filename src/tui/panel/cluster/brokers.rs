@@ -165,7 +165,7 @@ pub(super) fn read_broker(scene: &Scene<'_>, broker: BrokerIndex) -> BrokerRow {
 
 pub(super) fn usage(scene: &Scene<'_>) -> Vec<(&'static str, Vec<Option<f64>>)> {
     let simulation = scene.session.simulation();
-    let brokers = (0..scene.config().brokers.len() as u16).map(BrokerIndex);
+    let brokers = scene.config().broker_indices();
     let disk = |it| simulation.disk_share(it);
     let mut columns: Vec<(_, Vec<_>)> = vec![
         ("disk", brokers.clone().map(disk).collect()),
