@@ -10,36 +10,36 @@ use super::{Expected, Outcome, Report};
 
 /// All outcomes as XML.
 pub(super) fn render(outcomes: &[Outcome]) -> String {
-    let mut all = quick_junit::Report::new("kdrill");
-    all.add_test_suites(outcomes.iter().map(|outcome| match outcome {
+    let suites = outcomes.iter().map(|outcome| match outcome {
         Outcome::Ran(report) => of_run(report),
         Outcome::Unloadable { scenario, problem } => of_problem(scenario, problem),
-    }));
+    });
+    document("kdrill", suites.collect())
+}
+
+/// Suites as XML, with a last line break.
+pub(crate) fn document(name: &str, suites: Vec<TestSuite>) -> String {
+    let mut all = quick_junit::Report::new(name);
+    all.add_test_suites(suites);
     // The writer fails on input and output only, and there is none.
-    all.to_string()
-        .map(|text| escaped_lines(&text))
-        .map(|text| {
-            if text.ends_with('\n') {
-                text
-            } else {
-                text + "\n"
-            }
-        })
-        .unwrap_or_default()
+    let xml = all.to_string().unwrap_or_default();
+    format!("{}\n", escaped_lines(&xml).trim_end())
+}
+
+pub(crate) fn test_case(class: &str, name: &str, status: TestCaseStatus) -> TestCase {
+    let mut case = TestCase::new(name, status);
+    case.set_classname(class);
+    case
 }
 
 fn of_run(report: &Report) -> TestSuite {
     let mut suite = TestSuite::new(report.scenario.as_str());
+    let case = |name: &str, status| test_case(&report.scenario, name, status);
     if report.expectations.is_empty() {
-        let mut case = TestCase::new("the run", TestCaseStatus::success());
-        case.set_classname(report.scenario.as_str());
-        suite.add_test_case(case);
+        suite.add_test_case(case("the run", TestCaseStatus::success()));
     }
-    suite.add_test_cases(report.expectations.iter().map(|expected| {
-        let mut case = TestCase::new(expected.name.as_str(), status(expected));
-        case.set_classname(report.scenario.as_str());
-        case
-    }));
+    let expectations = report.expectations.iter();
+    suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
     suite
 }
 
@@ -64,8 +64,6 @@ fn of_problem(scenario: &str, problem: &str) -> TestSuite {
     status
         .set_message("the scenario could not be loaded")
         .set_description(problem);
-    let mut case = TestCase::new("loads", status);
-    case.set_classname(scenario);
-    suite.add_test_case(case);
+    suite.add_test_case(test_case(scenario, "loads", status));
     suite
 }

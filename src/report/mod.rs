@@ -9,7 +9,7 @@ mod build;
 mod csv;
 mod exposition;
 mod json;
-mod junit;
+pub(crate) mod junit;
 mod model;
 mod openmetrics;
 pub mod serve;

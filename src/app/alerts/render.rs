@@ -1,10 +1,11 @@
 //! The alert coverage report as text and as JUnit XML.
 
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 
 use super::coverage::{Coverage, Incident, Page, RuleResult};
+use crate::report::junit::{document, test_case};
 use crate::text::number::count;
-use crate::text::strings::{append, escaped, escaped_lines};
+use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
 const COLUMNS: usize = 80;
@@ -95,9 +96,8 @@ pub(super) fn junit(coverage: &Coverage) -> String {
         let pages: Vec<_> = pages
             .map(|it| format!("{} {}", it.alert, timing(it)))
             .collect();
-        let mut case = TestCase::new(incident.scenario.as_str(), status);
-        case.set_classname("incidents")
-            .set_system_out(pages.join("\n"));
+        let mut case = test_case("incidents", &incident.scenario, status);
+        case.set_system_out(pages.join("\n"));
         case
     }));
     let mut rules = TestSuite::new("rules");
@@ -113,17 +113,9 @@ pub(super) fn junit(coverage: &Coverage) -> String {
             }
             None => TestCaseStatus::success(),
         };
-        let mut case = TestCase::new(rule.name.as_str(), status);
-        case.set_classname("rules");
-        case
+        test_case("rules", &rule.name, status)
     }));
-    let mut report = Report::new("kdrill alerts");
-    report.add_test_suites([incidents, rules]);
-    // The writer fails only on I/O, and there is none.
-    format!(
-        "{}\n",
-        escaped_lines(&report.to_string().unwrap_or_default()).trim_end()
-    )
+    document("kdrill alerts", vec![incidents, rules])
 }
 
 fn timing(page: &Page) -> String {

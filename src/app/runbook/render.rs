@@ -1,10 +1,11 @@
 //! The report of a played runbook as text and as JUnit XML.
 
-use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{NonSuccessKind, TestCaseStatus, TestSuite};
 use strum::VariantArray;
 
 use super::play::{Incident, Played, Report, Status};
-use crate::text::strings::{append, escaped, escaped_lines};
+use crate::report::junit::{document, test_case};
+use crate::text::strings::{append, escaped};
 use crate::text::wrap;
 
 const COLUMNS: usize = 80;
@@ -101,10 +102,10 @@ pub(super) fn junit(report: &Report) -> String {
         };
         let command = line.command.replace("\\\n", " ");
         let command = command.split_whitespace().collect::<Vec<_>>().join(" ");
-        let mut case = TestCase::new(format!("line {}: {}", line.line, escaped(&command)), status);
+        let title = format!("line {}: {}", line.line, escaped(&command));
+        let mut case = test_case(&name, &title, status);
         let output: Vec<_> = line.output.lines().map(shown).collect();
-        case.set_classname(name.as_str())
-            .set_system_out(output.join("\n"));
+        case.set_system_out(output.join("\n"));
         case.extra.insert("file".into(), name.as_str().into());
         case.extra
             .insert("line".into(), line.line.to_string().into());
@@ -116,15 +117,9 @@ pub(super) fn junit(report: &Report) -> String {
         } else {
             with(failure(), &verdict(incident))
         };
-        let mut case = TestCase::new("the incident is resolved", status);
-        case.set_classname(name.as_str());
-        case
+        test_case(&name, "the incident is resolved", status)
     }));
-    let mut all = quick_junit::Report::new("kdrill runbook");
-    all.add_test_suite(suite);
-    // The writer fails only on I/O, and there is none.
-    let xml = all.to_string().unwrap_or_default();
-    format!("{}\n", escaped_lines(&xml).trim_end())
+    document("kdrill runbook", vec![suite])
 }
 
 fn notes(line: &Played) -> Vec<&str> {
