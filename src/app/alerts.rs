@@ -93,10 +93,7 @@ pub fn run(options: &AlertsOptions) -> Exit {
     let coverage = Coverage::of(&outcomes);
     let text = match options.format {
         AlertsFormat::Text => render::text(&coverage),
-        AlertsFormat::Json => format!(
-            "{:#}\n",
-            serde_json::to_value(&coverage).unwrap_or_default()
-        ),
+        AlertsFormat::Json => format!("{:#}\n", serde_json::json!(coverage)),
         AlertsFormat::Junit => render::junit(&coverage),
     };
     match destination.write(&text) {

@@ -19,6 +19,7 @@ pub mod trace;
 // Public paths of modules that are defined elsewhere.
 pub use crate::os::output;
 
+pub(crate) use model::rounded;
 pub use model::{
     ConsumerSummary, Expected, Fates, Happening, Latencies, LedgerSummary, Measured, MetricSummary,
     PartitionSummary, ProducerSummary, RecordStory, Report, SeriesRow, StoryStep, Totals,

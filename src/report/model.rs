@@ -427,7 +427,7 @@ pub struct SeriesRow {
 }
 
 /// `value` to six decimals.
-pub(super) fn rounded(value: f64) -> f64 {
+pub(crate) fn rounded(value: f64) -> f64 {
     const SCALE: f64 = 1e6;
     // Beyond this, a double has no six decimals anyway, and scaling could overflow.
     if 1e9 < value.abs() {

@@ -13,6 +13,21 @@ pub fn escaped(text: &str) -> String {
     shown
 }
 
+/// JSON with everything escaped that a terminal might obey; it still reads as the same.
+pub(crate) fn escaped_json(json: &str) -> String {
+    let mut text = String::with_capacity(json.len());
+    for c in json.chars() {
+        if is_harmless(c) {
+            text.push(c);
+        } else {
+            for unit in c.encode_utf16(&mut [0; 2]) {
+                append(&mut text, format_args!("\\u{unit:04x}"));
+            }
+        }
+    }
+    text
+}
+
 /// Whether a character is shown as itself: no control character, and none that reorders or hides.
 /// The joiners U+200C and U+200D pass, because emoji and Persian need them.
 pub fn is_harmless(c: char) -> bool {

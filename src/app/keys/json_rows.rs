@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use crate::compact::SortedMap;
 use crate::kafka::rdkafka_partitioner::{Choice, RdkafkaPartitioner};
-use crate::text::strings::{append, is_harmless};
+use crate::report::rounded;
+use crate::text::strings::{append, escaped_json};
 
 use super::Request;
 use super::place::Placed;
@@ -92,7 +93,7 @@ impl<W: Write> JsonRows<W> {
         let comma = if self.rows == 0 { "\n" } else { ",\n" };
         self.rows += 1;
         let text = serde_json::to_string(&row)?;
-        write!(self.output, "{comma}{}", without_controls(&text))
+        write!(self.output, "{comma}{}", escaped_json(&text))
     }
 
     /// The rest.
@@ -170,25 +171,4 @@ fn hex(bytes: &[u8]) -> String {
 /// The text as it was written; what is no text is escaped.
 fn readable(text: &[u8]) -> String {
     std::str::from_utf8(text).map_or_else(|_invalid| shown(text), str::to_owned)
-}
-
-/// JSON with everything escaped that a terminal might obey; it still reads as the same.
-fn without_controls(json: &str) -> String {
-    let mut text = String::with_capacity(json.len());
-    let mut units = [0_u16; 2];
-    for c in json.chars() {
-        if is_harmless(c) {
-            text.push(c);
-        } else {
-            for unit in c.encode_utf16(&mut units) {
-                append(&mut text, format_args!("\\u{unit:04x}"));
-            }
-        }
-    }
-    text
-}
-
-/// To six decimals.
-fn rounded(value: f64) -> f64 {
-    (value * 1e6).round() / 1e6
 }

@@ -1,7 +1,7 @@
 //! One line of a trace while it is put together: indices become names, and are noted as what the
 //! line is about.
 
-use std::fmt::{Debug, Write as _};
+use std::fmt::Debug;
 
 use serde_json::{Map, Value};
 
@@ -12,7 +12,7 @@ use crate::sim::fact::{Exception, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
-use crate::text::strings::{escaped, is_harmless};
+use crate::text::strings::{escaped, escaped_json};
 
 /// Fields, and the entities that they name.
 pub(super) struct Line<'a> {
@@ -39,17 +39,7 @@ impl<'a> Line<'a> {
     pub(super) fn json(mut self) -> String {
         self.fields
             .insert("about".to_owned(), self.about.into_iter().collect());
-        let mut text = String::new();
-        for c in Value::Object(self.fields).to_string().chars() {
-            if is_harmless(c) {
-                text.push(c);
-                continue;
-            }
-            for unit in c.encode_utf16(&mut [0; 2]) {
-                let _written = write!(text, "\\u{unit:04x}");
-            }
-        }
-        text
+        escaped_json(&Value::Object(self.fields).to_string())
     }
 
     pub(super) fn with(mut self, key: &str, value: impl Into<Value>) -> Self {
