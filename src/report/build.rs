@@ -6,7 +6,7 @@ mod topics;
 
 use std::collections::BTreeMap;
 
-use super::exposition;
+use super::exposition::Exposed;
 use super::model::{
     ConsumerSummary, Expected, FORMAT, Happening, KeyOnPartition, KeysSummary, Latencies, Measured,
     MetricSummary, OutOfOrder, PartitionSummary, ProducerSummary, Report, SeriesRow, Totals,
@@ -330,7 +330,10 @@ pub(super) fn series(
     let mut rows = Vec::new();
     for (metric, series) in session.insight().sampler().tracked() {
         let path = metric.path(config);
-        let exposed = exposition::exposed(metric, config);
+        let exposed = Exposed {
+            name: metric.definition().prometheus.clone(),
+            labels: metric.labels(config),
+        };
         for (start, bucket) in series.timed().filter(|(_, bucket)| !bucket.is_empty()) {
             // The last bucket may not be full.
             let last = (start + series.bucket_span() - config.sample).min(session.now());

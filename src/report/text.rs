@@ -262,35 +262,20 @@ fn warnings(text: &mut String, report: &Report) {
 fn records(text: &mut String, report: &Report) {
     let totals = &report.totals;
     text.push_str("\nRecords\n");
-    let shown = [
-        ("accepted by send()", totals.records_sent, Shown::Always),
-        ("acknowledged", totals.records_acked, Shown::Always),
-        ("failed", totals.records_failed, Shown::Always),
-        (
-            "  failed but written",
-            totals.records_failed_present,
-            Shown::IfAny,
-        ),
-        ("abandoned on exit", totals.records_abandoned, Shown::IfAny),
-        (
-            "pending at the end",
-            totals.records_under_way,
-            Shown::Always,
-        ),
-        ("send() calls refused", totals.refusals, Shown::Always),
-        ("  records dropped", totals.records_refused, Shown::IfAny),
-        (
-            "acknowledged but lost",
-            totals.records_lost_acknowledged,
-            Shown::Always,
-        ),
-        ("duplicated", totals.records_duplicated, Shown::Always),
-    ];
-    for (what, count, rule) in shown {
-        if rule == Shown::Always || 0 < count {
-            record_line(text, what, count);
-        }
-    }
+    record_line(text, "accepted by send()", totals.records_sent);
+    record_line(text, "acknowledged", totals.records_acked);
+    record_line(text, "failed", totals.records_failed);
+    record_line_if_any(text, "  failed but written", totals.records_failed_present);
+    record_line_if_any(text, "abandoned on exit", totals.records_abandoned);
+    record_line(text, "pending at the end", totals.records_under_way);
+    record_line(text, "send() calls refused", totals.refusals);
+    record_line_if_any(text, "  records dropped", totals.records_refused);
+    record_line(
+        text,
+        "acknowledged but lost",
+        totals.records_lost_acknowledged,
+    );
+    record_line(text, "duplicated", totals.records_duplicated);
     for cause in DuplicateCause::ALL {
         if let Some(count) = report.ledger.all.duplicated.get(cause.name()) {
             record_line(text, &format!("  resent {}", cause.words()), *count);
@@ -306,11 +291,10 @@ fn record_line(text: &mut String, what: &str, count: u64) {
     let _written = writeln!(text, "  {what:<34} {:>15}", number::count(count));
 }
 
-/// Whether a line is shown when it counts nothing.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Shown {
-    Always,
-    IfAny,
+fn record_line_if_any(text: &mut String, what: &str, count: u64) {
+    if 0 < count {
+        record_line(text, what, count);
+    }
 }
 
 fn summary(text: &mut String, outcomes: &[Outcome]) {
