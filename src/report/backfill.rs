@@ -6,8 +6,8 @@
 use super::Measured;
 use super::build::series;
 use super::openmetrics::{Families, RunNames, labels};
-use crate::insight::exposition::Kind;
-use crate::insight::exposition::{Profile, Role, Target, UP};
+use super::serve::targets::Targets;
+use crate::insight::exposition::{Kind, Profile, Role, UP};
 use crate::insight::metrics::MetricId;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
@@ -43,28 +43,21 @@ impl Backfill {
         if session.now() < self.next_scrape {
             return;
         }
-        let (naming, simulation) = (session.naming(), session.simulation());
-        let (profile, config) = (naming.profile, simulation.config());
+        let naming = session.naming();
+        let (profile, config) = (naming.profile, session.simulation().config());
         let at = Some(config.start_epoch_ms as f64 / 1e3 + session.now().as_seconds());
-        let (reading, families) = (
-            session.insight().reading(simulation),
-            profile.real_families(),
-        );
         let mut samples = 0;
-        for (target, is_up) in Target::all(profile, &reading) {
-            let own = naming.target_labels(target, simulation);
+        for target in Targets::of(session, naming).all {
             let mut push = |family, more: &[_], value| {
-                let labels = labels(Some(&self.run), more, &own);
+                let labels = labels(Some(&self.run), more, &target.labels);
                 self.families
                     .push(family, labels, Measured::new(Some(value)), at);
                 samples += 1;
             };
-            push((UP, Kind::Gauge), &[], is_up.into());
-            if is_up {
-                for (family, subject, value) in target.read(profile, &families, &reading) {
-                    let more = family.labels(profile, subject, config);
-                    push((&family.name, family.kind), &more, value);
-                }
+            push((UP, Kind::Gauge), &[], target.is_up.into());
+            for (family, subject, value) in target.values {
+                let more = family.labels(profile, subject, config);
+                push((&family.name, family.kind), &more, value);
             }
         }
         let seconds = (session.end().as_millis() / 1000).saturating_mul(samples) / SAMPLES_MAX;

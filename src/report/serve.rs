@@ -6,7 +6,7 @@
 
 mod http;
 mod scrape;
-mod targets;
+pub(super) mod targets;
 
 use std::fmt;
 use std::io::{self, ErrorKind};

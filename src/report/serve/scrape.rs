@@ -82,12 +82,8 @@ impl Scrape {
         } else if path == PATH {
             for scraped in &self.targets.all {
                 let common = (Some(self.scenario.as_str()), scraped.labels.as_slice());
-                push(
-                    &mut families,
-                    (UP, Kind::Gauge),
-                    (&[], common),
-                    scraped.is_up.into(),
-                );
+                let up = scraped.is_up.into();
+                push(&mut families, (UP, Kind::Gauge), &[], common, up);
                 self.push_target(&mut families, scraped, common);
             }
         } else {
@@ -104,7 +100,7 @@ impl Scrape {
         let profile = self.naming.profile;
         for &(family, subject, value) in &scraped.values {
             let own = family.labels(profile, subject, &self.targets.config);
-            push(families, (&family.name, family.kind), (&own, common), value);
+            push(families, (&family.name, family.kind), &own, common, value);
         }
         if scraped.target == Target::Simulator {
             let role = |it: &MetricId| profile.role(it.scope, it.definition());
@@ -112,7 +108,7 @@ impl Scrape {
                 .values
                 .iter()
                 .filter(|it| role(&it.0) == Some(Role::Simulator));
-            self.push_values(families, (values, self.is_limited), common);
+            self.push_values(families, values, self.is_limited, common);
         }
     }
 
@@ -135,32 +131,29 @@ impl Scrape {
         let common = (Some(self.scenario.as_str()), added.as_slice());
         for &(family, metric, value) in more.iter().take(UNSAMPLED_MAX) {
             let own = metric.labels(&self.targets.config);
-            push(families, (&family.name, family.kind), (&own, common), value);
+            push(families, (&family.name, family.kind), &own, common, value);
         }
         let is_limited = self.is_limited || more.len() > UNSAMPLED_MAX;
-        self.push_values(families, (self.values.iter(), is_limited), common);
+        self.push_values(families, self.values.iter(), is_limited, common);
     }
 
     fn push_values<'a>(
         &self,
         families: &mut Families,
-        (values, is_limited): (impl Iterator<Item = &'a (MetricId, f64)>, bool),
+        values: impl Iterator<Item = &'a (MetricId, f64)>,
+        is_limited: bool,
         common: Common<'_>,
     ) {
         for &(metric, value) in values {
             let family = (metric.definition().prometheus.as_str(), Kind::Gauge);
-            push(
-                families,
-                family,
-                (&metric.labels(&self.config), common),
-                value,
-            );
+            let own = metric.labels(&self.config);
+            push(families, family, &own, common, value);
         }
         for (name, value) in [
             ("kdrill_simulated_seconds", self.at.as_seconds()),
             ("kdrill_scrape_limit_reached", is_limited.into()),
         ] {
-            push(families, (name, Kind::Gauge), (&[], common), value);
+            push(families, (name, Kind::Gauge), &[], common, value);
         }
     }
 }
@@ -168,7 +161,8 @@ impl Scrape {
 fn push(
     families: &mut Families,
     family: (&str, Kind),
-    (own, (run, more)): (&[(&str, String)], Common<'_>),
+    own: &[(&str, String)],
+    (run, more): Common<'_>,
     value: f64,
 ) {
     families.push(

@@ -15,22 +15,22 @@ const LARGE: usize = 10_000;
 const LARGE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Debug)]
-pub(super) struct Targets {
+pub(crate) struct Targets {
     pub(super) config: Arc<Config>,
     at: SimTime,
-    pub(super) all: Vec<Scraped>,
+    pub(crate) all: Vec<Scraped>,
 }
 
 #[derive(Debug)]
-pub(super) struct Scraped {
+pub(crate) struct Scraped {
     pub(super) target: Target,
-    pub(super) is_up: bool,
-    pub(super) labels: Vec<(String, String)>,
-    pub(super) values: Vec<(&'static Family, Subject, f64)>,
+    pub(crate) is_up: bool,
+    pub(crate) labels: Vec<(String, String)>,
+    pub(crate) values: Vec<(&'static Family, Subject, f64)>,
 }
 
 impl Targets {
-    pub(super) fn of(session: &Session, naming: &Naming) -> Self {
+    pub(crate) fn of(session: &Session, naming: &Naming) -> Self {
         let (simulation, profile) = (session.simulation(), naming.profile);
         let (reading, families) = (
             session.insight().reading(simulation),
