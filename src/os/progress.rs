@@ -14,7 +14,7 @@ use crate::text::strings::escaped;
 /// Runs that finish sooner than this show no bar.
 const DELAY: Duration = Duration::from_millis(100);
 /// The usual stack of a main thread.
-const STACK_BYTES: usize = 8 << 20;
+pub(crate) const STACK_BYTES: usize = 8 << 20;
 
 /// A bar of `length` steps, or a spinner that counts bytes if the length is unknown.
 pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
@@ -22,6 +22,10 @@ pub(crate) fn bar(length: Option<u64>) -> ProgressBar {
         Some(_) => "{wide_bar} {percent:>3} %  {msg}  {eta} left",
         None => "{spinner} {msg}  {bytes} read in {elapsed}",
     };
+    styled(length, template)
+}
+
+fn styled(length: Option<u64>, template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(length, ProgressDrawTarget::stderr());
     match ProgressStyle::with_template(template) {
         Ok(style) => bar.with_style(style.progress_chars("━╸─")),
@@ -48,11 +52,9 @@ pub(crate) fn termination_flag() -> Arc<AtomicBool> {
 /// work stops when `interrupted` is set. Without that flag, a signal ends the process as usual.
 pub(crate) fn supervise(name: &str, interrupted: Option<Arc<AtomicBool>>) -> Supervision {
     const STEPS: u64 = 1_000;
-    let (name, bar) = (escaped(name), bar(Some(STEPS)));
+    let name = escaped(name);
     // The number of waits is not known, so there is no estimate of the time left.
-    if let Ok(style) = ProgressStyle::with_template("{bar:16} {wide_msg} {elapsed}") {
-        bar.set_style(style.progress_chars("━╸─"));
-    }
+    let bar = styled(Some(STEPS), "{bar:16} {wide_msg} {elapsed}");
     interrupt::supervise(move |status| {
         if !bar.is_hidden() && bar.elapsed() >= DELAY {
             bar.set_message(format!("{name}: {}, at {}", status.activity, status.now));
@@ -80,10 +82,7 @@ pub(crate) fn loading<T: Send + 'static>(
     }) else {
         return Some(load());
     };
-    let spinner = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
-    if let Ok(style) = ProgressStyle::with_template("{spinner} loading {msg}  {elapsed}") {
-        spinner.set_style(style);
-    }
+    let spinner = styled(None, "{spinner} loading {msg}  {elapsed}");
     while is_done.recv_timeout(DELAY) == Err(RecvTimeoutError::Timeout) {
         if interrupted.load(Ordering::Relaxed) {
             return None;

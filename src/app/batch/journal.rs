@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use super::shard::Shard;
 use crate::app::refuse;
 use crate::compact::Sort;
-use crate::os::{Exit, input, print_error};
+use crate::os::{Exit, input};
 use crate::text::strings::escaped;
 
 const LINE_BYTES_MAX: u64 = 8 << 20;
@@ -287,6 +287,5 @@ impl Journal {
 
 /// Prints why a results file cannot be written.
 pub(crate) fn unwritten(path: &Path, error: &io::Error) -> Exit {
-    print_error(&format!("error: could not write {}: {error}", shown(path)));
-    Exit::Unwritten
+    crate::app::unwritten(format!("could not write {}: {error}", shown(path)))
 }

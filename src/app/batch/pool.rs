@@ -4,8 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::thread;
 
-/// The usual stack of a main thread.
-const STACK_BYTES: usize = 8 << 20;
+use crate::os::progress::STACK_BYTES;
 
 /// How many runs go on at once, and what ends them early.
 #[derive(Clone, Copy, Debug)]
