@@ -25,7 +25,16 @@ pub mod sweep;
 use std::path::Path;
 use std::{fmt, io};
 
-use crate::os::{Exit, print_error};
+use crate::os::{Exit, paint_for, print_error};
+use crate::scenario::Problems;
+
+/// Events of a run between two checks for Ctrl+C, about.
+const EVENTS_PER_SLICE: u64 = 100_000;
+
+/// The problems of a scenario, painted for standard error.
+fn rendered(problems: &Problems) -> String {
+    problems.render(paint_for(&io::stderr()))
+}
 
 /// Prints an error in the command line or in a file that it names.
 pub(crate) fn refuse(problem: impl AsRef<str>) -> Exit {

@@ -11,11 +11,11 @@ use clap::{Args, ValueEnum};
 
 use super::batch::pool;
 use super::monitor_options::MonitorOptions;
-use super::{refuse, unwritten};
+use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};
-use crate::os::{Exit, open_output, paint_for};
+use crate::os::{Exit, open_output};
 use crate::scenario::{Loaded, Overrides, Source, library, open, select};
 use crate::sim::config::DURATION_MAX;
 use crate::sim::time::SimSpan;
@@ -74,22 +74,18 @@ pub enum AlertsFormat {
 
 /// Runs the scenarios and writes the report.
 pub fn run(options: &AlertsOptions) -> Exit {
-    let scenarios = match load(options) {
-        Ok(scenarios) => scenarios,
-        Err(problem) => return refuse(problem),
-    };
+    report(options).unwrap_or_else(|exit| exit)
+}
+
+fn report(options: &AlertsOptions) -> Result<Exit, Exit> {
+    let scenarios = load(options).map_err(refuse)?;
     let interrupted = interrupt_flag();
     let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
-    let destination = match open_output(options.output.as_deref(), inputs) {
-        Ok(destination) => destination,
-        Err(exit) => return exit,
-    };
+    let destination = open_output(options.output.as_deref(), inputs)?;
     let drills = scenarios
         .iter()
         .flat_map(|(it, length)| Drill::of(it, *length, options.max_time));
-    let Some(outcomes) = run_all(&drills.collect::<Vec<_>>(), &interrupted) else {
-        return Exit::Interrupted;
-    };
+    let outcomes = run_all(&drills.collect::<Vec<_>>(), &interrupted).ok_or(Exit::Interrupted)?;
     let coverage = Coverage::of(&outcomes);
     let text = match options.format {
         AlertsFormat::Text => render::text(&coverage),
@@ -97,9 +93,9 @@ pub fn run(options: &AlertsOptions) -> Exit {
         AlertsFormat::Junit => render::junit(&coverage),
     };
     match destination.write(&text) {
-        Ok(()) if coverage.passed => Exit::Held,
-        Ok(()) => Exit::Failed,
-        Err(error) => unwritten(error),
+        Ok(()) if coverage.passed => Ok(Exit::Held),
+        Ok(()) => Ok(Exit::Failed),
+        Err(error) => Err(unwritten(error)),
     }
 }
 
@@ -130,7 +126,7 @@ fn load(options: &AlertsOptions) -> Result<Vec<(Loaded, SimSpan)>, String> {
             set: set.clone(),
             vary: None,
         };
-        open(source.clone(), &overrides).map_err(|it| it.render(paint_for(&std::io::stderr())))
+        open(source.clone(), &overrides).map_err(|it| rendered(&it))
     };
     let load = |source: Result<Source, select::NothingThere>| {
         let source = source.map_err(|nothing| nothing.to_string())?;

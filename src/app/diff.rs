@@ -12,9 +12,9 @@ use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 
-use super::{refuse, unwritten};
+use super::{EVENTS_PER_SLICE, refuse, rendered, unwritten};
 use crate::os::progress::{ProgressLine, interrupt_flag};
-use crate::os::{Exit, open_output, paint_for};
+use crate::os::{Exit, open_output};
 use crate::report::Report;
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides, secrets};
@@ -25,9 +25,6 @@ use crate::sim::time::{SimSpan, SimTime};
 
 pub use compat::{load_both, run};
 pub use differences::Comparison;
-
-/// Things that happen between two looks at the interrupt flag, about.
-const EVENTS_PER_SLICE: u64 = 100_000;
 
 /// What the differences are written as.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -145,13 +142,8 @@ fn loaded(path: &PathBuf, own: &[String], request: &Request) -> Result<Loaded, S
         set: request.set.iter().chain(own).cloned().collect(),
         ..Overrides::default()
     };
-    let paint = paint_for(&std::io::stderr());
-    select::open_until(
-        &source,
-        overrides,
-        request.until.filter(|until| *until > SimSpan::ZERO),
-    )
-    .map_err(|problems| problems.render(paint))
+    let until = request.until.filter(|until| *until > SimSpan::ZERO);
+    select::open_until(&source, overrides, until).map_err(|problems| rendered(&problems))
 }
 
 /// Lets both run to their ends, or to `until`; `false` when somebody pressed Ctrl+C.

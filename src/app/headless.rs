@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::{refuse, unwritten};
+use super::{EVENTS_PER_SLICE, refuse, rendered, unwritten};
 use crate::app::headless::options::{OutputArgs, RunOptions};
 use crate::report::backfill::Backfill;
 use crate::report::trace::entity;
@@ -41,8 +41,6 @@ use crate::scenario::select::select;
 use outputs::Outputs;
 use pace::Pace;
 
-/// Things that happen between two looks at the interrupt flag, about.
-const EVENTS_PER_SLICE: u64 = 100_000;
 /// Simulated time between two looks at the interrupt flag, at most.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 
@@ -150,10 +148,7 @@ fn one(
     }
     let scenario = match loaded {
         Ok(scenario) => scenario,
-        Err(problems) => {
-            let problem = problems.render(paint_for(&std::io::stderr()));
-            return Ok(unloadable(name, problem));
-        }
+        Err(problems) => return Ok(unloadable(name, rendered(&problems))),
     };
     for note in &scenario.notes {
         print_error(&note.rendered);

@@ -7,8 +7,8 @@ mod java;
 mod rdkafka;
 
 use crate::app::import_options::LintOptions;
-use crate::app::{catalog, refuse};
-use crate::os::{Exit, paint_for};
+use crate::app::{catalog, refuse, rendered};
+use crate::os::Exit;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::ClientConfig;
 use crate::text::number::{bytes, seconds};
@@ -45,7 +45,7 @@ pub fn explain(options: &LintOptions) -> Exit {
         options.client.version.as_deref(),
     ) {
         Ok(file) => catalog::print(&text(&file, options)),
-        Err(problems) => refuse(problems.render(paint_for(&std::io::stderr()))),
+        Err(problems) => refuse(rendered(&problems)),
     }
 }
 

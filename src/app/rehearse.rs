@@ -13,17 +13,17 @@ use clap::Args;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
-use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
+use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
-use crate::scenario::{Loaded, Overrides, Scenario, Source, open};
+use crate::scenario::{Loaded, Overrides, Source, open};
 use crate::session::{Memory, Session};
 use crate::text::strings::escaped;
 
 use super::monitor_options::MonitorOptions;
-use super::{refuse, unwritten};
+use super::{refuse, rendered, unwritten};
 use own_cluster::OwnClusterOptions;
 
 pub use compat::{load_rehearsal, open_rehearsal, run, run_in, run_with};
@@ -201,13 +201,9 @@ pub fn open_rehearsal_with(
         set: set.to_vec(),
         until: None,
     };
-    let scenario = open(source.clone(), &overrides)
-        .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
-    let is_winnable = |scenario: &Scenario| {
-        let plan = scenario.plan.as_ref();
-        plan.is_some_and(|plan| !plan.victory.is_empty())
-    };
-    if is_winnable(&scenario) {
+    let scenario = open(source.clone(), &overrides).map_err(|problems| rendered(&problems))?;
+    let plan = scenario.plan.as_ref();
+    if plan.is_some_and(|plan| !plan.victory.is_empty()) {
         return Ok(scenario);
     }
     let name = escaped(&scenario.name);

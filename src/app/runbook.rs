@@ -9,10 +9,10 @@ use clap::{Args, ValueEnum};
 
 use super::monitor_options::MonitorOptions;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
-use super::{refuse, unwritten};
+use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::os::progress::{supervise, termination_flag};
-use crate::os::{Exit, open_output, paint_for, print_error, protect_inputs};
+use crate::os::{Exit, open_output, print_error, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::runbook::{Runbook, Variable};
 use crate::scenario::{self, Loaded, Overrides, select};
@@ -199,8 +199,7 @@ impl RunbookOptions {
             source = own_cluster::apply(&source, on, self.seed, &overrides.set)?;
         }
         let open = |overrides: &Overrides| {
-            let paint = paint_for(&std::io::stderr());
-            scenario::open(source.clone(), overrides).map_err(|it| it.render(paint))
+            scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };
         let scenario = open(&overrides)?;
         let plan = scenario.plan.as_ref();

@@ -10,12 +10,12 @@ use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use crate::app::import_options::NewOptions;
-use crate::app::{refuse, unwritten};
+use crate::app::{refuse, rendered, unwritten};
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::{self, Traffic};
 use crate::os::input::{self, FileKind};
 use crate::os::output::{Destination, folder_of};
-use crate::os::{Exit, paint_for, print_error};
+use crate::os::{Exit, print_error};
 use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
@@ -128,7 +128,7 @@ fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
         name: "the new scenario".to_owned(),
         text: out.text.clone(),
     };
-    open_in(folder, source).map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+    open_in(folder, source).map_err(|problems| rendered(&problems))?;
     Ok(out.text)
 }
 

@@ -1,5 +1,6 @@
 //! One run of `kdrill alerts`: an incident, or the same scenario without its faults.
 
+use crate::app::EVENTS_PER_SLICE;
 use crate::insight::ledger::Tally;
 use crate::insight::monitor::Monitor;
 use crate::scenario::Loaded;
@@ -8,7 +9,6 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Time for a symptom to develop, before a rule's `for` begins.
 const ONSET: SimSpan = SimSpan::from_seconds(120);
-const EVENTS_PER_SLICE: u64 = 100_000;
 
 pub(super) struct Drill {
     scenario: Loaded,

@@ -12,6 +12,7 @@ use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
 use super::{Request, auto, moment};
+use crate::app::EVENTS_PER_SLICE;
 use crate::os::progress::ProgressLine;
 
 use crate::scenario::Loaded;
@@ -31,8 +32,6 @@ use crate::tui::{Patience, Run};
 
 /// How long viewers get to read what a presenter pauses at, or what a tool printed.
 const READING: SimSpan = SimSpan::from_seconds(2);
-/// Events of a dry run between two checks for Ctrl+C.
-const EVENTS_SLICE: u64 = 100_000;
 /// How long a command stands at the prompt before it is given.
 const BEFORE_ENTER: SimSpan = SimSpan::from_millis(600);
 
@@ -168,7 +167,7 @@ impl Director {
     pub(super) fn automate(&mut self, fps: u32, interrupted: &AtomicBool) -> Option<()> {
         let mut dry = self.run.session.clone();
         let mut progress = self.progress();
-        while dry.advance_to(self.to, EVENTS_SLICE).progress == Progress::BudgetSpent {
+        while dry.advance_to(self.to, EVENTS_PER_SLICE).progress == Progress::BudgetSpent {
             if !progress.continues(dry.now(), interrupted) {
                 return None;
             }

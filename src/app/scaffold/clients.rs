@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use crate::app::import_options::{ClientName, NewOptions};
+use crate::app::rendered;
 use crate::command::units::show_millionths;
 use crate::compact::{Sort, SortedSet};
 use crate::import::abridged;
@@ -10,8 +11,7 @@ use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::Traffic;
 use crate::import::config::Selection;
 use crate::kafka::settings::CompressionType;
-use crate::os::input;
-use crate::os::{paint_for, print_error};
+use crate::os::{input, print_error};
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::THREADS_MAX;
@@ -50,7 +50,7 @@ pub(super) fn read(options: &NewOptions, folder: &Path) -> Result<Vec<Producer>,
                 ..options.client.selection()
             };
             open_producer_file(path, &selection, options.client.version.as_deref())
-                .map_err(|problems| problems.render(paint_for(&std::io::stderr())))
+                .map_err(|problems| rendered(&problems))
         };
         let sections = match &options.client.section {
             Some(chosen) => vec![Some(chosen.clone())],

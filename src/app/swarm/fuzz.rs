@@ -9,11 +9,11 @@ use super::exemption::Coverage;
 use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
-use crate::app::{catalog, unwritten};
+use crate::app::{catalog, rendered, unwritten};
 use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
-use crate::os::{Exit, paint_for, print_error};
+use crate::os::{Exit, print_error};
 use crate::scenario::select;
 use crate::scenario::{Overrides, open};
 use crate::text::strings::escaped;
@@ -274,7 +274,7 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
                 exit = exit.merge(report_file(&mut text, &name, &broken));
             }
             Err(problems) => {
-                print_error(&problems.render(paint_for(&std::io::stderr())));
+                print_error(&rendered(&problems));
                 exit = exit.merge(Exit::Usage);
             }
         }

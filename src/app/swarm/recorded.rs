@@ -13,12 +13,11 @@ use crate::app::batch::journal::{self, Header, Journal, Kind};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
 use crate::app::batch::shard::Shard;
-use crate::app::catalog;
 use crate::app::merge::Shards;
-use crate::app::refuse;
+use crate::app::{catalog, refuse, rendered};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::os::progress::interrupt_flag;
-use crate::os::{Exit, input, paint_for, print_error};
+use crate::os::{Exit, input, print_error};
 use crate::scenario::{Overrides, Source, open, select};
 use crate::text::strings::{append, escaped, escaped_lines};
 
@@ -200,8 +199,8 @@ fn specify(request: &Request) -> Result<(Spec, Vec<Source>), String> {
         .map_err(|it| it.to_string())?;
     let mut inputs = crc32fast::Hasher::new();
     for source in &sources {
-        let scenario = open(source.clone(), &Overrides::default())
-            .map_err(|problems| problems.render(paint_for(&std::io::stderr())))?;
+        let scenario =
+            open(source.clone(), &Overrides::default()).map_err(|problems| rendered(&problems))?;
         inputs.update(scenario.text.as_bytes());
         input::hash(scenario.files(), &mut inputs);
     }

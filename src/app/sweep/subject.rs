@@ -8,9 +8,10 @@ use super::SweepOptions;
 use super::plan::{METRICS_MAX, Plan, Point, Run, Spec};
 use super::range::part;
 use super::results::{Outcome, Record, Verdict};
+use crate::app::{EVENTS_PER_SLICE, rendered};
 use crate::insight::judge;
 use crate::insight::metrics::{MetricId, path, pattern};
-use crate::os::{input, paint_for, print_error};
+use crate::os::{input, print_error};
 use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
 use crate::scenario::{self, Loaded, Overrides, Problem, Problems, Source, select};
@@ -19,8 +20,7 @@ use crate::sim::Progress;
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
-/// A run looks at the stop flag after this many events, or this much simulated time.
-const EVENTS_PER_SLICE: u64 = 100_000;
+/// A run looks at the stop flag after [`EVENTS_PER_SLICE`] events, or this much simulated time.
 const SLICE: SimSpan = SimSpan::from_seconds(10);
 /// The cells that are loaded at most to find a valid one before the sweep starts.
 const TRIED_CELLS_MAX: u64 = 64;
@@ -125,7 +125,7 @@ impl Subject {
         match rejections.first() {
             Some(first) if is_exhaustive || rejections.iter().all(is_about_path) => Err(format!(
                 "{}\nerror: no cell of the sweep is valid",
-                first.render(paint_for(&std::io::stderr()))
+                rendered(first)
             )),
             _ => Ok(self.base.clone()),
         }
