@@ -17,14 +17,6 @@ use crate::text::wrap::wrapped;
 
 pub use compat::{Request, run};
 
-/// The load that a configuration is judged by.
-#[derive(Clone, Copy, Debug)]
-struct Load {
-    rate: u64,
-    value_bytes: u32,
-    partitions: u32,
-}
-
 /// One thing that a configuration means.
 struct Meaning {
     /// What it is about, in a word or two.
@@ -70,16 +62,11 @@ fn origin(file: &ProducerFile) -> Meaning {
     )
 }
 
-fn text(file: &ProducerFile, request: &LintOptions) -> String {
-    let load = Load {
-        rate: request.rate,
-        value_bytes: request.value_bytes,
-        partitions: request.partitions,
-    };
+fn text(file: &ProducerFile, options: &LintOptions) -> String {
     let client = file.client_name();
     let meanings = match &file.client {
-        ClientConfig::Java(settings) => java::meanings(settings, load),
-        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, load),
+        ClientConfig::Java(settings) => java::meanings(settings, options),
+        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, options),
     };
     let mut text = String::new();
     for note in &file.notes {
@@ -90,10 +77,10 @@ fn text(file: &ProducerFile, request: &LintOptions) -> String {
         &mut text,
         format_args!(
             "{} with {client}, for {} records/s with values of {} bytes to {} partitions:\n\n",
-            escaped(&request.file.to_string_lossy()),
-            load.rate,
-            load.value_bytes,
-            load.partitions,
+            escaped(&options.file.to_string_lossy()),
+            options.rate,
+            options.value_bytes,
+            options.partitions,
         ),
     );
     paragraph(&origin(file), &mut text);

@@ -1,18 +1,18 @@
 //! Explains a Java producer configuration.
 
-use super::{Load, Meaning, bytes, meaning, seconds, span};
+use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
 
 /// Records of a batch that are counted at most.
 const RECORDS_MAX: u32 = 1_000_000;
 
-pub(super) fn meanings(settings: &JavaProducerSettings, load: Load) -> Vec<Meaning> {
+pub(super) fn meanings(settings: &JavaProducerSettings, options: &LintOptions) -> Vec<Meaning> {
     let mut meanings = vec![
         promise(settings),
-        buffer(settings, load),
-        partitions(settings, load),
-        batches(settings, load),
+        buffer(settings, options),
+        partitions(settings, options),
+        batches(settings, options),
         blocking(settings),
         delivery(settings),
         in_flight(settings),
@@ -50,37 +50,37 @@ fn promise(settings: &JavaProducerSettings) -> Meaning {
 }
 
 /// Records that fit into one batch.
-fn records_in_batch(settings: &JavaProducerSettings, load: Load) -> u32 {
-    let payload = payload_bytes(None, Some(load.value_bytes), &[]);
+fn records_in_batch(settings: &JavaProducerSettings, options: &LintOptions) -> u32 {
+    let payload = payload_bytes(None, Some(options.value_bytes), &[]);
     let mut batch = FillingBatch::with_first(settings.batch_size, payload);
     while batch.records() < RECORDS_MAX && batch.append(0, RecordSize::new(payload)) {}
     batch.records()
 }
 
 /// Bytes of the pool that a batch takes.
-fn batch_bytes(settings: &JavaProducerSettings, load: Load) -> u64 {
-    let payload = payload_bytes(None, Some(load.value_bytes), &[]);
+fn batch_bytes(settings: &JavaProducerSettings, options: &LintOptions) -> u64 {
+    let payload = payload_bytes(None, Some(options.value_bytes), &[]);
     u64::from(settings.batch_size.max(upper_bound_estimate(payload)))
 }
 
-fn buffer(settings: &JavaProducerSettings, load: Load) -> Meaning {
-    let batches = settings.buffer_memory / batch_bytes(settings, load);
-    let records = batches * u64::from(records_in_batch(settings, load));
-    let lasts = records as f64 / load.rate as f64;
+fn buffer(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+    let batches = settings.buffer_memory / batch_bytes(settings, options);
+    let records = batches * u64::from(records_in_batch(settings, options));
+    let lasts = records as f64 / options.rate as f64;
     let text = format!(
         "{} holds {batches} batches of {}, or {records} records: {} of this load if \
          acknowledgements stop. Memory is allocated in whole batches, even if they are \
          partly filled.",
         bytes(settings.buffer_memory),
-        bytes(batch_bytes(settings, load)),
+        bytes(batch_bytes(settings, options)),
         seconds(lasts),
     );
     meaning("buffer", text)
 }
 
-fn partitions(settings: &JavaProducerSettings, load: Load) -> Meaning {
-    let batch = batch_bytes(settings, load);
-    let open = batch * u64::from(load.partitions);
+fn partitions(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+    let batch = batch_bytes(settings, options);
+    let open = batch * u64::from(options.partitions);
     let share = open as f64 / settings.buffer_memory as f64;
     let most = settings.buffer_memory / batch;
     let warning = if share > 0.5 {
@@ -91,16 +91,16 @@ fn partitions(settings: &JavaProducerSettings, load: Load) -> Meaning {
     let text = format!(
         "one open batch for each of {} partitions uses {} ({:.1} % of the pool); {most} \
          partitions would exhaust the pool.{warning}",
-        load.partitions,
+        options.partitions,
         bytes(open),
         share * 100.0,
     );
     meaning("partitions", text)
 }
 
-fn batches(settings: &JavaProducerSettings, load: Load) -> Meaning {
-    let records = records_in_batch(settings, load);
-    let fill = f64::from(records) * f64::from(load.partitions) / load.rate as f64;
+fn batches(settings: &JavaProducerSettings, options: &LintOptions) -> Meaning {
+    let records = records_in_batch(settings, options);
+    let fill = f64::from(records) * f64::from(options.partitions) / options.rate as f64;
     let linger = settings.linger_ms as f64 / 1e3;
     let goes = if fill <= linger {
         format!(
@@ -108,7 +108,7 @@ fn batches(settings: &JavaProducerSettings, load: Load) -> Meaning {
             span(settings.linger_ms)
         )
     } else {
-        let waited = (linger * load.rate as f64 / f64::from(load.partitions)).max(1.0);
+        let waited = (linger * options.rate as f64 / f64::from(options.partitions)).max(1.0);
         format!(
             "linger.ms ({}) expires first, at about {waited:.0} records",
             span(settings.linger_ms)

@@ -1,14 +1,14 @@
 //! Explains a librdkafka producer configuration.
 
-use super::{Load, Meaning, bytes, meaning, seconds, span};
+use super::{LintOptions, Meaning, bytes, meaning, seconds, span};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
 
-pub(super) fn meanings(settings: &RdkafkaProducerSettings, load: Load) -> Vec<Meaning> {
+pub(super) fn meanings(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Vec<Meaning> {
     vec![
         promise(settings),
-        queue(settings, load),
+        queue(settings, options),
         reports(settings),
-        batches(settings, load),
+        batches(settings, options),
         delivery(settings),
         in_flight(settings),
     ]
@@ -38,8 +38,8 @@ fn promise(settings: &RdkafkaProducerSettings) -> Meaning {
     meaning("guarantees", format!("{acks}; {order}."))
 }
 
-fn queue(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
-    let by_bytes = settings.queue.value_bytes_max / u64::from(load.value_bytes.max(1));
+fn queue(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {
+    let by_bytes = settings.queue.value_bytes_max / u64::from(options.value_bytes.max(1));
     let by_number = settings.queue.messages_max.map_or(u64::MAX, u64::from);
     let records = by_bytes.min(by_number);
     let limit = if by_number <= by_bytes {
@@ -53,7 +53,7 @@ fn queue(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
     let text = format!(
         "{records} messages ({limit}): {} of this load if acknowledgements stop. produce() \
          then fails immediately with _QUEUE_FULL: call poll() and retry.",
-        seconds(records as f64 / load.rate as f64),
+        seconds(records as f64 / options.rate as f64),
     );
     meaning("queue", text)
 }
@@ -72,11 +72,11 @@ fn reports(settings: &RdkafkaProducerSettings) -> Meaning {
     meaning("reports", text.to_owned())
 }
 
-fn batches(settings: &RdkafkaProducerSettings, load: Load) -> Meaning {
-    let by_bytes = settings.batch_size_bytes / load.value_bytes.max(1);
+fn batches(settings: &RdkafkaProducerSettings, options: &LintOptions) -> Meaning {
+    let by_bytes = settings.batch_size_bytes / options.value_bytes.max(1);
     let records = by_bytes.min(settings.batch_messages_max).max(1);
     let linger = settings.linger_us as f64 / 1e6;
-    let waiting = (linger * load.rate as f64 / f64::from(load.partitions)).max(1.0);
+    let waiting = (linger * options.rate as f64 / f64::from(options.partitions)).max(1.0);
     let text = format!(
         "up to about {records} messages; about {waiting:.0} accumulate per partition in {} \
          (linger.ms). A request carries one partition's batch.",

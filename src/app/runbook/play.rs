@@ -64,15 +64,18 @@ pub(super) struct Played {
     actions: Range<usize>,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, strum::VariantArray)]
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, strum::Display, strum::VariantArray)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum Status {
     Worked,
     Failed,
     Outdated,
     Unsupported,
+    #[strum(to_string = "needs a value")]
     NeedsValue,
     Skipped,
+    #[strum(to_string = "not reached")]
     NotReached,
 }
 

@@ -13,18 +13,6 @@ const COLUMNS: usize = 80;
 const MARGIN: usize = 20;
 const NEEDLESS: &str = "needless disruption: resolving the incident does not require it";
 
-const fn word(status: Status) -> &'static str {
-    match status {
-        Status::Worked => "worked",
-        Status::Failed => "failed",
-        Status::Outdated => "outdated",
-        Status::Unsupported => "unsupported",
-        Status::NeedsValue => "needs a value",
-        Status::Skipped => "skipped",
-        Status::NotReached => "not reached",
-    }
-}
-
 pub(super) fn text(report: &Report, shows_output: bool) -> String {
     let start = match &report.page {
         Some(alert) => format!("after the page {alert}"),
@@ -47,7 +35,7 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
             text.push('\n');
             paragraph(&mut text, 0, line.section.as_deref().unwrap_or_default());
         }
-        let status = word(line.status);
+        let status = line.status.to_string();
         let mut margin = if report.is_failure(line) {
             format!("{:4}  {}", line.line, status.to_uppercase())
         } else {
@@ -66,7 +54,7 @@ pub(super) fn text(report: &Report, shows_output: bool) -> String {
     }
     let counts = Status::VARIANTS.iter().filter_map(|&status| {
         let count = report.lines.iter().filter(|it| it.status == status).count();
-        (count > 0).then(|| format!("{count} {}", word(status)))
+        (count > 0).then(|| format!("{count} {status}"))
     });
     text.push('\n');
     let counts = counts.collect::<Vec<_>>().join(", ");
@@ -94,7 +82,7 @@ pub(super) fn junit(report: &Report) -> String {
     let name = escaped(&report.runbook);
     let mut suite = TestSuite::new(format!("{name} against {}", escaped(&report.scenario)));
     suite.add_test_cases(report.lines.iter().map(|line| {
-        let message = format!("{}: {}", word(line.status), notes(line).join("; "));
+        let message = format!("{}: {}", line.status, notes(line).join("; "));
         let status = match line.status {
             _ if report.is_failure(line) => with(failure(), &message),
             Status::Worked => TestCaseStatus::success(),
