@@ -112,7 +112,7 @@ fn scenario(options: &NewOptions, folder: &Path) -> Result<String, String> {
     for note in &cluster.notes {
         out.note(note);
     }
-    let is_transactional = producers.iter().any(clients::Producer::is_transactional);
+    let is_transactional = producers.iter().any(|it| it.transactional_id().is_some());
     let brokers = cluster::write(&mut out, &cluster, is_transactional)?;
     clients::write(&mut out, &producers, &cluster, &traffic, options);
     let topic = cluster
@@ -153,10 +153,11 @@ impl Writer {
         ));
     }
 
-    fn set_or_guess<T: Display>(&mut self, key: &str, known: Option<T>, guess: T, hint: &str) {
-        match known {
-            Some(value) => self.set(key, value),
-            None => self.guess(key, guess, hint),
+    fn set_or_guess(&mut self, key: &str, value: impl Display, is_known: bool, hint: &str) {
+        if is_known {
+            self.set(key, value);
+        } else {
+            self.guess(key, value, hint);
         }
     }
 

@@ -33,10 +33,8 @@ pub(super) struct Producer {
 }
 
 impl Producer {
-    pub(super) fn is_transactional(&self) -> bool {
-        self.file
-            .as_ref()
-            .is_some_and(|it| it.client.transactional_id().is_some())
+    pub(super) fn transactional_id(&self) -> Option<&str> {
+        self.file.as_ref()?.client.transactional_id()
     }
 }
 
@@ -211,10 +209,7 @@ pub(super) fn write(
     let mut ids = SortedSet::new();
     for producer in producers {
         write_client(out, producer, options);
-        if let Some(id) = producer
-            .file
-            .as_ref()
-            .and_then(|it| it.client.transactional_id())
+        if let Some(id) = producer.transactional_id()
             && !ids.insert(id)
         {
             out.note(&format!(
@@ -268,7 +263,7 @@ fn write_client(out: &mut Writer, producer: &Producer, options: &NewOptions) {
     };
     if !is_python || producer.path.is_none() {
         let hint = "--client chooses another";
-        out.set_or_guess("client", flags.client.map(|_| &client), &client, hint);
+        out.set_or_guess("client", client, flags.client.is_some(), hint);
     }
     if let Some(version) = version {
         out.set("version", quoted(&version));
@@ -319,13 +314,8 @@ struct Loads<'a> {
 impl Loads<'_> {
     fn write(&self, out: &mut Writer, topic: &str, producer: Option<&Producer>) {
         out.line("\n[[producer.load]]");
-        let name = quoted(topic);
-        out.set_or_guess(
-            "topic",
-            producer.is_none_or(|it| it.is_topic_known).then_some(&name),
-            &name,
-            "--topic chooses another",
-        );
+        let is_known = producer.is_none_or(|it| it.is_topic_known);
+        out.set_or_guess("topic", quoted(topic), is_known, "--topic chooses another");
         if let Some(measured) = self.traffic.get(topic) {
             let writers = self
                 .producers
@@ -339,8 +329,8 @@ impl Loads<'_> {
             let rate = show_millionths(((rate * 1e6).round() as u64).max(1));
             out.set_or_guess(
                 "rate",
-                (writers == 1).then_some(&rate),
-                &rate,
+                rate,
+                writers == 1,
                 "an equal share of the measured rate",
             );
             let count = self
@@ -352,11 +342,10 @@ impl Loads<'_> {
             let weights: Vec<_> = (0..count)
                 .map(|number| measured.get(&number).copied().unwrap_or(0))
                 .collect();
-            let weights = format!("{weights:?}");
             out.set_or_guess(
                 "partition-weights",
-                (measured.len() == count as usize).then_some(&weights),
-                &weights,
+                format_args!("{weights:?}"),
+                measured.len() == count as usize,
                 "0 for partitions without offsets",
             );
         } else {
@@ -367,8 +356,8 @@ impl Loads<'_> {
             }
             out.set_or_guess(
                 "rate",
-                self.options.rate,
-                1_000,
+                self.options.rate.unwrap_or(1_000),
+                self.options.rate.is_some(),
                 "records/s; --offsets measures it",
             );
             out.guess(
@@ -395,11 +384,11 @@ impl Loads<'_> {
         );
         out.set_or_guess(
             "value",
-            (self.options.value_bytes.is_some() && !compresses).then_some(&value),
-            &value,
+            value,
+            self.options.value_bytes.is_some() && !compresses,
             r#"or { sample = "payloads.json" }"#,
         );
-        if producer.is_some_and(Producer::is_transactional) {
+        if producer.and_then(Producer::transactional_id).is_some() {
             out.guess(
                 "transaction",
                 r#"{ every = "100ms" }"#,
@@ -428,8 +417,8 @@ fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut SortedSet<Strin
         out.set("topic", format_args!("{topics:?}"));
         out.set_or_guess(
             "members",
-            Some(group.members.len()).filter(|it| *it > 0),
-            1,
+            group.members.len().max(1),
+            !group.members.is_empty(),
             "the group had no active members",
         );
         out.line("# guessed: default settings, and processing takes no time unless you set `rate`");

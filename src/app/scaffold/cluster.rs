@@ -111,8 +111,8 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
     if is_numbered {
         out.set_or_guess(
             "brokers",
-            Some(ids.len()).filter(|it| *it == cluster.brokers.len()),
             ids.len(),
+            ids.len() == cluster.brokers.len(),
             "--describe imports the real brokers",
         );
     }
@@ -163,12 +163,8 @@ fn write_brokers(out: &mut Writer, cluster: &Cluster, ids: &[u32], is_transactio
             .collect();
         if !is_numbered || !own.is_empty() {
             out.line("\n[[broker]]");
-            out.set_or_guess(
-                "id",
-                cluster.brokers.get(&id),
-                &id,
-                "no input names this broker",
-            );
+            let is_known = cluster.brokers.contains(&id);
+            out.set_or_guess("id", id, is_known, "no input names this broker");
             for (key, value) in own {
                 out.config(key, value);
             }
@@ -218,31 +214,22 @@ fn write_topic(out: &mut Writer, cluster: &Cluster, topic: &Topic, brokers: u32)
     out.line("\n[[topic]]");
     out.set("name", quoted(&topic.name));
     let count = partition_count(cluster, topic);
-    out.set_or_guess(
-        "partitions",
-        topic.count.filter(|it| *it == count),
-        count,
-        "no input gives the count",
-    );
-    let factor = topic
-        .partitions
-        .values()
-        .next()
-        .map(|it| it.replicas.len() as u32)
-        .or(topic.factor);
+    let is_known = topic.count == Some(count);
+    out.set_or_guess("partitions", count, is_known, "no input gives the count");
+    let listed = topic.partitions.values().next().map(|it| it.replicas.len());
+    let factor = listed.map(|it| it as u32).or(topic.factor);
     let guess = broker_default(cluster, "default.replication.factor")
         .unwrap_or(BROKERS_GUESS as u32)
         .min(brokers);
     out.set_or_guess(
         "replication-factor",
-        factor,
-        guess,
+        factor.unwrap_or(guess),
+        factor.is_some(),
         "no input gives the replicas",
     );
-    if topic.partitions.is_empty() {
-        out.line("# guessed: replicas are placed round robin");
-    } else {
-        write_replicas(out, cluster, topic, count);
+    match listed {
+        Some(factor) => write_replicas(out, cluster, topic, count, factor),
+        None => out.line("# guessed: replicas are placed round robin"),
     }
     for (key, value) in simulated(out, Component::Topic, &topic.name, topic.configs.iter()) {
         out.config(key, value);
@@ -256,12 +243,7 @@ fn write_topic(out: &mut Writer, cluster: &Cluster, topic: &Topic, brokers: u32)
     }
 }
 
-fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32) {
-    let factor = topic
-        .partitions
-        .values()
-        .next()
-        .map_or(1, |it| it.replicas.len());
+fn write_replicas(out: &mut Writer, cluster: &Cluster, topic: &Topic, count: u32, factor: usize) {
     let mut leaders = Vec::new();
     out.line("replicas = [");
     for number in 0..count {
