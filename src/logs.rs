@@ -17,7 +17,7 @@ use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::event_batch::EventBatch;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex};
+use crate::sim::ids::ConsumerIndex;
 use crate::sim::log_event::{LogEntry, Process};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -136,7 +136,7 @@ const fn slot(process: Process) -> (usize, usize) {
 
 /// The processes that `source` stands for.
 pub(crate) fn processes(config: &Config, source: Peer) -> impl Iterator<Item = Process> {
-    let brokers = (0..config.brokers.len() as u16).map(|it| Process::Broker(BrokerIndex(it)));
+    let brokers = config.broker_indices().map(Process::Broker);
     let producers = config.producer_indices();
     let consumers = (0..config.consumers.len() as u16).map(ConsumerIndex);
     std::iter::once(Process::Controller)

@@ -113,11 +113,9 @@ fn catch_panic(judge: impl FnOnce() -> (Verdict, Coverage)) -> (Verdict, Coverag
 
 fn verdict(run: &drive::Observed, broken: Vec<Broken>) -> Verdict {
     let simulation = &run.simulation;
-    let producers = (0..simulation.config().producers.len())
-        .map(|index| crate::sim::ids::ProducerIndex(index as u16));
     let mut fates: Vec<(&'static str, u64)> = Vec::new();
     let mut records = 0;
-    for producer in producers {
+    for producer in simulation.config().producer_indices() {
         records += simulation.producer_totals(producer).records_sent;
         for (what, count) in check::summary(run.audit.of(producer)) {
             match fates.iter_mut().find(|(known, _)| *known == what) {

@@ -11,7 +11,7 @@ use crate::insight::ledger::{Audit, DuplicateCause};
 use crate::sim::Simulation;
 use crate::sim::config::{AtEnd, OnFailed, Peer};
 use crate::sim::fact::{BrokerState, LinkState};
-use crate::sim::ids::{BrokerIndex, ProducerIndex};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{PartitionView, ProcessState, ThreadState};
 
 /// How a run ends.
@@ -89,10 +89,9 @@ fn is_out_of_sequence(run: &Observed, producer: ProducerIndex) -> bool {
 fn looks_healed(simulation: &Simulation) -> bool {
     let config = simulation.config();
     let mut loads = config.producers.iter().flat_map(|producer| &producer.loads);
-    let brokers = (0..config.brokers.len()).map(|index| BrokerIndex(index as u16));
     loads.all(|load| load.records_max.is_some())
-        && brokers
-            .into_iter()
+        && config
+            .broker_indices()
             .all(|b| simulation.broker(b).state == BrokerState::Running)
         && simulation.link_state(Peer::Any, Peer::Any) == LinkState::Up
 }
@@ -232,32 +231,29 @@ fn healed(simulation: &Simulation, view: &PartitionView) -> Option<Broken> {
 
 /// The interval sums of the ledger against records counted one by one.
 fn ledger(run: &Observed) -> Option<Broken> {
-    for (index, producer) in run.simulation.config().producers.iter().enumerate() {
-        let index = ProducerIndex(index as u16);
+    for index in run.simulation.config().producer_indices() {
         let (audit, tally) = (run.audit.of(index), run.ledger.of(index));
-        let pairs = [
+        let counts = [
             (
                 "acknowledged and present",
-                Outcome::AcknowledgedPresent,
+                audit.count(Outcome::AcknowledgedPresent),
                 tally.acknowledged_present,
             ),
             (
                 "acknowledged and lost",
-                Outcome::AcknowledgedLost,
+                audit.count(Outcome::AcknowledgedLost),
                 tally.acknowledged_lost + tally.unconfirmed,
             ),
             (
                 "failed and present",
-                Outcome::FailedPresent,
+                audit.count(Outcome::FailedPresent),
                 tally.failed_present,
             ),
             (
                 "abandoned and present",
-                Outcome::AbandonedPresent,
+                audit.count(Outcome::AbandonedPresent),
                 tally.abandoned_present,
             ),
-        ];
-        let apart = [
             (
                 "failed and absent",
                 audit.count(Outcome::FailedAbsent) + audit.failed_unassigned,
@@ -275,13 +271,11 @@ fn ledger(run: &Observed) -> Option<Broken> {
             ),
             ("refused", audit.refused, tally.refused),
         ];
-        let counted = pairs.map(|(what, outcome, reported)| (what, audit.count(outcome), reported));
-        let differs = counted
+        let differs = counts
             .into_iter()
-            .chain(apart)
             .find(|(_, seen, reported)| seen != reported);
         if let Some((what, seen, reported)) = differs {
-            let name = &producer.name;
+            let name = &run.config(index).name;
             let text =
                 format!("{name}: {seen} records are {what}, but the ledger reports {reported}");
             return Some(violation(Invariant::LedgerAgrees, text));

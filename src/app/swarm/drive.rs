@@ -11,7 +11,7 @@ use crate::insight::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
 use crate::sim::event_batch::EventBatch;
 use crate::sim::extension::Setup;
-use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
+use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{Content, GroupView, LogBatch, PartitionView, ProducerView};
 use crate::sim::{Progress, Simulation};
@@ -101,15 +101,17 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
     }
     audit.read_logs(&simulation);
     let log = |index| (index, simulation.log_batches(index).copied().collect());
-    let producer = |index| simulation.producer(ProducerIndex(index as u16));
-    let group = |index| simulation.group(GroupIndex(index as u16));
+    let producer = |index| simulation.producer(index);
+    let group = |index| simulation.group(index);
     Observed {
         partitions: simulation.partition_views(),
         logs: simulation.partitions().map(log).collect(),
-        producers: (0..simulation.config().producers.len())
+        producers: simulation
+            .config()
+            .producer_indices()
             .map(producer)
             .collect(),
-        groups: (0..config.groups.len()).map(group).collect(),
+        groups: config.group_indices().map(group).collect(),
         digest: simulation.digest(),
         simulation,
         audit,

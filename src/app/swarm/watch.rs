@@ -61,7 +61,6 @@ pub(super) struct ProducerWatch {
 /// Observations of a run so far.
 #[derive(Clone, Debug)]
 pub(super) struct Watch {
-    groups: usize,
     /// Partitions of user topics, without `__transaction_state`.
     pub(super) partitions: SortedMap<PartitionIndex, PartitionWatch>,
     pub(super) producers: Vec<ProducerWatch>,
@@ -76,7 +75,6 @@ impl Watch {
     pub(super) fn new(simulation: &Simulation) -> Self {
         let config = simulation.config();
         let mut watch = Self {
-            groups: config.groups.len(),
             partitions: SortedMap::new(),
             producers: vec![ProducerWatch::default(); config.producers.len()],
             transactions: TransactionWatch::default(),
@@ -138,7 +136,7 @@ impl Watch {
                 is_truncated: false,
                 start_offset: view.log_start_offset,
                 seen: None,
-                consumed: vec![IntervalSet::default(); self.groups],
+                consumed: vec![IntervalSet::default(); simulation.config().groups.len()],
             };
             self.partitions.insert(index, watch);
         }

@@ -109,9 +109,7 @@ impl Writer<'_> {
             }
             ProducerEvent::Closing => self.write(t::CLOSING, &[&i64::MAX]),
             ProducerEvent::Rebootstrapped => {
-                let all: Vec<_> = (0..self.config.brokers.len() as u16)
-                    .map(BrokerIndex)
-                    .collect();
+                let all: Vec<_> = self.config.broker_indices().collect();
                 let addresses = list(&all, |it| self.address(Endpoint::Node(Node::Bootstrap(it))));
                 self.write(t::REBOOTSTRAPPING, &[&addresses]);
             }

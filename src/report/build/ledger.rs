@@ -10,7 +10,6 @@ use crate::sim::ids::ProducerIndex;
 pub(super) fn of(session: &Session) -> LedgerSummary {
     let (simulation, insight) = (session.simulation(), session.insight());
     let config = simulation.config();
-    let producers = (0..config.producers.len()).map(|place| ProducerIndex(place as u16));
     let of_producer = |producer: ProducerIndex| {
         let sent = simulation.producer_totals(producer).records_sent;
         let account = insight.ledger().account_of(producer, sent);
@@ -26,7 +25,7 @@ pub(super) fn of(session: &Session) -> LedgerSummary {
     };
     LedgerSummary {
         all: fates(&insight.account(simulation)),
-        producers: producers.map(of_producer).collect(),
+        producers: config.producer_indices().map(of_producer).collect(),
         logs_agreeing,
         difference,
     }
