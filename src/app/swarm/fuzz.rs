@@ -6,10 +6,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::check::DUPLICATES_KEY;
 use super::exemption::Coverage;
-use super::{Broken, Invariant, Plan, Shrunk, Verdict, draw, run_plan, shrink};
+use super::{Broken, Invariant, Shrunk, Verdict, draw, run_plan, shrink};
 use crate::app::batch::pool::Pool;
 use crate::app::batch::progress::Progress;
-use crate::app::{catalog, rendered, unwritten};
+use crate::app::{catalog, refuse, rendered, unwritten};
 use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
@@ -59,9 +59,11 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// Adds one run's counts.
-    pub(super) fn count(
+    /// Adds one run's counts, and its violations if it has any.
+    pub(super) fn add(
         &mut self,
+        seed: u64,
+        broken: Vec<Broken>,
         records: u64,
         outcomes: impl Iterator<Item = (String, u64)>,
         coverage: &Coverage,
@@ -75,10 +77,7 @@ impl Totals {
                 None => self.outcomes.push((what, count)),
             }
         }
-    }
 
-    /// Adds one run's violations, if it has any.
-    pub(super) fn judge(&mut self, seed: u64, broken: Vec<Broken>) {
         if !broken.is_empty() {
             self.failures.push((seed, broken));
         }
@@ -128,8 +127,7 @@ fn run_all(request: &Request, interrupted: &AtomicBool) -> Totals {
         }
         let outcomes = verdict.fates.iter();
         let outcomes = outcomes.map(|&(what, count)| (what.to_owned(), count));
-        found.count(verdict.records, outcomes, &coverage);
-        found.judge(seed, verdict.broken);
+        found.add(seed, verdict.broken, verdict.records, outcomes, &coverage);
         progress.show(found.runs, found.failures.len());
     });
     found
@@ -213,7 +211,7 @@ fn file_of(shrunk: &Shrunk) -> String {
         broken.invariant.name(),
         one_line(broken),
     );
-    if plan.is_beyond_toml() {
+    if plan.seed > i64::MAX as u64 {
         question.push_str("\n#\n# The seed was truncated to 63 bits to fit a TOML integer.");
     }
     plan.toml(&question, expectation(broken.invariant))
@@ -257,26 +255,19 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
         if interrupted.load(Ordering::Relaxed) {
             return Exit::Interrupted;
         }
-        let source = match wanted {
-            Ok(source) => source,
-            Err(problem) => {
-                print_error(&problem.to_string());
-                exit = exit.merge(Exit::Usage);
-                continue;
-            }
-        };
-        let name = select::shown(&source);
-        match open(source, &Overrides::default()) {
-            Ok(scenario) => {
+        let opened = wanted.map_err(|it| it.to_string()).and_then(|source| {
+            let name = select::shown(&source);
+            let scenario = open(source, &Overrides::default()).map_err(|it| rendered(&it))?;
+            Ok((name, scenario))
+        });
+        match opened {
+            Ok((name, scenario)) => {
                 let (Verdict { broken, .. }, coverage) =
                     super::judge_run(scenario.setup(), super::Ending::Open);
                 total.merge(&coverage);
                 exit = exit.merge(report_file(&mut text, &name, &broken));
             }
-            Err(problems) => {
-                print_error(&rendered(&problems));
-                exit = exit.merge(Exit::Usage);
-            }
+            Err(problem) => exit = exit.merge(refuse(problem)),
         }
     }
     exit = exit.merge(catalog::print(&text));
@@ -285,13 +276,6 @@ fn check_files(request: &Request, interrupted: &AtomicBool) -> Exit {
         print_error(&total.to_string());
     }
     exit
-}
-
-impl Plan {
-    /// Whether the seed of the plan cannot be written in its file.
-    const fn is_beyond_toml(&self) -> bool {
-        self.seed > i64::MAX as u64
-    }
 }
 
 #[cfg(test)]

@@ -92,10 +92,9 @@ impl<'a> Finished<'a> {
             .outcomes
             .iter()
             .map(|(what, count)| (escaped(what), *count));
+        let seed = self.spec.seed.wrapping_add(record.run);
         self.totals
-            .count(record.records, outcomes, &record.exemptions);
-        self.totals
-            .judge(self.spec.seed.wrapping_add(record.run), broken);
+            .add(seed, broken, record.records, outcomes, &record.exemptions);
         Ok(())
     }
 
