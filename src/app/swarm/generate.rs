@@ -86,14 +86,6 @@ struct ClientTraits {
     transaction_records: Option<u64>,
 }
 
-/// Whether a client runs transactions. Those from before 2.5 do not, and none with few retries:
-/// once a record is lost nothing that they send is taken any more, until they are closed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Transactions {
-    Some,
-    None,
-}
-
 /// How many records a client puts into a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Batches {

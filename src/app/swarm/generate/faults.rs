@@ -3,7 +3,6 @@
 use super::{Client, Controllers, Pace, World};
 use crate::app::swarm::plan::{Episode, HEALED_MS, Step};
 use crate::app::swarm::rng::Random;
-use crate::compact::Sort;
 
 /// When the first fault may begin, in ms.
 const FIRST_MS: u64 = 800;
@@ -27,7 +26,7 @@ const ERRORS: [&str; 9] = [
     "REQUEST_TIMED_OUT",
 ];
 
-/// Faults in order of their beginning: none, a few at any time, or one after the other.
+/// Faults: none, a few at any time, or one after the other.
 pub(super) fn generate(rng: &mut Random, world: &mut World) -> Vec<Episode> {
     if rng.chance(8) {
         return Vec::new();
@@ -36,16 +35,14 @@ pub(super) fn generate(rng: &mut Random, world: &mut World) -> Vec<Episode> {
         return one_at_a_time(rng, world);
     }
     let count = rng.pick(&[1, 1, 2, 2, 3, 4, 6]);
-    let mut episodes: Vec<Episode> = (0..count)
+    (0..count)
         .map(|_| {
             let from = rng.between(FIRST_MS, HEALED_MS - 2_000);
             let span = rng.pick(&[150, 800, 2_500, 6_000]);
             let to = (from + rng.between(span / 2, span)).min(HEALED_MS);
             episode(rng, world, (from, to))
         })
-        .collect();
-    episodes.stable_sort_by_key(|episode| episode.steps.first().map_or(0, |step| step.at_ms));
-    episodes
+        .collect()
 }
 
 /// The cluster recovers from each fault before the next begins.

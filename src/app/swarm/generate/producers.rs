@@ -1,6 +1,6 @@
 //! Generates Java and librdkafka producers, with their guarantees and timeouts.
 
-use super::{Batches, Client, ClientTraits, Lines, Producer, Transactions, World, load};
+use super::{Batches, Client, ClientTraits, Lines, Producer, World, load};
 use crate::app::swarm::plan::Part;
 use crate::app::swarm::rng::Random;
 
@@ -25,14 +25,13 @@ fn producer(rng: &mut Random, world: &mut World, number: u64) -> Part {
     let mut lines = Lines::default();
     lines.push("[[producer]]");
     lines.text("name", &name);
-    let (batches, transactions) = match client {
+    // Clients from before 2.5 run no transactions, and none with few retries: once a record is
+    // lost nothing that they send is taken any more, until they are closed.
+    let (batches, is_transactional) = match client {
         Client::Java => java(rng, &mut lines),
         Client::Librdkafka => rdkafka(rng, &mut lines),
     };
-    let transactional_id = match transactions {
-        Transactions::Some => Some(transactional_id(rng, world, number)),
-        Transactions::None => None,
-    };
+    let transactional_id = is_transactional.then(|| transactional_id(rng, world, number));
     let (of_loads, transaction_records) = match &transactional_id {
         Some(id) => in_transactions(rng, &mut lines, world, id),
         None => (Vec::new(), None),
@@ -104,7 +103,7 @@ fn in_transactions(
     (of_loads, records)
 }
 
-fn java(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
+fn java(rng: &mut Random, lines: &mut Lines) -> (Batches, bool) {
     lines.text("client", "java");
     let versions = [
         "4.3", "4.3", "4.3", "4.0", "3.9", "3.5", "3.2", "2.8", "2.1",
@@ -120,12 +119,8 @@ fn java(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
     };
     lines.text("config.acks", acks);
     in_flight(rng, lines);
-    let transactions = if is_idempotent && version != "2.1" && rng.chance(45) {
-        Transactions::Some
-    } else {
-        Transactions::None
-    };
-    if transactions == Transactions::None && rng.chance(15) {
+    let is_transactional = is_idempotent && version != "2.1" && rng.chance(45);
+    if !is_transactional && rng.chance(15) {
         let least = u64::from(is_idempotent);
         lines.set("config.retries", rng.between(least, 3));
     }
@@ -160,17 +155,13 @@ fn java(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
         0 | 400 => Batches::Single,
         _ => Batches::Deep,
     };
-    (batches, transactions)
+    (batches, is_transactional)
 }
 
-fn rdkafka(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
+fn rdkafka(rng: &mut Random, lines: &mut Lines) -> (Batches, bool) {
     lines.text("client", "librdkafka");
     let is_idempotent = rng.chance(55);
-    let transactions = if is_idempotent && rng.chance(45) {
-        Transactions::Some
-    } else {
-        Transactions::None
-    };
+    let is_transactional = is_idempotent && rng.chance(45);
     lines.set("config.enable.idempotence", is_idempotent);
     if is_idempotent {
         lines.text("config.acks", "all");
@@ -186,7 +177,7 @@ fn rdkafka(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
         lines.set("config.retries", rng.between(least, 3));
     }
     lines.set("config.request.timeout.ms", rng.pick(&[1_000, 4_000]));
-    timeouts(rng, lines, transactions);
+    timeouts(rng, lines, is_transactional);
     lines.set("config.linger.ms", rng.pick(&[0, 5, 50, 200]));
     let messages = rng.pick(&[20, 200, 100_000]);
     lines.set("config.queue.buffering.max.messages", messages);
@@ -206,15 +197,16 @@ fn rdkafka(rng: &mut Random, lines: &mut Lines) -> (Batches, Transactions) {
         1 => Batches::Single,
         _ => Batches::Deep,
     };
-    (batches, transactions)
+    (batches, is_transactional)
 }
 
 /// librdkafka's request and message timeouts. With transactions, they default to and never exceed
 /// the transaction timeout.
-fn timeouts(rng: &mut Random, lines: &mut Lines, transactions: Transactions) {
-    let (sockets, messages): (&[u64], &[u64]) = match transactions {
-        Transactions::None => (&[1_000, 2_000, 4_000], &[5_000, 10_000, 20_000]),
-        Transactions::Some => (&[0, 1_000], &[0, 0, 1_000, 1_500]),
+fn timeouts(rng: &mut Random, lines: &mut Lines, is_transactional: bool) {
+    let (sockets, messages): (&[u64], &[u64]) = if is_transactional {
+        (&[0, 1_000], &[0, 0, 1_000, 1_500])
+    } else {
+        (&[1_000, 2_000, 4_000], &[5_000, 10_000, 20_000])
     };
     let timeouts = [
         ("config.socket.timeout.ms", rng.pick(sockets)),
