@@ -304,11 +304,8 @@ pub(crate) fn merge(
     shards.read(|reader| {
         let (shard, before) = (reader.shard, results.runs);
         reader.runs(|record| results.add(&plan, shard, record))?;
-        Ok(runner::is_complete(
-            &plan,
-            &results,
-            (shard, results.runs - before),
-        ))
+        let runs = results.runs - before;
+        Ok(runner::is_complete(&plan, &results, shard, runs))
     })?;
     if let Some(merged) = &options.results {
         if merged.exists() {

@@ -40,6 +40,12 @@ pub fn count(value: u64) -> String {
     out
 }
 
+/// [`count`] for a figure that may be negative, rounded: `-30,720`.
+pub(crate) fn signed_count(value: f64) -> String {
+    let sign = if value.round() < 0.0 { "-" } else { "" };
+    format!("{sign}{}", count(value.round().abs() as u64))
+}
+
 /// A count in at most six cells: `9,999`, `123.4k`, `12.3M`.
 pub fn short(value: f64) -> String {
     let value = value.max(0.0);

@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use crate::compact::Sort;
+use crate::text::number::signed_count;
 use crate::text::strings::{append, escaped};
 
 use super::Side;
@@ -139,15 +140,11 @@ fn expectations(text: &mut String, figures: &Value) {
 
 /// Warnings that only one of the runs gave.
 fn warnings(text: &mut String, comparison: &Comparison) {
-    let names = |side: &Side| -> Vec<String> {
-        let warnings = side.report.warnings.iter();
-        warnings.map(|warning| warning.name.clone()).collect()
-    };
-    let (of_a, of_b) = (names(&comparison.a), names(&comparison.b));
-    for (letter, side, others) in [("A", &comparison.a, &of_b), ("B", &comparison.b, &of_a)] {
-        let only = side.report.warnings.iter();
-        let only: Vec<_> = only
-            .filter(|warning| !others.contains(&warning.name))
+    let (of_a, of_b) = (&comparison.a.report.warnings, &comparison.b.report.warnings);
+    for (letter, own, others) in [("A", of_a, of_b), ("B", of_b, of_a)] {
+        let only: Vec<_> = own
+            .iter()
+            .filter(|warning| others.iter().all(|it| it.name != warning.name))
             .collect();
         if only.is_empty() {
             continue;
@@ -246,19 +243,10 @@ fn shown(value: &Value) -> String {
 /// A number with as many digits as matter, whole ones in groups of three.
 fn number(value: f64) -> String {
     if value.fract() == 0.0 || value.abs() >= 10_000.0 {
-        return grouped(value.round());
+        return signed_count(value);
     }
     let digits = if value.abs() >= 100.0 { 1 } else { 4 };
     format!("{value:.digits$}")
-}
-
-fn grouped(value: f64) -> String {
-    let text = crate::text::number::count(value.abs() as u64);
-    if value < 0.0 {
-        format!("-{text}")
-    } else {
-        text
-    }
 }
 
 fn cut(text: &str, most: usize) -> String {

@@ -1,7 +1,7 @@
 //! One cell of the grid as every report describes it.
 
 use super::plan::{Find, Plan, Point};
-use super::results::{Outcome, Results, Spread, Summary};
+use super::results::{Results, Spread, Summary};
 use super::search::{Finding, Search};
 use crate::text::number;
 use crate::text::strings::escaped;
@@ -146,21 +146,6 @@ impl<'a> Cell<'a> {
             stretches.collect::<Vec<_>>().join(", "),
         ))
     }
-
-    /// Each value that the search tried, in order.
-    pub(super) fn samples(&self) -> Vec<(String, Outcome, u32)> {
-        let of = |(find, search): &(&Find, Search)| {
-            let sample = |(&at, &outcome): (&u64, &Outcome)| {
-                (
-                    find.range.value_at(at).text,
-                    outcome,
-                    self.summary_at(at).held,
-                )
-            };
-            search.samples.iter().map(sample).collect::<Vec<_>>()
-        };
-        self.search.as_ref().map(of).unwrap_or_default()
-    }
 }
 
 /// Only all seeds make 100%, and only none 0%.
@@ -181,8 +166,7 @@ pub(super) fn percent(share: f64) -> String {
 pub(super) fn amount(value: f64) -> String {
     let size = value.abs();
     if size >= 1_000.0 {
-        let sign = if value < 0.0 { "-" } else { "" };
-        return format!("{sign}{}", number::count(size.round() as u64));
+        return number::signed_count(value);
     }
     let decimals = match size {
         100.0.. => 1,

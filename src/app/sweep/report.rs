@@ -205,9 +205,10 @@ impl<'a> Report<'a> {
             "invalid": failing.invalid,
             "metrics": metrics,
         });
-        if let Some((_, search)) = &cell.search {
+        if let Some((find, search)) = &cell.search {
             let boundary = boundary(cell).map(|it| it.map(|text| typed(&text)));
-            let samples = cell.samples().into_iter().map(|(value, outcome, held)| {
+            let samples = search.samples.iter().map(|(&at, outcome)| {
+                let (value, held) = (find.range.value_at(at).text, cell.summary_at(at).held);
                 json!({ "value": typed(&value), "outcome": outcome, "held": held })
             });
             object["boundary"] = json!(boundary.as_ref().map(|[holds, _]| holds));

@@ -40,7 +40,7 @@ fn runs_of(plan: &Plan, shard: Shard, points: Vec<Point>) -> impl Iterator<Item 
 }
 
 /// Whether a shard is complete, given the number of its runs that `results` has.
-pub(super) fn is_complete(plan: &Plan, results: &Results, (shard, runs): (Shard, u64)) -> bool {
+pub(super) fn is_complete(plan: &Plan, results: &Results, shard: Shard, runs: u64) -> bool {
     let Some(find) = &plan.find else {
         return runs == plan.runs(shard);
     };
@@ -75,7 +75,7 @@ impl Runner {
 
     pub(super) fn is_complete(&self) -> bool {
         let results = self.results();
-        is_complete(&self.subject.plan, &results, (self.shard, results.runs))
+        is_complete(&self.subject.plan, &results, self.shard, results.runs)
     }
 
     /// Opens the results file and loads its runs. Without `--results` or `--shard`, the file is in

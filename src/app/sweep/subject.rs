@@ -14,7 +14,7 @@ use crate::insight::metrics::{MetricId, path, pattern};
 use crate::os::{input, print_error};
 use crate::report::Measured;
 use crate::scenario::secrets::redact_override;
-use crate::scenario::{self, Loaded, Overrides, Problem, Problems, Source, select};
+use crate::scenario::{self, Loaded, Overrides, Problem, Problems, select};
 use crate::session::{Memory, Session};
 use crate::sim::Progress;
 use crate::sim::time::SimSpan;
@@ -29,7 +29,6 @@ pub(super) struct Subject {
     pub(super) plan: Plan,
     /// The scenario with `--set`, but nothing varied.
     pub(super) base: Loaded,
-    source: Source,
     _frozen: input::Frozen,
 }
 
@@ -51,7 +50,6 @@ impl Subject {
         let base = select::open_one(&options.scenario, &overrides)?;
         let mut subject = Self {
             plan,
-            source: base.origin.source.clone(),
             base,
             _frozen: frozen,
         };
@@ -93,7 +91,7 @@ impl Subject {
         let mut overrides = self.base.origin.overrides.clone();
         overrides.set.extend(set);
         overrides.seed = Some(seed);
-        scenario::open(self.source.clone(), &overrides)
+        scenario::open(self.base.origin.source.clone(), &overrides)
     }
 
     /// Points across the whole grid, each of which is loaded on demand.
