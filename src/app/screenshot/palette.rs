@@ -1,5 +1,7 @@
 //! The colours of SVG and GIF output, including those that a terminal would define.
 
+use anstyle::RgbColor;
+use anstyle_lossy::{palette::VGA, xterm_to_rgb};
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 
@@ -144,18 +146,10 @@ fn indexed(index: u8) -> (u8, u8, u8) {
         (92, 192, 206),
         (240, 242, 245),
     ];
-    let step = |step: u8| if step == 0 { 0 } else { 55 + 40 * step };
-    match index {
-        0..16 => SIXTEEN[index as usize],
-        16..232 => {
-            let place = index - 16;
-            (step(place / 36), step(place / 6 % 6), step(place % 6))
-        }
-        232.. => {
-            let grey = 8 + 10 * (index - 232);
-            (grey, grey, grey)
-        }
-    }
+    SIXTEEN.get(usize::from(index)).copied().unwrap_or_else(|| {
+        let RgbColor(red, green, blue) = xterm_to_rgb(index.into(), VGA);
+        (red, green, blue)
+    })
 }
 
 #[cfg(test)]

@@ -25,6 +25,13 @@ const BASELINE: u32 = 128;
 const MARGIN: u32 = 100;
 
 impl Ink {
+    const fn opaque(color: (u8, u8, u8)) -> Self {
+        Self {
+            color,
+            percent: 100,
+        }
+    }
+
     /// As attributes, for a fill or a stroke.
     fn attributes(self, what: &str) -> String {
         let (red, green, blue) = self.color;
@@ -41,15 +48,10 @@ pub(crate) fn render(buffer: &Buffer, title: &str, background: Background) -> St
     let area = buffer.area;
     let width = u32::from(area.width) * CELL_WIDTH + 2 * MARGIN;
     let height = u32::from(area.height) * CELL_HEIGHT + 2 * MARGIN;
-    let ground = Ink {
-        color: background.ground(),
-        percent: 100,
-    };
+    let ground = Ink::opaque(background.ground());
     let mut picture = Picture {
         background,
-        grounds: String::new(),
-        pen: Pen::default(),
-        texts: String::new(),
+        ..Picture::default()
     };
     for y in area.top()..area.bottom() {
         picture.line(buffer, y);
@@ -72,6 +74,7 @@ pub(crate) fn render(buffer: &Buffer, title: &str, background: Background) -> St
 }
 
 /// A picture while it is drawn.
+#[derive(Default)]
 struct Picture {
     background: Background,
     /// Rectangles behind text.
@@ -138,28 +141,17 @@ impl Picture {
             .collect();
         for same in cells.chunk_by(|one, next| one.2 == next.2) {
             if let (x, _, Some(color)) = same[0] {
-                self.ground(
-                    (x, y),
-                    same.iter().map(|(_, columns, _)| columns).sum(),
-                    color,
+                let columns: u16 = same.iter().map(|(_, columns, _)| columns).sum();
+                let _always = writeln!(
+                    self.grounds,
+                    "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{CELL_HEIGHT}\"{}/>",
+                    u32::from(x) * CELL_WIDTH,
+                    u32::from(y) * CELL_HEIGHT,
+                    u32::from(columns) * CELL_WIDTH,
+                    Ink::opaque(color).attributes("fill"),
                 );
             }
         }
-    }
-
-    fn ground(&mut self, (x, y): (u16, u16), columns: u16, color: (u8, u8, u8)) {
-        let ink = Ink {
-            color,
-            percent: 100,
-        };
-        let _always = writeln!(
-            self.grounds,
-            "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{CELL_HEIGHT}\"{}/>",
-            u32::from(x) * CELL_WIDTH,
-            u32::from(y) * CELL_HEIGHT,
-            u32::from(columns) * CELL_WIDTH,
-            ink.attributes("fill"),
-        );
     }
 
     /// Text, piece by piece: SVG makes one blank of several.
