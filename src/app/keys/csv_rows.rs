@@ -15,7 +15,6 @@ const RANDOM: &str = "random";
 /// A table with a column for each partitioner, and one for each once the topic has grown.
 pub(super) struct CsvRows<W: Write> {
     table: csv::Writer<W>,
-    grow: Option<u32>,
     /// Partitions as text, made once.
     numbers: Vec<String>,
 }
@@ -30,7 +29,6 @@ impl<W: Write> CsvRows<W> {
     ) -> io::Result<Self> {
         let mut rows = Self {
             table: csv::Writer::from_writer(output),
-            grow,
             numbers: (0..grow.unwrap_or(partitions).max(partitions))
                 .map(|number| number.to_string())
                 .collect(),
@@ -63,7 +61,7 @@ impl<W: Write> CsvRows<W> {
         for partitioner in RdkafkaPartitioner::ALL {
             self.choice(placed.choice(partitioner))?;
         }
-        if self.grow.is_some() {
+        if placed.grown.is_some() {
             for partitioner in RdkafkaPartitioner::ALL {
                 let choice = placed.grown_choice(partitioner);
                 self.choice(choice.unwrap_or(Choice::Free))?;

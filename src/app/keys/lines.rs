@@ -95,9 +95,6 @@ impl<'a, R: Read> Lines<'a, R> {
 
     /// Reads on behind what is kept, which moves to the front.
     fn fill(&mut self) -> Result<(), LineError> {
-        if self.interrupted.load(Ordering::Relaxed) {
-            return Err(LineError::Interrupted);
-        }
         self.buffer.copy_within(self.start..self.end, 0);
         self.end -= self.start;
         self.start = 0;
@@ -105,12 +102,11 @@ impl<'a, R: Read> Lines<'a, R> {
             self.buffer.resize(self.end + READ_BYTES, 0);
         }
         let read = loop {
+            if self.interrupted.load(Ordering::Relaxed) {
+                return Err(LineError::Interrupted);
+            }
             match self.input.read(&mut self.buffer[self.end..]) {
-                Err(error) if error.kind() == ErrorKind::Interrupted => {
-                    if self.interrupted.load(Ordering::Relaxed) {
-                        return Err(LineError::Interrupted);
-                    }
-                }
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 result => break result.map_err(LineError::Unread)?,
             }
         };

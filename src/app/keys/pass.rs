@@ -143,11 +143,9 @@ pub fn pass_arguments(keys: &[String], request: &Request, rows: &mut dyn Rows) -
     reading.name = None;
     let mut tally = Tally::new(request.partitions, request.grow);
     for (number, key) in (1..).zip(keys) {
-        if let Some(placed) = reading.placed(
-            (key.as_bytes(), request.null_marker.as_ref() == Some(key)),
-            1,
-            number,
-        ) && let Err(error) = rows.take(&placed, &mut tally)
+        let is_null = request.null_marker.as_ref() == Some(key);
+        if let Some(placed) = reading.placed(key.as_bytes(), is_null, 1, number)
+            && let Err(error) = rows.take(&placed, &mut tally)
         {
             return Ended::Unwritten(error);
         }
@@ -176,12 +174,11 @@ impl<'a> Reading<'a> {
 
     /// A line with its key and count; nothing when it does not fit, or when another did not.
     fn place<'s>(&'s mut self, row: &'s Row<'_>, number: u64) -> Option<Placed<'s>> {
-        let text = (&*row.key, row.is_null);
         let Some(count) = &row.count else {
-            return self.placed(text, 1, number);
+            return self.placed(&row.key, row.is_null, 1, number);
         };
         if let Some(records) = whole(count) {
-            return self.placed(text, records, number);
+            return self.placed(&row.key, row.is_null, records, number);
         }
         let name = self.name;
         self.problems.push(|| {
@@ -198,7 +195,8 @@ impl<'a> Reading<'a> {
     /// Where a key goes; nothing when it does not fit, or when another did not.
     fn placed<'s>(
         &'s mut self,
-        (text, is_null): (&'s [u8], bool),
+        text: &'s [u8],
+        is_null: bool,
         records: u64,
         number: u64,
     ) -> Option<Placed<'s>> {

@@ -173,7 +173,7 @@ impl Tally {
     }
 
     /// NULL and empty keys.
-    fn without_bytes(&self) -> [(Option<&'static [u8]>, Amount); 2] {
+    pub(super) fn without_bytes(&self) -> [(Option<&'static [u8]>, Amount); 2] {
         [(None, self.null), (Some(b""), self.empty)]
     }
 

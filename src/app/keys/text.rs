@@ -11,7 +11,7 @@ use crate::text::strings::append;
 
 use super::place::Placed;
 use super::show::{fit, percent, shown, width};
-use super::tally::{Amount, Tally};
+use super::tally::Tally;
 use super::{LISTED_IN_TEXT, List, Request};
 use crate::text::number::count;
 use crate::text::wrap::wrapped;
@@ -101,26 +101,18 @@ fn lines_of(name: &'static str, names: Names) -> Vec<&'static str> {
     }
 }
 
-/// Neighbours of [`ORDER`] that agree, together.
-fn families(agree: impl Fn(RdkafkaPartitioner, RdkafkaPartitioner) -> bool) -> Vec<Family> {
-    let mut families: Vec<Family> = Vec::new();
-    for (at, &partitioner) in ORDER.iter().enumerate() {
-        match families.last_mut() {
-            Some(family) if agree(family.first(), partitioner) => family.members.push(at),
-            _ => families.push(Family { members: vec![at] }),
-        }
-    }
-    families
-}
-
-/// Partitioners that treat the keys of a tally alike.
+/// Neighbours of [`ORDER`] that treat the keys of a tally alike, together.
 fn families_of(tally: &Tally) -> Vec<Family> {
-    let kinds: [(Option<&[u8]>, Amount); 2] = [(None, tally.null), (Some(b""), tally.empty)];
-    families(|one, other| {
-        let alike = |kind: Option<&[u8]>| one.hash(kind) == other.hash(kind);
-        let without_bytes = kinds.iter().filter(|(_, amount)| amount.keys > 0);
-        alike(Some(b"key")) && without_bytes.map(|(kind, _)| *kind).all(alike)
-    })
+    let agree = |one: &usize, other: &usize| {
+        let alike = |kind| ORDER[*one].hash(kind) == ORDER[*other].hash(kind);
+        let mut without_bytes = tally.without_bytes().into_iter();
+        alike(Some(b"key")) && without_bytes.all(|(kind, amount)| amount.keys == 0 || alike(kind))
+    };
+    let places: Vec<_> = (0..ORDER.len()).collect();
+    let family = |members: &[usize]| Family {
+        members: members.to_vec(),
+    };
+    places.chunk_by(agree).map(family).collect()
 }
 
 impl TextRows {
