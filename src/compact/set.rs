@@ -57,10 +57,6 @@ impl<T: Ord> SortedSet<T> {
         self.0.contains_key(item)
     }
 
-    pub(crate) fn get(&self, item: &T) -> Option<&T> {
-        Some(self.0.get_key_value(item)?.0)
-    }
-
     pub(crate) fn range<Q: Ord + ?Sized, R: RangeBounds<Q>>(&self, range: R) -> Iter<'_, T>
     where
         T: Borrow<Q>,

@@ -191,10 +191,13 @@ fn mean(metric: &str, stats: &Value) -> Option<Row> {
     named(metric, &stats["mean"]).filter(|row| !row.numbers.is_some_and(is_small))
 }
 
-/// What decides the order of metrics: the change as a share of the larger value.
+/// What decides the order of metrics: the change as a share of the larger value, at the precision
+/// of the table.
 fn weight(row: &Row) -> f64 {
     row.numbers.map_or(1.0, |(a, b)| {
-        (b - a).abs() / a.abs().max(b.abs()).max(f64::MIN_POSITIVE)
+        let larger = a.abs().max(b.abs());
+        let scale = 10_f64.powi(decimals(larger).into());
+        (b - a).abs() / ((larger * scale).round() / scale).max(f64::MIN_POSITIVE)
     })
 }
 
@@ -242,11 +245,18 @@ fn shown(value: &Value) -> String {
 
 /// A number with as many digits as matter, whole ones in groups of three.
 fn number(value: f64) -> String {
-    if value.fract() == 0.0 || value.abs() >= 10_000.0 {
-        return signed_count(value);
+    match usize::from(decimals(value)) {
+        0 => signed_count(value),
+        digits => format!("{value:.digits$}"),
     }
-    let digits = if value.abs() >= 100.0 { 1 } else { 4 };
-    format!("{value:.digits$}")
+}
+
+fn decimals(value: f64) -> u8 {
+    match value.abs() {
+        size if size.fract() == 0.0 || size >= 10_000.0 => 0,
+        100.0.. => 1,
+        _ => 4,
+    }
 }
 
 fn cut(text: &str, most: usize) -> String {
