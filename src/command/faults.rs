@@ -98,17 +98,17 @@ impl Resolver<'_> {
                 },
                 lasting,
             ),
-            BrokerVerb::Stop { target, lasting } => (target, BrokerFault::Stop, lasting),
-            BrokerVerb::Start { target } => (target, BrokerFault::Start, PERMANENT),
-            BrokerVerb::Pause { target, lasting } => (target, BrokerFault::Pause, lasting),
-            BrokerVerb::Resume { target } => (target, BrokerFault::Resume, PERMANENT),
+            BrokerVerb::Stop(it) => (it.target, BrokerFault::Stop, it.lasting),
+            BrokerVerb::Start(target) => (target, BrokerFault::Start, PERMANENT),
+            BrokerVerb::Pause(it) => (it.target, BrokerFault::Pause, it.lasting),
+            BrokerVerb::Resume(target) => (target, BrokerFault::Resume, PERMANENT),
             BrokerVerb::Slow {
                 target,
                 by,
                 lasting,
             } => (target, BrokerFault::Slow(by), lasting),
-            BrokerVerb::Fence { target } => (target, BrokerFault::Fence, PERMANENT),
-            BrokerVerb::Restart { target } => {
+            BrokerVerb::Fence(target) => (target, BrokerFault::Fence, PERMANENT),
+            BrokerVerb::Restart(target) => {
                 return self.on_brokers(&target.brokers, PERMANENT, Step::Restart);
             }
             BrokerVerb::Heap { target, size } => {
@@ -133,8 +133,8 @@ impl Resolver<'_> {
                 self.above_zero(rate.0)?;
                 (target, BrokerFault::DiskRate(rate.0), lasting)
             }
-            DiskVerb::Full { target, lasting } => (target, BrokerFault::DiskFull, lasting),
-            DiskVerb::Heal { target } => (target, BrokerFault::DiskHeal, PERMANENT),
+            DiskVerb::Full(it) => (it.target, BrokerFault::DiskFull, it.lasting),
+            DiskVerb::Heal(target) => (target, BrokerFault::DiskHeal, PERMANENT),
             DiskVerb::Resize { target, size } => {
                 return self
                     .on_brokers(&target.brokers, PERMANENT, |it| Step::ResizeDisk(it, size));
@@ -145,9 +145,9 @@ impl Resolver<'_> {
 
     pub(super) fn link_verb(&self, verb: LinkVerb) -> Resolved {
         let (ends, fault, lasting) = match verb {
-            LinkVerb::Cut { ends, lasting } => (ends, LinkFault::Cut, lasting),
+            LinkVerb::Cut(it) => (it.target, LinkFault::Cut, it.lasting),
             LinkVerb::Heal(ends) => (ends, LinkFault::Heal, PERMANENT),
-            LinkVerb::Refuse { ends, lasting } => (ends, LinkFault::Refuse, lasting),
+            LinkVerb::Refuse(it) => (it.target, LinkFault::Refuse, it.lasting),
             LinkVerb::Reset(ends) => (ends, LinkFault::Reset, PERMANENT),
             LinkVerb::Delay { ends, by, lasting } => (ends, LinkFault::Delay(by), lasting),
             LinkVerb::Limit {
@@ -197,11 +197,11 @@ impl Resolver<'_> {
 
     pub(super) fn address_verb(&self, verb: AddressVerb) -> Resolved {
         match verb {
-            AddressVerb::Refuse { args, lasting } => {
-                self.address(&args, Some(AddressFault::Refused), lasting)
+            AddressVerb::Refuse(it) => {
+                self.address(&it.target, Some(AddressFault::Refused), it.lasting)
             }
-            AddressVerb::Drop { args, lasting } => {
-                self.address(&args, Some(AddressFault::Dropped), lasting)
+            AddressVerb::Drop(it) => {
+                self.address(&it.target, Some(AddressFault::Dropped), it.lasting)
             }
             AddressVerb::Heal(args) => self.address(&args, None, PERMANENT),
         }
@@ -209,8 +209,8 @@ impl Resolver<'_> {
 
     pub(super) fn dns_verb(&self, verb: DnsVerb) -> Resolved {
         match verb {
-            DnsVerb::Fail { args, lasting } => {
-                self.address(&args, Some(AddressFault::Unresolvable), lasting)
+            DnsVerb::Fail(it) => {
+                self.address(&it.target, Some(AddressFault::Unresolvable), it.lasting)
             }
             DnsVerb::Heal(args) => self.address(&args, None, PERMANENT),
         }
@@ -259,7 +259,7 @@ impl Resolver<'_> {
 
     pub(super) fn certificate_verb(&self, verb: CertificateVerb) -> Resolved {
         let (CertificateArgs { owner }, validity, lasting) = match verb {
-            CertificateVerb::Expire { args, lasting } => (args, Validity::Expired, lasting),
+            CertificateVerb::Expire(it) => (it.target, Validity::Expired, it.lasting),
             CertificateVerb::Renew(args) => (args, Validity::Valid, PERMANENT),
         };
         if owner == "*" || owner.starts_with(RACK) || owner.parse::<u32>().is_ok() {

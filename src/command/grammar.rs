@@ -121,34 +121,15 @@ pub(super) enum BrokerVerb {
         lasting: Lasting,
     },
     /// Stop the broker with a controlled shutdown
-    Stop {
-        #[command(flatten)]
-        target: Target,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Stop(Fault<Target>),
     /// Start a stopped broker
-    Start {
-        #[command(flatten)]
-        target: Target,
-    },
+    Start(Target),
     /// Stop the broker with a controlled shutdown and start it again
-    Restart {
-        #[command(flatten)]
-        target: Target,
-    },
+    Restart(Target),
     /// Freeze the broker; its connections stay open
-    Pause {
-        #[command(flatten)]
-        target: Target,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Pause(Fault<Target>),
     /// Resume the paused process
-    Resume {
-        #[command(flatten)]
-        target: Target,
-    },
+    Resume(Target),
     /// Add processing time to every request; 0s clears it
     Slow {
         #[command(flatten)]
@@ -160,10 +141,7 @@ pub(super) enum BrokerVerb {
         lasting: Lasting,
     },
     /// Fence the broker until its next heartbeat
-    Fence {
-        #[command(flatten)]
-        target: Target,
-    },
+    Fence(Target),
     /// Change a dynamic configuration, as `kafka-configs.sh` does
     Config {
         /// Broker id, or `*` for the cluster-wide default
@@ -201,21 +179,11 @@ pub(super) enum CoordinatorVerb {
 #[derive(Debug, Subcommand)]
 pub(super) enum LinkVerb {
     /// Drop all traffic (a network partition); connections stay open
-    Cut {
-        #[command(flatten)]
-        ends: Ends,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Cut(Fault<Ends>),
     /// Clear all faults on the link
     Heal(Ends),
     /// Reset open connections and refuse new ones
-    Refuse {
-        #[command(flatten)]
-        ends: Ends,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Refuse(Fault<Ends>),
     /// Reset client connections once, at both ends
     Reset(Ends),
     /// Add latency in each direction
@@ -275,6 +243,29 @@ pub(super) struct Lasting {
     pub(super) duration: Option<SimSpan>,
 }
 
+/// A fault whose only arguments are its target and `--for`.
+#[derive(Debug, clap::Args)]
+pub(super) struct Fault<T: clap::Args> {
+    #[command(flatten)]
+    pub(super) target: T,
+    #[command(flatten)]
+    pub(super) lasting: Lasting,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Producer {
+    /// Producer name
+    #[arg(value_name = "PRODUCER")]
+    pub(super) producer: String,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Consumer {
+    /// A group, or one of its members: GROUP/2
+    #[arg(value_name = "CONSUMER")]
+    pub(super) consumer: String,
+}
+
 /// The two ends of a link.
 #[derive(Debug, clap::Args)]
 pub(super) struct Ends {
@@ -312,17 +303,9 @@ pub(super) enum DiskVerb {
         lasting: Lasting,
     },
     /// Fill the log directory, which halts the broker
-    Full {
-        #[command(flatten)]
-        target: Target,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Full(Fault<Target>),
     /// Clear all faults on the disk and free its space; a halted broker must still be started
-    Heal {
-        #[command(flatten)]
-        target: Target,
-    },
+    Heal(Target),
     /// Change the size of the disk
     Resize {
         #[command(flatten)]
@@ -336,79 +319,29 @@ pub(super) enum DiskVerb {
 #[derive(Debug, Subcommand)]
 pub(super) enum ProducerVerb {
     /// Freeze the producer, as in a long GC pause
-    Pause {
-        /// Producer name
-        #[arg(value_name = "PRODUCER")]
-        producer: String,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Pause(Fault<Producer>),
     /// Resume the paused process
-    Resume {
-        /// Producer name
-        #[arg(value_name = "PRODUCER")]
-        producer: String,
-    },
+    Resume(Producer),
     /// Crash the producer, losing its buffered records
-    Crash {
-        /// Producer name
-        #[arg(value_name = "PRODUCER")]
-        producer: String,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Crash(Fault<Producer>),
     /// Crash the producer and restart it with a new client
-    Restart {
-        /// Producer name
-        #[arg(value_name = "PRODUCER")]
-        producer: String,
-    },
+    Restart(Producer),
     /// Start another instance with the same load and configuration, including `transactional.id`
-    Clone {
-        /// Producer name
-        #[arg(value_name = "PRODUCER")]
-        producer: String,
-    },
+    Clone(Producer),
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum ConsumerVerb {
     /// Freeze the consumer: no polls or heartbeats
-    Pause {
-        /// A group, or one of its members: GROUP/2
-        #[arg(value_name = "CONSUMER")]
-        consumer: String,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Pause(Fault<Consumer>),
     /// Resume the paused process
-    Resume {
-        /// A group, or one of its members: GROUP/2
-        #[arg(value_name = "CONSUMER")]
-        consumer: String,
-    },
+    Resume(Consumer),
     /// Crash the consumer without leaving its group
-    Crash {
-        /// A group, or one of its members: GROUP/2
-        #[arg(value_name = "CONSUMER")]
-        consumer: String,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Crash(Fault<Consumer>),
     /// Kill the consumer if it is running, and restart it as a new member
-    Restart {
-        /// A group, or one of its members: GROUP/2
-        #[arg(value_name = "CONSUMER")]
-        consumer: String,
-    },
+    Restart(Consumer),
     /// Close the consumer: commit offsets and leave the group
-    Close {
-        /// A group, or one of its members: GROUP/2
-        #[arg(value_name = "CONSUMER")]
-        consumer: String,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Close(Fault<Consumer>),
     /// Set each group member's processing rate in records per second
     Rate {
         /// Consumer group id

@@ -16,7 +16,8 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 
 use super::faults::PERMANENT;
 use super::grammar::{
-    ConsumerVerb, CoordinatorVerb, Line, ProducerVerb, ResponsesVerb, SetVerb, TopicVerb, Verb,
+    Consumer, ConsumerVerb, CoordinatorVerb, Line, Producer, ProducerVerb, ResponsesVerb, SetVerb,
+    TopicVerb, Verb,
 };
 use super::names::Names;
 use super::problem::{CommandProblem, Kind, Problem, Resembles};
@@ -325,12 +326,12 @@ impl Resolver<'_> {
     }
 
     fn producer_verb(&self, verb: ProducerVerb) -> Result<Parsed, Problem> {
-        let (producer, fault, lasting) = match verb {
-            ProducerVerb::Pause { producer, lasting } => (producer, ProducerFault::Pause, lasting),
-            ProducerVerb::Resume { producer } => (producer, ProducerFault::Resume, PERMANENT),
-            ProducerVerb::Crash { producer, lasting } => (producer, ProducerFault::Crash, lasting),
-            ProducerVerb::Restart { producer } => (producer, ProducerFault::Restart, PERMANENT),
-            ProducerVerb::Clone { producer } => return Ok(self.producer_clone(&producer)?.into()),
+        let (Producer { producer }, fault, lasting) = match verb {
+            ProducerVerb::Pause(it) => (it.target, ProducerFault::Pause, it.lasting),
+            ProducerVerb::Resume(it) => (it, ProducerFault::Resume, PERMANENT),
+            ProducerVerb::Crash(it) => (it.target, ProducerFault::Crash, it.lasting),
+            ProducerVerb::Restart(it) => (it, ProducerFault::Restart, PERMANENT),
+            ProducerVerb::Clone(it) => return Ok(self.producer_clone(&it.producer)?.into()),
         };
         self.lasting(Command::Producer(self.producer(&producer)?, fault), lasting)
     }
@@ -347,12 +348,12 @@ impl Resolver<'_> {
     }
 
     fn consumer_verb(&self, verb: ConsumerVerb) -> Result<Parsed, Problem> {
-        let (name, fault, lasting) = match verb {
-            ConsumerVerb::Pause { consumer, lasting } => (consumer, ConsumerFault::Pause, lasting),
-            ConsumerVerb::Resume { consumer } => (consumer, ConsumerFault::Resume, PERMANENT),
-            ConsumerVerb::Crash { consumer, lasting } => (consumer, ConsumerFault::Crash, lasting),
-            ConsumerVerb::Restart { consumer } => (consumer, ConsumerFault::Restart, PERMANENT),
-            ConsumerVerb::Close { consumer, lasting } => (consumer, ConsumerFault::Close, lasting),
+        let (Consumer { consumer: name }, fault, lasting) = match verb {
+            ConsumerVerb::Pause(it) => (it.target, ConsumerFault::Pause, it.lasting),
+            ConsumerVerb::Resume(it) => (it, ConsumerFault::Resume, PERMANENT),
+            ConsumerVerb::Crash(it) => (it.target, ConsumerFault::Crash, it.lasting),
+            ConsumerVerb::Restart(it) => (it, ConsumerFault::Restart, PERMANENT),
+            ConsumerVerb::Close(it) => (it.target, ConsumerFault::Close, it.lasting),
             ConsumerVerb::Rate { group, rate } => {
                 if rate == 0 {
                     let range = self

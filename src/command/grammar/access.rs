@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use strum::VariantNames;
 
-use super::Lasting;
+use super::{Fault, Lasting};
 use crate::command::units;
 use crate::kafka::api::Api;
 use crate::sim::time::SimSpan;
@@ -30,19 +30,9 @@ pub(in crate::command) enum RequestVerb {
 #[derive(Debug, Subcommand)]
 pub(in crate::command) enum AddressVerb {
     /// Refuse new connections to an address
-    Refuse {
-        #[command(flatten)]
-        args: AddressArgs,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Refuse(Fault<AddressArgs>),
     /// Ignore connection attempts to an address, so that they time out
-    Drop {
-        #[command(flatten)]
-        args: AddressArgs,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Drop(Fault<AddressArgs>),
     /// Clear an address or DNS fault
     Heal(AddressArgs),
 }
@@ -50,12 +40,7 @@ pub(in crate::command) enum AddressVerb {
 #[derive(Debug, Subcommand)]
 pub(in crate::command) enum DnsVerb {
     /// Make the host name of an address unresolvable
-    Fail {
-        #[command(flatten)]
-        args: AddressArgs,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Fail(Fault<AddressArgs>),
     /// Clear an address or DNS fault
     Heal(AddressArgs),
 }
@@ -91,12 +76,7 @@ pub(in crate::command) enum CredentialsVerb {
 #[derive(Debug, Subcommand)]
 pub(in crate::command) enum CertificateVerb {
     /// Expire a TLS certificate; open connections keep working
-    Expire {
-        #[command(flatten)]
-        args: CertificateArgs,
-        #[command(flatten)]
-        lasting: Lasting,
-    },
+    Expire(Fault<CertificateArgs>),
     /// Replace an expired TLS certificate
     Renew(CertificateArgs),
 }
