@@ -13,7 +13,7 @@ use crate::text::strings::nearest;
 use super::names::Names;
 use super::parse::{Parsed, Resolver};
 use super::problem::Problem;
-use super::setting::ClientVersion;
+use super::setting::{self, ClientVersion};
 use super::units;
 
 const PRODUCER_KEYS: [(&str, &str); 3] = [
@@ -39,18 +39,14 @@ const CALLBACK_TIME_MAX: SimSpan = SimSpan::from_seconds(3600);
 pub(super) struct DeployArgs {
     /// A producer, all instances of one with a `count`, or a consumer group
     #[arg(value_name = "NAME")]
-    application: String,
+    pub(super) application: String,
     /// Client settings, or the application's `rate`, `callback-time`, `records-per-client`,
     /// `members` or `replicas`; `KEY=` removes a setting
     #[arg(value_name = "KEY=VALUE", required = true)]
-    changes: Vec<String>,
+    pub(super) changes: Vec<String>,
 }
 
 impl Resolver<'_> {
-    pub(super) fn deploy_verb(&self, args: &DeployArgs) -> Result<Parsed, Problem> {
-        self.deploy(&args.application, &args.changes)
-    }
-
     pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, Problem> {
         let target = target(name, self.names).ok_or_else(|| {
             let known = self.names.producers().chain(self.names.groups());
@@ -63,12 +59,7 @@ impl Resolver<'_> {
         let mut seen = Vec::new();
         for change in changes {
             let problem = |message: String| Problem::new(message, self.place.of(change));
-            let Some((key, value)) = change.split_once('=').filter(|it| !it.0.trim().is_empty())
-            else {
-                let problem = problem(format!("`{change}` is not KEY=VALUE"));
-                return Err(problem.hint("for example, linger.ms=20"));
-            };
-            let (key, value) = (key.trim(), value.trim());
+            let (key, value) = setting::split(change, self.place.of(change))?;
             if known.iter().all(|(name, _)| *name != key) {
                 let near = nearest(key, known.iter().map(|(name, _)| *name));
                 let hint = || format!("neither the client of {name} nor its application reads it");

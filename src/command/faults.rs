@@ -26,6 +26,8 @@ const CONNECTION_FLAGS: [&str; 3] = [
     "--command-config",
 ];
 
+const NO_LIMIT: &str = "use `none` to remove the limit";
+
 type Resolved = Result<Parsed, Problem>;
 
 /// A fault without `--for`.
@@ -130,7 +132,7 @@ impl Resolver<'_> {
                 rate,
                 lasting,
             } => {
-                self.above_zero(rate.0)?;
+                self.above_zero(rate.0, NO_LIMIT)?;
                 (target, BrokerFault::DiskRate(rate.0), lasting)
             }
             DiskVerb::Full(it) => (it.target, BrokerFault::DiskFull, it.lasting),
@@ -155,7 +157,7 @@ impl Resolver<'_> {
                 rate,
                 lasting,
             } => {
-                self.above_zero(rate.0)?;
+                self.above_zero(rate.0, NO_LIMIT)?;
                 (ends, LinkFault::Limit(rate.0), lasting)
             }
             LinkVerb::Loss {
@@ -167,19 +169,19 @@ impl Resolver<'_> {
                 ends,
                 timeout,
                 lasting,
-            } => {
-                let steps = self
-                    .links(&ends)?
-                    .into_iter()
-                    .map(|(a, b)| Step::IdleTimeout(a, b, timeout.0));
-                return self.operation(steps.collect(), lasting);
-            }
+            } => return self.on_links(&ends, lasting, |(a, b)| Step::IdleTimeout(a, b, timeout.0)),
         };
-        let steps = self
-            .links(&ends)?
-            .into_iter()
-            .map(|(a, b)| Step::Command(Command::Link(a, b, fault)));
-        self.operation(steps.collect(), lasting)
+        let step = |(a, b)| Step::Command(Command::Link(a, b, fault));
+        self.on_links(&ends, lasting, step)
+    }
+
+    fn on_links(
+        &self,
+        ends: &Ends,
+        lasting: Lasting,
+        step: impl Fn((Peer, Peer)) -> Step,
+    ) -> Resolved {
+        self.operation(self.links(ends)?.into_iter().map(step).collect(), lasting)
     }
 
     pub(super) fn request_verb(&self, verb: RequestVerb) -> Resolved {

@@ -115,7 +115,7 @@ pub(super) enum BrokerVerb {
         #[command(flatten)]
         target: Target,
         /// Number of unflushed records to lose from the end of each log
-        #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
+        #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole::<u64>)]
         lose_tail: u64,
         #[command(flatten)]
         lasting: Lasting,
@@ -169,7 +169,7 @@ pub(super) enum CoordinatorVerb {
         #[arg(value_name = "TRANSACTIONAL_ID")]
         transactional_id: String,
         /// Number of unflushed records to lose from the end of each log
-        #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole)]
+        #[arg(long, value_name = "N", default_value_t = 0, value_parser = whole::<u64>)]
         lose_tail: u64,
         #[command(flatten)]
         lasting: Lasting,
@@ -387,7 +387,7 @@ fn count(text: &str) -> Result<u32, &'static str> {
     }
 }
 
-pub(super) fn whole(text: &str) -> Result<u64, &'static str> {
+pub(super) fn whole<T: std::str::FromStr>(text: &str) -> Result<T, &'static str> {
     text.parse().map_err(|_| "expected a non-negative integer")
 }
 

@@ -275,7 +275,7 @@ impl Resolver<'_> {
             },
             Verb::Producer(verb) => return self.producer_verb(verb),
             Verb::Consumer(verb) => return self.consumer_verb(verb),
-            Verb::Deploy(args) => return self.deploy_verb(&args),
+            Verb::Deploy(args) => return self.deploy(&args.application, &args.changes),
             Verb::Set(SetVerb::Producer { producer, setting }) => {
                 return self.set_producer(&producer, setting);
             }
@@ -355,15 +355,7 @@ impl Resolver<'_> {
             ConsumerVerb::Restart(it) => (it, ConsumerFault::Restart, PERMANENT),
             ConsumerVerb::Close(it) => (it.target, ConsumerFault::Close, it.lasting),
             ConsumerVerb::Rate { group, rate } => {
-                if rate == 0 {
-                    let range = self
-                        .place
-                        .words
-                        .last()
-                        .map_or(0..0, |word| word.range.clone());
-                    return Err(Problem::new("the rate must be greater than 0", range)
-                        .hint("to stop consuming, use `consumer pause GROUP`"));
-                }
+                self.above_zero(Some(rate), "to stop consuming, use `consumer pause GROUP`")?;
                 return Ok(Command::SetConsumerRate {
                     group: self.group(&group)?,
                     micro_records_per_second: rate,
@@ -458,7 +450,7 @@ impl Resolver<'_> {
         })
     }
 
-    pub(super) fn above_zero(&self, rate: Option<u64>) -> Result<(), Problem> {
+    pub(super) fn above_zero(&self, rate: Option<u64>, hint: &str) -> Result<(), Problem> {
         if rate != Some(0) {
             return Ok(());
         }
@@ -467,7 +459,6 @@ impl Resolver<'_> {
             .words
             .last()
             .map_or(0..0, |word| word.range.clone());
-        Err(Problem::new("the rate must be greater than 0", range)
-            .hint("use `none` to remove the limit"))
+        Err(Problem::new("the rate must be greater than 0", range).hint(hint))
     }
 }

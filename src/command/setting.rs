@@ -19,6 +19,15 @@ pub enum ClientVersion {
     Rdkafka(RdkafkaVersion),
 }
 
+/// The trimmed key and value of `key=value`.
+pub(super) fn split(setting: &str, range: Range<usize>) -> Result<(&str, &str), Problem> {
+    match setting.split_once('=') {
+        Some((key, value)) if !key.trim().is_empty() => Ok((key.trim(), value.trim())),
+        _ => Err(Problem::new(format!("`{setting}` is not KEY=VALUE"), range)
+            .hint("for example, linger.ms=20")),
+    }
+}
+
 /// Splits `key=value`, and refuses what the client would refuse with this change.
 ///
 /// An unknown key, which a Java client would ignore, is refused too: whoever types it means
@@ -29,15 +38,8 @@ pub(super) fn parse(
     range: Range<usize>,
 ) -> Result<(String, String), Problem> {
     let problem = |message: String| Problem::new(message, range.clone());
-    let Some((key, value)) = setting
-        .split_once('=')
-        .filter(|(key, _)| !key.trim().is_empty())
-    else {
-        return Err(
-            problem(format!("`{setting}` is not KEY=VALUE")).hint("for example, linger.ms=20")
-        );
-    };
-    let (key, value) = (key.trim(), shown(key.trim(), value.trim()));
+    let (key, value) = split(setting, range.clone())?;
+    let value = shown(key, value);
     let (client, given) = client.unwrap_or((ClientVersion::Java(KafkaVersion::DEFAULT), &[]));
     if let ClientVersion::Java(version) = client
         && !Component::Producer
@@ -55,10 +57,7 @@ pub(super) fn parse(
         Some(refused) => {
             let (error, text) = (refused.error.name(), refused.text.trim_end_matches('.'));
             let problem = problem(format!("{error}: {text}"));
-            Err(match &refused.hint {
-                Some(hint) => problem.hint(hint.clone()),
-                None => problem,
-            })
+            Err(refused.hint.iter().fold(problem, Problem::hint))
         }
         None => Ok((key.to_owned(), value.to_owned())),
     }

@@ -230,10 +230,7 @@ impl Resolver<'_> {
                 let name = refused.error.name();
                 let message = format!("{ERROR}{name}: {}", refused.text);
                 let problem = Problem::new(message, 0..self.place.end);
-                Err(match &refused.hint {
-                    Some(hint) => problem.hint(hint.clone()),
-                    None => problem,
-                })
+                Err(refused.hint.iter().fold(problem, Problem::hint))
             }
         }
     }

@@ -48,7 +48,7 @@ enum TransactionsVerb {
         #[arg(long, value_name = "TOPIC")]
         topic: String,
         /// Partition number
-        #[arg(long = "partition", value_name = "N", value_parser = number)]
+        #[arg(long = "partition", value_name = "N", value_parser = whole::<u32>)]
         number: u32,
     },
     /// Find hanging transactions: open in a partition but unknown to the coordinator
@@ -57,13 +57,13 @@ enum TransactionsVerb {
         #[arg(id = "broker", long = "broker-id", value_name = "BROKER")]
         broker: Option<String>,
         /// Minimum age of the transaction's last record, in minutes
-        #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = number)]
+        #[arg(long, value_name = "MINUTES", default_value_t = 15, value_parser = whole::<u32>)]
         max_transaction_timeout: u32,
         /// Search only this topic
         #[arg(long, value_name = "TOPIC")]
         topic: Option<String>,
         /// Search only this partition
-        #[arg(long = "partition", value_name = "N", value_parser = number)]
+        #[arg(long = "partition", value_name = "N", value_parser = whole::<u32>)]
         number: Option<u32>,
     },
     /// Abort a hanging transaction in one partition
@@ -88,10 +88,10 @@ struct AbortFlags {
     #[arg(long, value_name = "TOPIC")]
     topic: String,
     /// Partition number
-    #[arg(long = "partition", value_name = "N", value_parser = number)]
+    #[arg(long = "partition", value_name = "N", value_parser = whole::<u32>)]
     number: u32,
     /// First offset of the transaction
-    #[arg(long, value_name = "OFFSET", value_parser = whole)]
+    #[arg(long, value_name = "OFFSET", value_parser = whole::<u64>)]
     start_offset: Option<u64>,
     /// Producer id (for brokers before 3.0)
     #[arg(long, value_name = "ID", allow_negative_numbers = true)]
@@ -102,10 +102,6 @@ struct AbortFlags {
     /// Coordinator epoch from `describe-producers` (for brokers before 3.0)
     #[arg(long, value_name = "EPOCH", allow_negative_numbers = true)]
     coordinator_epoch: Option<i32>,
-}
-
-fn number(text: &str) -> Result<u32, &'static str> {
-    text.parse().map_err(|_| "expected a non-negative integer")
 }
 
 impl Resolver<'_> {
