@@ -94,7 +94,7 @@ pub(crate) struct KafkaConfigs {
 impl Resolver<'_> {
     pub(crate) fn kafka_configs(&self, tool: &KafkaConfigs) -> Result<Parsed, Problem> {
         if tool.alter == tool.describe {
-            let message = "Command must include exactly one action: --describe, --alter".to_owned();
+            let message = "Command must include exactly one action: --describe, --alter";
             return Err(self.misused(message));
         }
         if tool.describe
@@ -128,9 +128,8 @@ impl Resolver<'_> {
         self.topic_changes(topic, vec![(key, Some(value))])
     }
 
-    pub(crate) fn misused(&self, message: String) -> Problem {
-        let end = self.place.end;
-        Problem::new(message, end..end).hint(USAGE)
+    pub(crate) fn misused(&self, message: &str) -> Problem {
+        self.end(message, USAGE)
     }
 
     fn entity(&self, tool: &KafkaConfigs) -> Result<Entity, Problem> {
@@ -148,7 +147,7 @@ impl Resolver<'_> {
                 (None, true) => QuotaName::Default,
                 (None, false) => {
                     let message = format!("--entity-type {kind} needs an --entity-name");
-                    return Err(self.misused(message));
+                    return Err(self.misused(&message));
                 }
             };
             match (kind.as_str(), name) {
@@ -169,10 +168,10 @@ impl Resolver<'_> {
         }
         let has_quota = quota.user.is_some() || quota.client_id.is_some();
         match topic {
-            Some(_) if has_quota => Err(self.misused(NOT_TOGETHER.to_owned())),
+            Some(_) if has_quota => Err(self.misused(NOT_TOGETHER)),
             Some(name) => Ok(Entity::Topic(self.topic_of_configs(&name)?)),
             None if has_quota => Ok(Entity::Quota(quota)),
-            None => Err(self.misused("At least one entity type must be specified".to_owned())),
+            None => Err(self.misused("At least one entity type must be specified")),
         }
     }
 
@@ -193,7 +192,7 @@ impl Resolver<'_> {
                     "Invalid entity config: all configs to be added must be in \
                                        the format \"key=val\", and `{setting}` is not"
                 );
-                return Err(self.misused(message));
+                return Err(self.misused(&message));
             };
             let value = value.trim().trim_start_matches('[').trim_end_matches(']');
             changes.push((
@@ -207,7 +206,7 @@ impl Resolver<'_> {
         if changes.is_empty() {
             let message = "At least one of --add-config or --delete-config must be specified with \
                            --alter";
-            return Err(self.misused(message.to_owned()));
+            return Err(self.misused(message));
         }
         Ok(changes)
     }

@@ -130,10 +130,7 @@ impl Resolver<'_> {
         if tool.create || tool.delete {
             return self.create_or_delete(tool);
         }
-        let topic = match &tool.topic {
-            Some(name) => Some(self.topic(name)?),
-            None => None,
-        };
+        let topic = tool.topic.as_ref().map(|it| self.topic(it)).transpose()?;
         if tool.list {
             return Ok(Command::Inquire(Inquiry::ListTopics));
         }
@@ -232,9 +229,8 @@ impl Resolver<'_> {
     }
 
     fn at_end(&self, message: &str) -> Problem {
-        let end = self.place.end;
-        Problem::new(message, end..end)
-            .hint("usage: kafka-topics.sh --alter --topic TOPIC --partitions N")
+        let usage = "usage: kafka-topics.sh --alter --topic TOPIC --partitions N";
+        self.end(message, usage)
     }
 }
 

@@ -28,7 +28,7 @@ impl Resolver<'_> {
         ];
         let short = named.into_iter().chain(defaults).filter(|&it| it).count();
         if short + tool.entity_type.len() > 1 {
-            return Err(self.misused(NOT_TOGETHER.to_owned()));
+            return Err(self.misused(NOT_TOGETHER));
         }
         let broker = match tool.broker.as_ref().or(tool.entity_name.first()) {
             Some(id) => Some(self.broker(id)?),
@@ -41,7 +41,7 @@ impl Resolver<'_> {
             None => {
                 let message = "An entity-name or default entity must be specified with --alter of \
                                users, clients, brokers or ips";
-                return Err(self.misused(message.to_owned()));
+                return Err(self.misused(message));
             }
         };
         if tool.describe {

@@ -91,7 +91,7 @@ impl Resolver<'_> {
         let short =
             usize::from(topic.is_some()) + usize::from(broker.is_some() || tool.broker_defaults);
         if short + types.len() + usize::from(has_quota_flag) > 1 && (short > 0 || !is_of_quotas) {
-            return Err(self.misused(NOT_TOGETHER.to_owned()));
+            return Err(self.misused(NOT_TOGETHER));
         }
         Ok(Some(match types[..] {
             _ if tool.all && (types == ["topics"] || topic.is_some()) => {
@@ -107,7 +107,7 @@ impl Resolver<'_> {
             [kind @ ("ips" | "client-metrics")] => Listing::Nothing(kind.to_owned()),
             ["broker-loggers"] => {
                 let message = "An entity name must be specified with --describe of broker-loggers";
-                return Err(self.misused(message.to_owned()));
+                return Err(self.misused(message));
             }
             _ if is_of_quotas => {
                 let part = |kind: &str, short: Option<QuotaName>| {
