@@ -45,6 +45,15 @@ const BIT_UNITS: &Units = &[
     ("Tbit Tb", 1_000_000_000_000),
 ];
 
+const RECORD_RATE_UNITS: &Units = &[
+    ("", MILLION),
+    ("/s", MILLION),
+    ("k K k/s K/s", 1_000 * MILLION),
+    ("M M/s", MILLION * MILLION),
+];
+
+const SHARE_UNITS: &Units = &[("", MILLION), ("%", MILLION / 100)];
+
 /// What a text was meant to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Quantity {
@@ -122,10 +131,8 @@ impl std::error::Error for QuantityError {}
 
 /// Reads a duration: one or more numbers, each with its unit (`90s`, `1m30s`).
 pub fn duration(text: &str) -> Result<SimSpan, QuantityError> {
-    let fail = |flaw| QuantityError {
-        quantity: Quantity::Duration,
-        flaw,
-    };
+    let quantity = Quantity::Duration;
+    let fail = |flaw| QuantityError { quantity, flaw };
     let mut rest = positive(text).map_err(fail)?;
     let mut nanos: u128 = 0;
     while !rest.is_empty() {
@@ -149,15 +156,13 @@ pub fn duration(text: &str) -> Result<SimSpan, QuantityError> {
             .ok_or_else(|| fail(Flaw::TooLarge))?;
         rest = next;
     }
-    match u64::try_from(nanos) {
-        Ok(nanos) => Ok(SimSpan::from_nanos(nanos)),
-        Err(_) => Err(fail(Flaw::TooLarge)),
-    }
+    at_most(nanos, u64::MAX, quantity).map(SimSpan::from_nanos)
 }
 
 /// Reads a size in bytes: `2MiB`, `64KB`, `512B`.
 pub fn size(text: &str) -> Result<u64, QuantityError> {
-    one_number(text, Quantity::Size, SIZE_UNITS).and_then(|bytes| whole(bytes, Quantity::Size))
+    let bytes = one_number(text, Quantity::Size, SIZE_UNITS)?;
+    at_most(bytes, u64::MAX, Quantity::Size)
 }
 
 /// Reads a size whose unit may be left out: `1024`, `1KiB`.
@@ -182,50 +187,23 @@ pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
             .or_else(|_not_bits| one_number(amount, quantity, SIZE_UNITS)),
         None => one_number(text, quantity, &[]),
     };
-    whole(bytes?, quantity)
+    at_most(bytes?, u64::MAX, quantity)
 }
 
 /// Reads records per second, in millionths; `max` is the highest rate there is.
 pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
-    let fail = |flaw| QuantityError {
-        quantity: Quantity::RecordRate,
-        flaw,
-    };
+    let (quantity, most) = (Quantity::RecordRate, RATE_MAX * MILLION as u64);
     if text.trim() == "max" {
-        return Ok(RATE_MAX * MILLION as u64);
+        return Ok(most);
     }
-    let number = positive(text).map_err(fail)?;
-    let (number, unit) = split_number(number).map_err(fail)?;
-    let factor = match unit.strip_suffix("/s").unwrap_or(unit) {
-        "" => 1,
-        "k" | "K" => 1_000,
-        "M" => MILLION,
-        _ => return Err(fail(Flaw::UnknownUnit)),
-    };
-    let micro = scaled(number, factor * MILLION).ok_or_else(|| fail(Flaw::TooLarge))?;
-    match u64::try_from(micro) {
-        Ok(micro) if micro <= RATE_MAX * MILLION as u64 => Ok(micro),
-        _ => Err(fail(Flaw::TooLarge)),
-    }
+    let micro = one_number(text, quantity, RECORD_RATE_UNITS)?;
+    at_most(micro, most, quantity)
 }
 
 /// Reads a share of the whole in parts per million: `0.01` or `1%`, at most all of it.
 pub fn share(text: &str) -> Result<u32, QuantityError> {
-    let fail = |flaw| QuantityError {
-        quantity: Quantity::Share,
-        flaw,
-    };
-    let number = positive(text).map_err(fail)?;
-    let (number, unit) = split_number(number).map_err(fail)?;
-    let factor = match unit {
-        "" => MILLION,
-        "%" => MILLION / 100,
-        _ => return Err(fail(Flaw::UnknownUnit)),
-    };
-    match scaled(number, factor) {
-        Some(ppm) if ppm <= MILLION => Ok(ppm as u32),
-        _ => Err(fail(Flaw::TooLarge)),
-    }
+    let ppm = one_number(text, Quantity::Share, SHARE_UNITS)?;
+    Ok(at_most(ppm, MILLION as u64, Quantity::Share)? as u32)
 }
 
 /// A duration in its largest whole unit: `90s`, `1500us`.
@@ -314,11 +292,10 @@ fn one_number(text: &str, quantity: Quantity, units: &Units) -> Result<u128, Qua
     scaled(number, factor).ok_or_else(|| fail(Flaw::TooLarge))
 }
 
-fn whole(amount: u128, quantity: Quantity) -> Result<u64, QuantityError> {
-    u64::try_from(amount).map_err(|_| QuantityError {
-        quantity,
-        flaw: Flaw::TooLarge,
-    })
+fn at_most(amount: u128, most: u64, quantity: Quantity) -> Result<u64, QuantityError> {
+    let flaw = Flaw::TooLarge;
+    let fitting = u64::try_from(amount).ok().filter(|it| *it <= most);
+    fitting.ok_or(QuantityError { quantity, flaw })
 }
 
 /// `number × factor` in decimal, rounded down; `None` where it does not fit.
