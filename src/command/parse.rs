@@ -225,7 +225,7 @@ fn usage_of(place: &Places<'_>) -> String {
     for word in place.words {
         match definition.find_subcommand(&word.text) {
             Some(inner) => {
-                path.push(word.text.clone());
+                path.push(word.text.as_str());
                 definition = inner;
             }
             None => break,

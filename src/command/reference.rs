@@ -40,45 +40,35 @@ pub(crate) fn is_simulator_only(words: &[&str]) -> bool {
 
 /// Every command: how it is used, and what it does.
 pub fn reference() -> Vec<(String, String)> {
-    reference_of(|_| true)
+    reference_of(&[], &Line::command(), |_| true)
 }
 
 /// The commands that an operator has.
 pub(crate) fn operator_reference() -> Vec<(String, String)> {
-    reference_of(|path| !is_simulator_only(path))
+    reference_of(&[], &Line::command(), |path| !is_simulator_only(path))
 }
 
-fn reference_of(is_wanted: fn(&[&str]) -> bool) -> Vec<(String, String)> {
-    let mut lines = Vec::new();
-    let mut open = vec![(Vec::new(), Line::command())];
-    while let Some((path, definition)) = open.pop() {
-        if !is_wanted(&path.iter().map(String::as_str).collect::<Vec<_>>()) {
-            continue;
-        }
-        if !definition.has_subcommands() {
-            let help = definition
-                .get_about()
-                .map(ToString::to_string)
-                .unwrap_or_default();
-            lines.push((usage(&path, &definition), help));
-            continue;
-        }
-        // The last one pushed is the next one visited: keep the order of the definition.
-        let inner = definition.get_subcommands();
-        let inner = inner.filter(|command| !command.is_hide_set());
-        let inner: Vec<_> = inner.cloned().collect();
-        for command in inner.into_iter().rev() {
-            let mut path = path.clone();
-            path.push(command.get_name().to_owned());
-            open.push((path, command));
-        }
+fn reference_of(
+    path: &[&str],
+    definition: &clap::Command,
+    is_wanted: fn(&[&str]) -> bool,
+) -> Vec<(String, String)> {
+    if !is_wanted(path) {
+        return Vec::new();
     }
-    lines
+    if !definition.has_subcommands() {
+        let help = definition.get_about().map(ToString::to_string);
+        return vec![(usage(path, definition), help.unwrap_or_default())];
+    }
+    let shown = definition.get_subcommands().filter(|it| !it.is_hide_set());
+    let lines =
+        shown.flat_map(|it| reference_of(&[path, &[it.get_name()]].concat(), it, is_wanted));
+    lines.collect()
 }
 
 /// `broker kill BROKER [--lose-tail N]`
-pub(super) fn usage(path: &[String], definition: &clap::Command) -> String {
-    let mut parts: Vec<String> = path.to_vec();
+pub(super) fn usage(path: &[&str], definition: &clap::Command) -> String {
+    let mut parts: Vec<String> = path.iter().map(|&it| it.to_owned()).collect();
     let shown = definition.get_arguments().filter(|arg| !arg.is_hide_set());
     parts.extend(shown.map(argument));
     if definition.has_subcommands() {

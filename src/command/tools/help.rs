@@ -16,7 +16,7 @@ pub(in crate::command) struct Help {
 impl Help {
     /// The simulated flags of a tool, or of one of its subcommands.
     pub(super) fn usage(tool: &clap::Command, chosen: &clap::Command) -> Self {
-        let mut path = vec![tool.get_name().to_owned(), chosen.get_name().to_owned()];
+        let mut path = vec![tool.get_name(), chosen.get_name()];
         path.dedup();
         let about = |it: &clap::Command| it.get_about().map(ToString::to_string);
         let flags = chosen.get_arguments().filter(|it| !it.is_hide_set());
