@@ -1,6 +1,6 @@
 //! The names that commands use, looked up both ways.
 
-use crate::compact::{Sort, SortedMap};
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport;
 use crate::sim::Simulation;
@@ -71,14 +71,10 @@ impl Names {
             ClientConfig::Java(settings) => ClientVersion::Java(settings.version),
             ClientConfig::Rdkafka(settings) => ClientVersion::Rdkafka(settings.version),
         };
-        let topics = config
-            .topics
-            .iter()
-            .zip(0..)
-            .map(|(topic, place)| TopicNames {
-                name: topic.name.clone(),
-                partitions: config.partitions_of(TopicIndex(place)),
-            });
+        let topics = config.topic_indices().map(|topic| TopicNames {
+            name: config.topics[topic.index()].name.clone(),
+            partitions: config.partitions_of(topic),
+        });
         Self {
             producers: config
                 .producers
@@ -133,7 +129,7 @@ impl Names {
     /// The names of a run, with the partitions that its timeline adds.
     pub fn planned(config: &Config) -> Self {
         let mut names = Self::of(config);
-        for topic in (0..config.topics.len()).map(|place| TopicIndex(place as u16)) {
+        for topic in config.topic_indices() {
             names.set_partitions(topic, config.partitions_planned(topic));
         }
         names
@@ -395,12 +391,10 @@ impl Names {
 }
 
 fn racks(config: &Config) -> SortedMap<String, Vec<Peer>> {
-    let brokers = (0..)
-        .zip(&config.brokers)
-        .map(|(at, it)| (&it.rack, Peer::Broker(BrokerIndex(at))));
-    let producers = (0..)
-        .zip(&config.producers)
-        .map(|(at, it)| (&it.rack, Peer::Producer(ProducerIndex(at))));
+    let brokers = config.broker_indices().map(Peer::Broker);
+    let producers = config.producer_indices().map(Peer::Producer);
+    let brokers = config.brokers.iter().map(|it| &it.rack).zip(brokers);
+    let producers = config.producers.iter().map(|it| &it.rack).zip(producers);
     let mut racks = SortedMap::<String, Vec<Peer>>::new();
     for (rack, host) in brokers.chain(producers) {
         if let Some(rack) = rack {
@@ -413,19 +407,13 @@ fn racks(config: &Config) -> SortedMap<String, Vec<Peer>> {
 fn traced_keys(config: &Config) -> Vec<String> {
     let traced = config.producers.iter().flat_map(|producer| &producer.trace);
     let texts = traced.filter_map(|key| String::from_utf8(key.clone()).ok());
-    let mut keys: Vec<String> = texts.collect();
-    keys.stable_sort();
-    keys.dedup();
-    keys
+    Vec::from_iter(texts.collect::<SortedSet<_>>())
 }
 
 fn transactional_ids(config: &Config) -> Vec<String> {
     let producers = config.producers.iter();
     let ids = producers.filter_map(|producer| producer.client.transactional_id());
-    let mut ids: Vec<String> = ids.map(str::to_owned).collect();
-    ids.stable_sort();
-    ids.dedup();
-    ids
+    Vec::from_iter(ids.map(str::to_owned).collect::<SortedSet<_>>())
 }
 
 fn group_names(config: &Config) -> Vec<GroupNames> {

@@ -1,7 +1,5 @@
 //! From a command to its canonical line.
 
-use std::borrow::Cow;
-
 use crate::kafka::config::shown;
 use crate::sim::command::{
     BrokerFault, Command, ConsumerFault, CoordinatorKill, Inquiry, LinkFault, ProducerFault,
@@ -105,9 +103,7 @@ pub fn render(command: &Command, names: &Names) -> String {
 
 fn follow_line(key: &str, record: Option<u32>) -> String {
     let record = record.map_or_else(String::new, |record| format!(" --record {record}"));
-    // What looks like a flag is a key all the same.
-    let dashes = if key.starts_with('-') { "-- " } else { "" };
-    format!("follow{record} {dashes}{}", quoted(key))
+    format!("follow{record} {}", operand(key))
 }
 
 fn inquiry_line(inquiry: &Inquiry, names: &Names) -> String {
@@ -177,10 +173,7 @@ fn coordinator_line(kill: &CoordinatorKill) -> String {
         0 => String::new(),
         records => format!(" --lose-tail {records}"),
     };
-    // What looks like a flag is an id all the same.
-    let id = &kill.transactional_id;
-    let dashes = if id.starts_with('-') { "-- " } else { "" };
-    format!("coordinator kill{tail} {dashes}{}", quoted(id))
+    format!("coordinator kill{tail} {}", operand(&kill.transactional_id))
 }
 
 fn link_line(ends: &str, fault: LinkFault) -> String {
@@ -199,11 +192,13 @@ fn limit(rate: Option<u64>) -> String {
     rate.map_or_else(|| "none".to_owned(), show_byte_rate)
 }
 
-fn quoted(word: &str) -> Cow<'_, str> {
-    shell_words::quote(word)
+/// What looks like a flag is a key or an id all the same.
+fn operand(word: &str) -> String {
+    let dashes = if word.starts_with('-') { "-- " } else { "" };
+    format!("{dashes}{}", shell_words::quote(word))
 }
 
 fn client_line(producer: &str, key: &str, value: &str) -> String {
     let setting = format!("{key}={value}");
-    format!("set producer {producer} {}", quoted(&setting))
+    format!("set producer {producer} {}", shell_words::quote(&setting))
 }
