@@ -6,6 +6,7 @@ use crate::kafka::config::shown;
 use crate::sim::Simulation;
 use crate::sim::ids::{BrokerIndex, TopicIndex, TopicPartition};
 use crate::sim::operation::Address;
+use crate::sim::view::PartitionView;
 
 impl Resolver<'_> {
     /// Something is missing at the end of the line.
@@ -77,6 +78,17 @@ pub(crate) fn existing_topics(simulation: &Simulation) -> impl Iterator<Item = T
     topics.filter(|&topic| simulation.partitions_of(topic) > 0)
 }
 
+pub(super) fn topic_name(simulation: &Simulation, topic: TopicIndex) -> &str {
+    &simulation.config().topics[topic.index()].name
+}
+
+pub(super) fn partition_views(simulation: &Simulation, topic: TopicIndex) -> Vec<PartitionView> {
+    let own = simulation
+        .partitions()
+        .filter(|it| it.name().topic == topic);
+    own.map(|it| simulation.partition_state(it)).collect()
+}
+
 /// The brokers in a metadata response.
 pub(super) fn listed_brokers(simulation: &Simulation) -> Vec<BrokerIndex> {
     let brokers = simulation.config().broker_indices();
@@ -91,6 +103,17 @@ pub(super) fn bootstrap_broker(simulation: &Simulation) -> Option<BrokerIndex> {
 
 pub(super) fn broker_id(simulation: &Simulation, broker: BrokerIndex) -> u32 {
     simulation.config().brokers[broker.index()].id
+}
+
+/// `1,2,3`
+pub(super) fn broker_ids(simulation: &Simulation, brokers: &[BrokerIndex]) -> String {
+    joined(brokers.iter().map(|&it| broker_id(simulation, it)))
+}
+
+/// Items with commas between them.
+pub(super) fn joined(items: impl IntoIterator<Item: ToString>) -> String {
+    let texts: Vec<_> = items.into_iter().map(|it| it.to_string()).collect();
+    texts.join(",")
 }
 
 /// A broker's advertised address, as in the logs.

@@ -3,7 +3,7 @@
 //! Simplifications: a broker has one directory; internal topics are absent; partitions are in
 //! scenario order.
 
-use super::common::{broker_id, listed_brokers};
+use super::common::{broker_id, broker_ids, joined, listed_brokers};
 use super::dump_log::LOG_DIR;
 use super::query::Query;
 use crate::command::names::Names;
@@ -63,14 +63,10 @@ impl Resolver<'_> {
     }
 }
 
-fn joined(ids: impl Iterator<Item = u32>) -> String {
-    ids.map(|it| it.to_string()).collect::<Vec<_>>().join(",")
-}
-
 impl Query for LogDirs {
     fn line(&self, _names: &Names) -> String {
         let lists = [
-            ("broker", joined(self.brokers.iter().copied())),
+            ("broker", joined(&self.brokers)),
             ("topic", self.topics.join(",")),
         ];
         let given = lists.iter().filter(|(_, list)| !list.is_empty());
@@ -91,7 +87,7 @@ impl Query for LogDirs {
             return Err(format!(
                 "ERROR: The given brokers do not exist from --broker-list: {absent}. Current \
                  existent brokers: {}",
-                joined(brokers.iter().map(id))
+                broker_ids(simulation, &brokers)
             ));
         }
         brokers.retain(|it| self.brokers.is_empty() || self.brokers.contains(&id(it)));
@@ -99,15 +95,12 @@ impl Query for LogDirs {
             let checked = simulation.check_answers(broker);
             checked.map_err(|why| format!("org.apache.kafka.common.errors.{why}"))?;
         }
-        let entries: Vec<_> = brokers
-            .iter()
-            .map(|&it| self.entry(it, simulation))
-            .collect();
+        let entries = brokers.iter().map(|&it| self.entry(it, simulation));
         Ok(format!(
             "{QUERYING}\nReceived log directory information from brokers {}\n\
              {{\"brokers\":[{}],\"version\":1}}\n",
-            joined(brokers.iter().map(id)),
-            entries.join(",")
+            broker_ids(simulation, &brokers),
+            joined(entries)
         )
         .into())
     }
@@ -134,7 +127,7 @@ impl LogDirs {
         format!(
             "{{\"broker\":{id},\"logDirs\":[{{\"partitions\":[{}],\"error\":null,\
              \"logDir\":\"{LOG_DIR}{id}\"}}]}}",
-            replicas.collect::<Vec<_>>().join(",")
+            joined(replicas)
         )
     }
 }

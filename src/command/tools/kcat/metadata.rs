@@ -11,7 +11,8 @@ use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::command::tools::common::{
-    address, bootstrap_broker, broker_id, existing_topics, listed_brokers,
+    address, bootstrap_broker, broker_id, broker_ids, existing_topics, joined, listed_brokers,
+    topic_name,
 };
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
@@ -104,7 +105,7 @@ impl Metadata<'_> {
             append(&mut text, format_args!("  broker {id} at {at}{role}\n"));
         }
         append(&mut text, format_args!(" {} topics:\n", self.topics.len()));
-        let ids = |brokers: &[BrokerIndex]| joined(brokers, |&it| self.id(it).to_string());
+        let ids = |brokers: &[BrokerIndex]| broker_ids(self.simulation, brokers);
         for (name, partitions) in &self.topics {
             let (name, count) = (escaped(name), partitions.len());
             append(
@@ -134,8 +135,8 @@ impl Metadata<'_> {
                 String::new()
             }
         };
-        let ids =
-            |brokers: &[BrokerIndex]| joined(brokers, |&it| format!(r#"{{"id":{}}}"#, self.id(it)));
+        let broker = |&it: &BrokerIndex| format!(r#"{{"id":{}}}"#, self.id(it));
+        let ids = |brokers: &[BrokerIndex]| joined(brokers.iter().map(broker));
         let partition = |view: &PartitionView| {
             format!(
                 r#"{{"partition":{},{}"leader":{},"replicas":[{}],"isrs":[{}]}}"#,
@@ -146,18 +147,18 @@ impl Metadata<'_> {
                 ids(&view.isr)
             )
         };
-        let topics = joined(&self.topics, |(name, partitions)| {
+        let topics = joined(self.topics.iter().map(|(name, partitions)| {
             format!(
                 r#"{{"topic":{},{}"partitions":[{}]}}"#,
                 Value::from(escaped(name)),
                 error(partitions.is_empty(), UNKNOWN_TOPIC),
-                joined(partitions, partition)
+                joined(partitions.iter().map(partition))
             )
-        });
-        let brokers = joined(&self.brokers, |&it| {
+        }));
+        let brokers = joined(self.brokers.iter().map(|&it| {
             let (id, name) = (self.id(it), address(self.simulation, it));
             format!(r#"{{"id":{id},"name":"{name}"}}"#)
-        });
+        }));
         let (id, from) = (self.id(self.from), address(self.simulation, self.from));
         let query = Value::from(escaped(query));
         format!(
@@ -166,10 +167,6 @@ impl Metadata<'_> {
              [{topics}]}}\n"
         )
     }
-}
-
-fn joined<T>(items: &[T], text: impl Fn(&T) -> String) -> String {
-    items.iter().map(text).collect::<Vec<_>>().join(",")
 }
 
 /// Topic, partition and timestamp.
@@ -206,9 +203,8 @@ impl Query for Offsets {
         bootstrap_broker(simulation).ok_or_else(|| failed(NO_BROKER))?;
         let mut text = String::new();
         for &(ref name, number, time) in &self.0 {
-            let topics = &simulation.config().topics;
             let view = existing_topics(simulation)
-                .find(|it| topics[it.index()].name == *name)
+                .find(|&it| topic_name(simulation, it) == name)
                 .and_then(|topic| simulation.find_partition(TopicPartition { topic, number }))
                 .map(|it| simulation.partition_state(it));
             let led = view.and_then(|it| Some((it.leader?, it)));

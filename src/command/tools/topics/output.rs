@@ -4,7 +4,9 @@
 //! hash map; `TopicId` is made of the name and the seed; `Configs` has no hash order.
 
 use crate::command::problem::CommandProblem;
-use crate::command::tools::common::{existing_topics, uuid};
+use crate::command::tools::common::{
+    broker_ids, existing_topics, joined, partition_views, topic_name, uuid,
+};
 use crate::compact::Sort;
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::message::TOPICS_COMMAND_ERROR;
@@ -13,7 +15,7 @@ use crate::sim::Simulation;
 use crate::sim::command::TopicFilter;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::view::PartitionView;
-use crate::text::strings::{append, escaped};
+use crate::text::strings::escaped;
 
 /// The tool refused what the `line` asks for.
 pub fn refusal(text: &str, line: &str) -> CommandProblem {
@@ -25,7 +27,7 @@ pub fn refusal(text: &str, line: &str) -> CommandProblem {
 
 pub(crate) fn list(simulation: &Simulation) -> String {
     let mut names: Vec<&str> = existing_topics(simulation)
-        .map(|topic| name_of(simulation, topic))
+        .map(|topic| topic_name(simulation, topic))
         .collect();
     names.stable_sort();
     names.join("\n") + "\n"
@@ -46,10 +48,6 @@ pub(crate) fn describe_topics(
         .collect()
 }
 
-fn name_of(simulation: &Simulation, topic: TopicIndex) -> &str {
-    &simulation.config().topics[topic.index()].name
-}
-
 /// What of a topic a filter lets through.
 fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> String {
     if filter == TopicFilter::WithOverrides {
@@ -64,28 +62,19 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
         TopicFilter::UnderMinIsr => view.isr.len() < view.min_isr,
         TopicFilter::AtMinIsr => view.isr.len() == view.min_isr,
     };
-    let partitions = simulation.partitions();
-    let views = partitions
-        .filter(|partition| partition.name().topic == topic)
-        .map(|partition| simulation.partition_state(partition));
-    let mut text = String::new();
-    for view in views.filter(is_shown) {
-        describe_partition(simulation, (name_of(simulation, topic), &view), &mut text);
-    }
-    text
+    let views = partition_views(simulation, topic);
+    let shown = views.into_iter().filter(is_shown);
+    shown
+        .map(|it| describe_partition(simulation, &it))
+        .collect()
 }
 
 fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
-    let partitions = simulation
-        .partitions()
-        .filter(|partition| partition.name().topic == topic);
-    let views: Vec<_> = partitions
-        .map(|index| simulation.partition_state(index))
-        .collect();
+    let views = partition_views(simulation, topic);
     let (Some(first), Some(settings)) = (views.first(), simulation.topic_settings(topic)) else {
         return String::new();
     };
-    let name = name_of(simulation, topic);
+    let name = topic_name(simulation, topic);
     let mut text = format!(
         "Topic: {name}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
         uuid(
@@ -96,48 +85,31 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
         first.replicas.len(),
         configs(settings, simulation.topic_configs(topic)),
     );
-    for view in &views {
-        describe_partition(simulation, (name, view), &mut text);
-    }
+    text.extend(views.iter().map(|it| describe_partition(simulation, it)));
     text
 }
 
-fn describe_partition(
-    simulation: &Simulation,
-    (name, view): (&str, &PartitionView),
-    text: &mut String,
-) {
-    let id = |broker: &BrokerIndex| simulation.config().brokers[broker.index()].id.to_string();
-    let ids = |brokers: &[BrokerIndex]| brokers.iter().map(id).collect::<Vec<_>>().join(",");
-    let leader = view.leader.as_ref().map_or_else(|| "none".to_owned(), id);
-    let last_known: Vec<_> = view.last_known_leader.into_iter().collect();
-    append(
-        text,
-        format_args!(
-            "\tTopic: {name}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}",
-            view.number,
-            ids(&view.replicas),
-            ids(&view.isr),
-        ),
-    );
-    if !(view.adding.is_empty() && view.removing.is_empty()) {
-        append(
-            text,
-            format_args!(
-                "\tAdding Replicas: {}\tRemoving Replicas: {}",
-                ids(&view.adding),
-                ids(&view.removing)
-            ),
-        );
-    }
-    append(
-        text,
-        format_args!(
-            "\tElr: {}\tLastKnownElr: {}\n",
-            ids(&view.elr),
-            ids(&last_known)
-        ),
-    );
+fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {
+    let ids = |brokers: &[BrokerIndex]| broker_ids(simulation, brokers);
+    let leader = view
+        .leader
+        .map_or_else(|| "none".to_owned(), |it| ids(&[it]));
+    let moving = if view.adding.is_empty() && view.removing.is_empty() {
+        String::new()
+    } else {
+        let (adding, removing) = (ids(&view.adding), ids(&view.removing));
+        format!("\tAdding Replicas: {adding}\tRemoving Replicas: {removing}")
+    };
+    format!(
+        "\tTopic: {}\tPartition: {}\tLeader: {leader}\tReplicas: {}\tIsr: {}{moving}\tElr: {}\t\
+         LastKnownElr: {}\n",
+        topic_name(simulation, view.topic),
+        view.number,
+        ids(&view.replicas),
+        ids(&view.isr),
+        ids(&view.elr),
+        ids(view.last_known_leader.as_slice()),
+    )
 }
 
 /// What differs from the defaults; `min.insync.replicas` always (it is set on every cluster with
@@ -191,6 +163,5 @@ fn configs(settings: &TopicSettings, overrides: &Level) -> String {
             shown.push((key, escaped(value)));
         }
     }
-    let pairs = shown.iter().map(|(key, value)| format!("{key}={value}"));
-    pairs.collect::<Vec<_>>().join(",")
+    joined(shown.iter().map(|(key, value)| format!("{key}={value}")))
 }
