@@ -15,6 +15,8 @@ use crate::sim::config::Config;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::view::PartitionView;
 
+use super::common::{broker_id, broker_ids, joined, topic_name};
+use super::dump_log::LOG_DIR;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
@@ -210,26 +212,46 @@ pub(crate) fn line(reassign: &Reassign, names: &Names) -> String {
         Reassign::Verify { plan, throttles } => ("--verify", plan, preserved(throttles).to_owned()),
         Reassign::Cancel { plan, throttles } => ("--cancel", plan, preserved(throttles).to_owned()),
     };
-    let partitions: Vec<String> = plan
-        .iter()
-        .map(|placement| {
-            let ids = placement.replicas.iter().map(|&b| names.broker_name(b));
-            format!(
-                "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}]}}",
-                names.topic_name(placement.partition.topic),
-                placement.partition.number,
-                ids.collect::<Vec<_>>().join(","),
-            )
-        })
-        .collect();
-    let json = format!(
-        "{{\"version\":1,\"partitions\":[{}]}}",
-        partitions.join(",")
-    );
+    let json = plan_json(plan.iter().map(|placement| {
+        let ids = placement.replicas.iter().map(|&b| names.broker_name(b));
+        format!(
+            "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}]}}",
+            names.topic_name(placement.partition.topic),
+            placement.partition.number,
+            joined(ids),
+        )
+    }));
     format!(
         "kafka-reassign-partitions.sh {action} --reassignment-json-file {}{more}",
         shell_words::quote(&json)
     )
+}
+
+fn plan_json(partitions: impl IntoIterator<Item = String>) -> String {
+    format!("{{\"version\":1,\"partitions\":[{}]}}", joined(partitions))
+}
+
+/// One partition of a printed plan; `folder` gives the log directory for a broker id.
+fn partition_json(
+    view: &PartitionView,
+    replicas: &[BrokerIndex],
+    folder: fn(u32) -> String,
+    simulation: &Simulation,
+) -> String {
+    let quoted = |&it: &BrokerIndex| format!("\"{}\"", folder(broker_id(simulation, it)));
+    format!(
+        "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
+        topic_name(simulation, view.topic),
+        view.number,
+        broker_ids(simulation, replicas),
+        joined(replicas.iter().map(quoted))
+    )
+}
+
+/// The same where its replicas are now.
+fn current_json(view: &PartitionView, simulation: &Simulation) -> String {
+    let folder = |id| format!("{LOG_DIR}{id}");
+    partition_json(view, &view.replicas, folder, simulation)
 }
 
 /// What the tool prints, and whether it refuses.
@@ -260,21 +282,13 @@ pub(crate) fn list(simulation: &Simulation) -> String {
     let mut text = "Current partition reassignments:\n".to_owned();
     for index in moving {
         let view = simulation.partition_state(index);
-        let config = simulation.config();
-        append(
-            &mut text,
-            format_args!(
-                "{}: replicas: {}.",
-                config.partition_name(view.name()),
-                ids(&view.replicas, config)
-            ),
-        );
+        let name = simulation.config().partition_name(view.name());
+        let replicas = broker_ids(simulation, &view.replicas);
+        append(&mut text, format_args!("{name}: replicas: {replicas}."));
         for (word, brokers) in [("adding", &view.adding), ("removing", &view.removing)] {
             if !brokers.is_empty() {
-                append(
-                    &mut text,
-                    format_args!(" {word}: {}.", ids(brokers, config)),
-                );
+                let ids = broker_ids(simulation, brokers);
+                append(&mut text, format_args!(" {word}: {ids}."));
             }
         }
         text.push('\n');
@@ -284,25 +298,12 @@ pub(crate) fn list(simulation: &Simulation) -> String {
 
 fn executed(plan: &[Placement], throttle: Option<u64>, simulation: &Simulation) -> String {
     let config = simulation.config();
-    let id = |broker: &BrokerIndex| config.brokers[broker.index()].id;
-    let folder = |broker: &BrokerIndex| format!("\"/tmp/kafka-logs-{}\"", id(broker));
     let mut views = views(plan, simulation);
     views.stable_sort_by_key(|view| (config.partition_name(view.name()), view.number));
-    let current = views.iter().map(|view| {
-        let folders: Vec<_> = view.replicas.iter().map(folder).collect();
-        format!(
-            "{{\"topic\":\"{}\",\"partition\":{},\"replicas\":[{}],\"log_dirs\":[{}]}}",
-            config.topics[view.topic.index()].name,
-            view.number,
-            ids(&view.replicas, config),
-            folders.join(","),
-        )
-    });
-    let current: Vec<_> = current.collect();
+    let current = plan_json(views.iter().map(|it| current_json(it, simulation)));
     let mut text = format!(
-        "Current partition replica assignment\n\n{{\"version\":1,\"partitions\":[{}]}}\n\n\
-         Save this to use as the --reassignment-json-file option during rollback\n",
-        current.join(",")
+        "Current partition replica assignment\n\n{current}\n\n\
+         Save this to use as the --reassignment-json-file option during rollback\n"
     );
     if let Some(bytes) = throttle {
         append(
@@ -350,8 +351,8 @@ fn verified(plan: &[Placement], throttles: Throttles, simulation: &Simulation) -
             format!(
                 "There is no active reassignment of partition {name}, but replica set is {} rather \
                  than {}.",
-                ids(&replicas, config),
-                ids(&placement.replicas, config)
+                broker_ids(simulation, &replicas),
+                broker_ids(simulation, &placement.replicas)
             )
         });
     }
@@ -390,19 +391,16 @@ fn cancelled(plan: &[Placement], throttles: Throttles, simulation: &Simulation) 
 fn cleared(plan: &[Placement], config: &Config) -> String {
     let mut brokers: Vec<_> = config.brokers.iter().map(|broker| broker.id).collect();
     brokers.stable_sort();
-    let brokers: Vec<_> = brokers.iter().map(ToString::to_string).collect();
-    let mut topics: Vec<_> = plan
+    let topics: SortedSet<_> = plan
         .iter()
         .map(|p| config.topics[p.partition.topic.index()].name.as_str())
         .collect();
-    topics.stable_sort();
-    topics.dedup();
     let plural = if topics.len() == 1 { "" } else { "s" };
     format!(
         "Clearing broker-level throttles on brokers {}\n\
          Clearing topic-level throttles on topic{plural} {}\n",
-        brokers.join(","),
-        topics.join(",")
+        joined(brokers),
+        joined(topics)
     )
 }
 
@@ -413,9 +411,4 @@ fn views(plan: &[Placement], simulation: &Simulation) -> Vec<PartitionView> {
     found
         .map(|index| simulation.partition_state(index))
         .collect()
-}
-
-fn ids(brokers: &[BrokerIndex], config: &Config) -> String {
-    let id = |broker: &BrokerIndex| config.brokers[broker.index()].id.to_string();
-    brokers.iter().map(id).collect::<Vec<_>>().join(",")
 }

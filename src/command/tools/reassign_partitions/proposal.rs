@@ -13,10 +13,11 @@ use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 
-use super::KafkaReassignPartitions;
+use super::{KafkaReassignPartitions, current_json, partition_json, plan_json};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
+use crate::command::tools::common::{joined, partition_views, topic_name};
 
 const USAGE: &str = "usage: kafka-reassign-partitions.sh --generate --broker-list 1,2,3 \
                      --topics-to-move-json-file '{\"version\":1,\"topics\":[{\"topic\":\
@@ -76,12 +77,12 @@ pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names
     let topics = topics
         .iter()
         .map(|topic| format!("{{\"topic\":\"{}\"}}", names.topic_name(*topic)));
-    let topics = topics.collect::<Vec<_>>().join(",");
+    let topics = joined(topics);
     let ids = brokers.iter().map(|broker| names.broker_name(*broker));
     format!(
         "kafka-reassign-partitions.sh --generate --topics-to-move-json-file \
          '{{\"version\":1,\"topics\":[{topics}]}}' --broker-list {}",
-        ids.collect::<Vec<_>>().join(",")
+        joined(ids)
     )
 }
 
@@ -93,13 +94,9 @@ pub(crate) fn answer(
 ) -> Result<String, String> {
     let (mut current, mut proposed) = (Vec::new(), Vec::new());
     let mut topics = topics.to_vec();
-    topics.stable_sort_by_key(|topic| &simulation.config().topics[topic.index()].name);
+    topics.stable_sort_by_key(|&topic| topic_name(simulation, topic));
     for topic in topics {
-        let of_topic = simulation.partitions();
-        let of_topic = of_topic.filter(|index| index.name().topic == topic);
-        let views: Vec<_> = of_topic
-            .map(|index| simulation.partition_state(index))
-            .collect();
+        let views = partition_views(simulation, topic);
         let factor = views.first().map_or(0, |view| view.replicas.len());
         if factor > brokers.len() {
             return Err(format!(
@@ -108,27 +105,18 @@ pub(crate) fn answer(
                 brokers.len()
             ));
         }
-        let name = &simulation.config().topics[topic.index()].name;
         for view in &views {
-            let entry = |replicas: &[BrokerIndex], folder: &dyn Fn(u32) -> String| {
-                partition((name, view.number), replicas, folder, simulation)
-            };
-            current.push(entry(&view.replicas, &|id| format!("/tmp/kafka-logs-{id}")));
+            current.push(current_json(view, simulation));
             let replicas = spread(view.number as usize, factor, brokers);
-            proposed.push(entry(&replicas, &|_| "any".to_owned()));
+            let any = |_| "any".to_owned();
+            proposed.push(partition_json(view, &replicas, any, simulation));
         }
     }
-    let plan = |partitions: &[String]| {
-        format!(
-            "{{\"version\":1,\"partitions\":[{}]}}",
-            partitions.join(",")
-        )
-    };
     Ok(format!(
         "Current partition replica assignment\n{}\n\nProposed partition reassignment \
          configuration\n{}\n",
-        plan(&current),
-        plan(&proposed)
+        plan_json(current),
+        plan_json(proposed)
     ))
 }
 
@@ -141,23 +129,6 @@ fn spread(number: usize, factor: usize, brokers: &[BrokerIndex]) -> Vec<BrokerIn
     let followers = (0..factor.saturating_sub(1)).map(follower);
     let places = std::iter::once(leader).chain(followers);
     places.map(|place| brokers[place]).collect()
-}
-
-fn partition(
-    (topic, number): (&str, u32),
-    replicas: &[BrokerIndex],
-    folder: &dyn Fn(u32) -> String,
-    simulation: &Simulation,
-) -> String {
-    let id = |broker: &BrokerIndex| simulation.config().brokers[broker.index()].id;
-    let ids: Vec<String> = replicas.iter().map(|b| id(b).to_string()).collect();
-    let folders = replicas.iter().map(|b| format!("\"{}\"", folder(id(b))));
-    let folders: Vec<String> = folders.collect();
-    format!(
-        "{{\"topic\":\"{topic}\",\"partition\":{number},\"replicas\":[{}],\"log_dirs\":[{}]}}",
-        ids.join(","),
-        folders.join(",")
-    )
 }
 
 #[cfg(test)]
