@@ -115,45 +115,32 @@ fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {
 /// What differs from the defaults; `min.insync.replicas` always (it is set on every cluster with
 /// eligible leader replicas); then the topic's other overrides.
 fn configs(settings: &TopicSettings, overrides: &Level) -> String {
-    let defaults = TopicSettings::defaults();
-    let policy = match settings.cleanup_policy {
-        CleanupPolicy::Delete => "delete",
-        CleanupPolicy::Compact => "compact",
-        CleanupPolicy::CompactAndDelete => "compact,delete",
-        CleanupPolicy::Keep => "",
+    let values = |it: &TopicSettings| {
+        let policy = match it.cleanup_policy {
+            CleanupPolicy::Delete => "delete",
+            CleanupPolicy::Compact => "compact",
+            CleanupPolicy::CompactAndDelete => "compact,delete",
+            CleanupPolicy::Keep => "",
+        };
+        let values: [(&str, &dyn ToString); 9] = [
+            ("cleanup.policy", &policy),
+            ("max.message.bytes", &it.max_message_bytes),
+            ("segment.bytes", &it.segment_bytes),
+            ("segment.ms", &it.segment_ms),
+            ("delete.retention.ms", &it.delete_retention_ms),
+            ("min.compaction.lag.ms", &it.min_compaction_lag_ms),
+            ("max.compaction.lag.ms", &it.max_compaction_lag_ms),
+            ("min.cleanable.dirty.ratio", &it.min_cleanable_dirty_ratio),
+            (
+                "unclean.leader.election.enable",
+                &it.unclean_leader_election,
+            ),
+        ];
+        values.map(|(key, value)| (key, value.to_string()))
     };
-    let mut shown = Vec::new();
-    let mut show = |key, value: String, default: String| {
-        if value != default {
-            shown.push((key, value));
-        }
-    };
-    show("cleanup.policy", policy.to_owned(), "delete".to_owned());
-    let numbers = |settings: &TopicSettings| {
-        [
-            ("max.message.bytes", u64::from(settings.max_message_bytes)),
-            ("segment.bytes", u64::from(settings.segment_bytes)),
-            ("segment.ms", settings.segment_ms),
-            ("delete.retention.ms", settings.delete_retention_ms),
-            ("min.compaction.lag.ms", settings.min_compaction_lag_ms),
-            ("max.compaction.lag.ms", settings.max_compaction_lag_ms),
-        ]
-    };
-    for ((key, value), (_, default)) in numbers(settings).into_iter().zip(numbers(&defaults)) {
-        show(key, value.to_string(), default.to_string());
-    }
-    let ratio = |settings: &TopicSettings| settings.min_cleanable_dirty_ratio.to_string();
-    show(
-        "min.cleanable.dirty.ratio",
-        ratio(settings),
-        ratio(&defaults),
-    );
-    let unclean = |settings: &TopicSettings| settings.unclean_leader_election.to_string();
-    show(
-        "unclean.leader.election.enable",
-        unclean(settings),
-        unclean(&defaults),
-    );
+    let defaults = values(&TopicSettings::defaults());
+    let mut shown = Vec::from(values(settings));
+    shown.retain(|it| !defaults.contains(it));
     shown.push((
         "min.insync.replicas",
         settings.min_insync_replicas.to_string(),
