@@ -73,14 +73,13 @@ impl Resolver<'_> {
             }
         };
         let given = (&tool.topic, tool.number, tool.all_topic_partitions);
+        if let Some(json) = &tool.path_to_json_file {
+            return match given {
+                (None, None, false) => self.elect_listed(election, json),
+                _ => Err(self.end(ONE_SELECTION, USAGE)),
+            };
+        }
         let partition = match given {
-            (None, None, false) if tool.path_to_json_file.is_some() => {
-                return self.elect_listed(
-                    election,
-                    tool.path_to_json_file.as_deref().unwrap_or_default(),
-                );
-            }
-            _ if tool.path_to_json_file.is_some() => return Err(self.end(ONE_SELECTION, USAGE)),
             (None, None, true) => None,
             (Some(topic), Some(number), false) => {
                 Some(self.partition_to_elect(election, topic, number)?)
@@ -103,23 +102,24 @@ impl Resolver<'_> {
                 .hint(r#"expected {"partitions":[{"topic":"TOPIC","partition":0}]}"#)
         };
         let listed: Listed = serde_json::from_str(json).map_err(|it| invalid(&it.to_string()))?;
-        let mut steps = Vec::new();
+        let mut partitions = Vec::new();
         for ListedPartition { topic, partition } in listed.partitions {
             let partition = Some(self.partition_to_elect(election, &topic, partition)?);
-            let step = Step::Command(Command::ElectLeaders {
-                election,
-                partition,
-            });
-            if steps.contains(&step) {
+            if partitions.contains(&partition) {
                 return Err(invalid("a partition is listed twice"));
             }
-            steps.push(step);
+            partitions.push(partition);
         }
-        if steps.is_empty() {
+        if partitions.is_empty() {
             return Err(invalid("no partition is listed"));
         }
-        self.change(steps.clone(), move |it| {
-            outcome_of_steps(election, &steps, it).map(Into::into)
+        let elections = partitions.iter().map(|&partition| Command::ElectLeaders {
+            election,
+            partition,
+        });
+        let steps = elections.map(Step::Command).collect();
+        self.change(steps, move |it| {
+            outcome(election, &partitions, it).map(Into::into)
         })
     }
 
@@ -149,10 +149,7 @@ pub(crate) fn line(
     partition: Option<TopicPartition>,
     names: &Names,
 ) -> String {
-    let word = match election {
-        ElectionType::Preferred => "preferred",
-        ElectionType::Unclean => "unclean",
-    };
+    let word = kind(election).to_lowercase();
     let which = match partition {
         None => "--all-topic-partitions".to_owned(),
         Some(TopicPartition { topic, number }) => {
@@ -162,38 +159,15 @@ pub(crate) fn line(
     format!("kafka-leader-election.sh --election-type {word} {which}")
 }
 
-/// What the tool prints about an election that comes now, and whether it fails.
+/// What the tool prints about elections that come now, and whether it fails. `None` stands for all
+/// partitions.
 pub(crate) fn outcome(
-    (election, partition): (ElectionType, Option<TopicPartition>),
-    simulation: &Simulation,
-) -> Result<String, String> {
-    report(
-        election,
-        &simulation.plan_election(election, partition),
-        simulation,
-    )
-}
-
-/// The same for the elections of `--path-to-json-file`.
-fn outcome_of_steps(
     election: ElectionType,
-    steps: &[Step],
+    partitions: &[Option<TopicPartition>],
     simulation: &Simulation,
 ) -> Result<String, String> {
-    let planned = steps.iter().flat_map(|step| match *step {
-        Step::Command(Command::ElectLeaders { partition, .. }) => {
-            simulation.plan_election(election, partition)
-        }
-        _ => Vec::new(),
-    });
-    report(election, &planned.collect::<Vec<_>>(), simulation)
-}
-
-fn report(
-    election: ElectionType,
-    planned: &[(TopicPartition, ElectionOutcome)],
-    simulation: &Simulation,
-) -> Result<String, String> {
+    let plan = |&partition| simulation.plan_election(election, partition);
+    let planned: Vec<_> = partitions.iter().flat_map(plan).collect();
     let with = |wanted: ElectionOutcome| {
         let found = planned
             .iter()
@@ -222,18 +196,12 @@ fn report(
             format_args!("Valid replica already elected for partitions {noop}\n"),
         );
     }
-    let failed: Vec<_> = planned
-        .iter()
-        .filter_map(|(partition, outcome)| Some((*partition, outcome.error()?)))
-        .collect();
-    let failures = failed.iter().map(|(partition, error)| {
+    let failures = planned.iter().filter_map(|(partition, outcome)| {
+        let error = outcome.error()?;
         let name = simulation.config().partition_name(*partition);
         let class = error.exception().qualified_name();
-        failure(
-            election,
-            &name,
-            &format!("{class}: {}", error.default_message()),
-        )
+        let words = format!("{class}: {}", error.default_message());
+        Some(failure(election, &name, &words))
     });
     let failures: Vec<_> = failures.collect();
     if failures.is_empty() {

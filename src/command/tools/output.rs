@@ -59,15 +59,11 @@ pub(crate) fn run(
     line: &str,
     simulation: &Simulation,
 ) -> Result<Reply, CommandProblem> {
-    check_reachable(line, simulation)
-        .or_else(|why| {
-            if query.is_admin_request() {
-                Err(why)
-            } else {
-                Ok(())
-            }
-        })
-        .and_then(|()| query.output(simulation))
+    if query.is_admin_request() {
+        check_reachable(line, simulation).map_err(|text| failure(&text, line))?;
+    }
+    query
+        .output(simulation)
         .map_err(|text| failure(&text, line))
 }
 
@@ -97,7 +93,7 @@ fn command_result(command: &Command, simulation: &Simulation) -> Option<Result<S
         Command::ElectLeaders {
             election,
             partition,
-        } => leader_election::outcome((*election, *partition), simulation),
+        } => leader_election::outcome(*election, &[*partition], simulation),
         Command::Reassign(reassign) => reassign_partitions::outcome(reassign, simulation),
         Command::AbortTransaction(abort) => transactions::outcome(abort, simulation),
         Command::ForceTerminate(id) => transactions::terminated(id, simulation),
