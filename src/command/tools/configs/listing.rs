@@ -1,6 +1,6 @@
 //! `kafka-configs.sh --describe` without an entity name, or with `--all`.
 
-use super::output::{describe_topic, entry, synonyms};
+use super::output::{describe_topic, entry, synonyms, topic_synonyms};
 use super::{ERROR, KafkaConfigs, NOT_TOGETHER, named, quotas};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
@@ -9,8 +9,7 @@ use crate::command::reply::Reply;
 use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::tools::query::Query;
-use crate::compact::Sort;
-use crate::kafka::config::broker::dynamic;
+use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{DefaultValue, topic};
 use crate::kafka::quota::{QuotaEntity, QuotaName};
@@ -19,7 +18,7 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex};
 use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
-use crate::text::strings::{append, escaped};
+use crate::text::strings::escaped;
 
 /// The defaults of the topic keys that the simulation does not read.
 const OTHER_TOPIC_DEFAULTS: [(&str, &str); 9] = [
@@ -192,26 +191,14 @@ impl Query for Listing {
     }
 }
 
-/// The value of the synonym that counts, which is `SOURCE:KEY=VALUE`.
-fn effective(synonyms: &[String]) -> Option<&str> {
-    Some(synonyms.first()?.split_once('=')?.1)
-}
-
 fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
     let config = simulation.config();
-    let mut text = format!(
-        "All configs for topic {} are:\n",
-        config.topics[topic.index()].name
-    );
+    let name = &config.topics[topic.index()].name;
+    let mut text = format!("All configs for topic {name} are:\n");
     let mut keys: Vec<_> = topic::table().collect();
     keys.stable_sort_by_key(|key| key.name);
     for key in keys {
-        let own = simulation.topic_configs(topic).get(key.name);
-        let mut all =
-            Vec::from_iter(own.map(|it| format!("DYNAMIC_TOPIC_CONFIG:{}={it}", key.name)));
-        if let Some(of_broker) = dynamic::synonym(key.name) {
-            all.extend(synonyms(of_broker.name, BrokerIndex(0), simulation));
-        }
+        let all = topic_synonyms(key.name, topic, simulation);
         let other = OTHER_TOPIC_DEFAULTS.iter().find(|it| it.0 == key.name);
         let default = match key.default(config.kafka) {
             DefaultValue::Text(text) => Some(text),
@@ -227,8 +214,9 @@ fn topic_keys(topic: TopicIndex, simulation: &Simulation) -> String {
                 "segment.ms" => Some(it.segment_ms.to_string()),
                 _ => None,
             });
-        if let Some(value) = converted.as_deref().or(effective(&all)).or(default) {
-            entry(&mut text, (key.name, value), &all);
+        let effective = all.first().map(|&(.., value)| value);
+        if let Some(value) = converted.as_deref().or(effective).or(default) {
+            entry(&mut text, key.name, value, &all);
         }
     }
     text
@@ -238,14 +226,8 @@ fn broker_keys(broker: BrokerIndex, simulation: &Simulation) -> Result<String, S
     let checked = simulation.check_answers(broker);
     checked.map_err(|why| format!("{ERROR}{why}"))?;
     let id = broker_id(simulation, broker);
-    let mut text = String::new();
-    append(
-        &mut text,
-        format_args!("All configs for broker {id} are:\n"),
-    );
-    let mut keys: Vec<_> = Component::Broker.keys().map(|(name, _)| name).collect();
-    keys.stable_sort();
-    keys.dedup();
+    let mut text = format!("All configs for broker {id} are:\n");
+    let keys: SortedSet<_> = Component::Broker.keys().map(|(name, _)| name).collect();
     for key in keys {
         let mut all = synonyms(key, broker, simulation);
         let rack = simulation.config().brokers[broker.index()].rack.as_ref();
@@ -260,11 +242,11 @@ fn broker_keys(broker: BrokerIndex, simulation: &Simulation) -> Result<String, S
             "broker.rack" => rack.map(|it| escaped(it)),
             _ => None,
         };
-        if let Some(value) = own {
-            all = vec![format!("STATIC_BROKER_CONFIG:{key}={value}")];
+        if let Some(value) = own.as_deref() {
+            all = vec![("STATIC_BROKER_CONFIG", key, value)];
         }
-        if let Some(value) = effective(&all) {
-            entry(&mut text, (key, value), &all);
+        if let Some((.., value)) = all.first() {
+            entry(&mut text, key, value, &all);
         }
     }
     Ok(text)

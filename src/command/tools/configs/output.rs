@@ -56,11 +56,8 @@ pub(crate) fn describe_topic(topic: TopicIndex, simulation: &Simulation) -> Stri
     }
     let mut text = format!("Dynamic configs for topic {name} are:\n");
     for (key, value) in simulation.topic_configs(topic) {
-        let mut all = vec![format!("DYNAMIC_TOPIC_CONFIG:{key}={value}")];
-        if let Some(of_broker) = dynamic::synonym(key) {
-            all.extend(synonyms(of_broker.name, BrokerIndex(0), simulation));
-        }
-        entry(&mut text, (key, value), &all);
+        let all = topic_synonyms(key, topic, simulation);
+        entry(&mut text, key, value, &all);
     }
     text
 }
@@ -88,16 +85,20 @@ pub(crate) fn describe_brokers(
         for (key, value) in simulation.broker_configs(broker) {
             let all = match broker {
                 Some(broker) => synonyms(key, broker, simulation),
-                None => vec![format!("DYNAMIC_DEFAULT_BROKER_CONFIG:{key}={value}")],
+                None => vec![("DYNAMIC_DEFAULT_BROKER_CONFIG", &**key, &**value)],
             };
-            entry(&mut text, (key, value), &all);
+            entry(&mut text, key, value, &all);
         }
     }
     Ok(text)
 }
 
-pub(super) fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[String]) {
-    let synonyms = synonyms.join(", ");
+/// A source of a value, the key that it has there, and the value.
+pub(super) type Synonym<'a> = (&'static str, &'a str, &'a str);
+
+pub(super) fn entry(text: &mut String, key: &str, value: &str, synonyms: &[Synonym<'_>]) {
+    let written = |(source, key, value): &Synonym<'_>| format!("{source}:{key}={value}");
+    let synonyms = synonyms.iter().map(written).collect::<Vec<_>>().join(", ");
     append(
         text,
         format_args!(
@@ -107,8 +108,26 @@ pub(super) fn entry(text: &mut String, (key, value): (&str, &str), synonyms: &[S
     );
 }
 
+/// Everything that gives a key of a topic a value; what counts comes first.
+pub(super) fn topic_synonyms<'a>(
+    key: &'a str,
+    topic: TopicIndex,
+    simulation: &'a Simulation,
+) -> Vec<Synonym<'a>> {
+    let own = simulation.topic_configs(topic).get(key);
+    let mut all = Vec::from_iter(own.map(|it| ("DYNAMIC_TOPIC_CONFIG", key, it.as_str())));
+    if let Some(of_broker) = dynamic::synonym(key) {
+        all.extend(synonyms(of_broker.name, BrokerIndex(0), simulation));
+    }
+    all
+}
+
 /// Everything that gives a key of a broker a value; what counts comes first.
-pub(super) fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> Vec<String> {
+pub(super) fn synonyms<'a>(
+    key: &'a str,
+    at: BrokerIndex,
+    simulation: &'a Simulation,
+) -> Vec<Synonym<'a>> {
     let config = simulation.config();
     let set = |level| {
         simulation
@@ -130,6 +149,6 @@ pub(super) fn synonyms(key: &str, at: BrokerIndex, simulation: &Simulation) -> V
     ];
     sources
         .into_iter()
-        .filter_map(|(source, value)| Some(format!("{source}:{key}={}", value?)))
+        .filter_map(|(source, value)| Some((source, key, value?)))
         .collect()
 }
