@@ -5,7 +5,7 @@ pub(super) mod several;
 #[cfg(test)]
 mod tests;
 
-use crate::compact::Sort;
+use crate::compact::SortedSet;
 use crate::sim::command::{
     Command, DryRun, GroupDetail, GroupScope, GroupsInquiry, Inquiry, ResetOffsets, ResetTo,
 };
@@ -246,15 +246,8 @@ impl Resolver<'_> {
             (false, true) => return Err(self.end("--group is missing", USAGE)),
             (false, false) => {}
         }
-        let group = |name: &String| self.group(name);
-        let mut groups = tool
-            .group
-            .iter()
-            .map(group)
-            .collect::<Result<Vec<_>, _>>()?;
-        groups.stable_sort();
-        groups.dedup();
-        Ok(groups)
+        let groups = tool.group.iter().map(|name| self.group(name));
+        Ok(Vec::from_iter(groups.collect::<Result<SortedSet<_>, _>>()?))
     }
 
     fn scope(&self, tool: &KafkaConsumerGroups) -> Result<GroupScope, Problem> {
@@ -327,28 +320,31 @@ pub(crate) fn delete_line(group: GroupIndex, names: &Names) -> String {
 
 /// The canonical line of a read-only invocation.
 pub(crate) fn line(inquiry: &GroupsInquiry, names: &Names) -> String {
-    let of = |group: GroupIndex| format!(" --group {}", names.group_name(group));
-    let rest = match inquiry {
-        GroupsInquiry::List => " --list".to_owned(),
-        GroupsInquiry::Describe(group, detail) => {
-            let whose = group.map_or_else(|| " --all-groups".to_owned(), of);
-            let detail = match detail {
-                GroupDetail::Offsets => "",
-                GroupDetail::Members => " --members",
-                GroupDetail::MembersVerbose => " --members --verbose",
-                GroupDetail::State => " --state",
-            };
-            format!(" --describe{whose}{detail}")
+    match inquiry {
+        GroupsInquiry::List => "kafka-consumer-groups.sh --list".to_owned(),
+        GroupsInquiry::Describe(None, detail) => describe_line(" --all-groups", *detail),
+        GroupsInquiry::Describe(Some(group), detail) => {
+            describe_line(&format!(" --group {}", names.group_name(*group)), *detail)
         }
         GroupsInquiry::PlanReset(reset, dry_run) => {
             let dry_run = match dry_run {
                 DryRun::Asked => " --dry-run",
                 DryRun::Assumed => "",
             };
-            format!("{}{dry_run}", reset_flags(reset, names))
+            let flags = reset_flags(reset, names);
+            format!("kafka-consumer-groups.sh{flags}{dry_run}")
         }
+    }
+}
+
+fn describe_line(whose: &str, detail: GroupDetail) -> String {
+    let detail = match detail {
+        GroupDetail::Offsets => "",
+        GroupDetail::Members => " --members",
+        GroupDetail::MembersVerbose => " --members --verbose",
+        GroupDetail::State => " --state",
     };
-    format!("kafka-consumer-groups.sh{rest}")
+    format!("kafka-consumer-groups.sh --describe{whose}{detail}")
 }
 
 fn target_flag(to: ResetTo) -> String {

@@ -3,6 +3,7 @@
 //! Simplifications: groups come in the order of the scenario; a simulated machine has no address,
 //! so each is 127.0.0.1, with the ports 19091, 19092 and so on; a member's id ends with its number.
 
+use crate::command::tools::common::{joined, topic_name};
 use crate::compact::Sort;
 use crate::kafka::settings::Assignor;
 use crate::sim::Simulation;
@@ -68,7 +69,13 @@ fn name(simulation: &Simulation, group: GroupIndex) -> &str {
 }
 
 fn topic(simulation: &Simulation, partition: PartitionIndex) -> &str {
-    &simulation.config().topics[partition.name().topic.index()].name
+    topic_name(simulation, partition.name().topic)
+}
+
+/// The cells of a column of names.
+pub(super) fn width(names: impl IntoIterator<Item: AsRef<str>>) -> usize {
+    let lengths = names.into_iter().map(|it| it.as_ref().len());
+    lengths.fold(NAME_CELLS, usize::max)
 }
 
 fn address(broker: BrokerIndex) -> String {
@@ -89,14 +96,8 @@ pub(super) fn reset_table(
     rows: &[(GroupIndex, PartitionIndex, u64)],
     simulation: &Simulation,
 ) -> String {
-    let groups = rows
-        .iter()
-        .map(|it| name(simulation, it.0).len())
-        .fold(NAME_CELLS, usize::max);
-    let topics = rows
-        .iter()
-        .map(|it| topic(simulation, it.1).len())
-        .fold(NAME_CELLS, usize::max);
+    let groups = width(rows.iter().map(|it| name(simulation, it.0)));
+    let topics = width(rows.iter().map(|it| topic(simulation, it.1)));
     let mut text = format!(
         "\n{:groups$} {:topics$} PARTITION  NEW-OFFSET\n",
         "GROUP", "TOPIC"
@@ -173,13 +174,7 @@ fn describe(
         GroupDetail::State => state(simulation, (name, &view), &mut text),
         GroupDetail::Members | GroupDetail::MembersVerbose if members.is_empty() => {}
         GroupDetail::Members => {
-            members_table(
-                simulation,
-                (name, &members),
-                &mut text,
-                |_| " ".to_owned(),
-                " ",
-            );
+            members_table(simulation, name, &members, &mut text, |_| " ".into(), " ");
         }
         GroupDetail::MembersVerbose => {
             let header = format!(
@@ -193,7 +188,7 @@ fn describe(
                     "-", "-", "-"
                 )
             };
-            members_table(simulation, (name, &members), &mut text, verbose, &header);
+            members_table(simulation, name, &members, &mut text, verbose, &header);
         }
     }
     text.push('\n');
@@ -219,16 +214,10 @@ fn offsets(
             .iter()
             .find(|member| member.assigned.contains(&partition))
     };
-    let ids = members
-        .iter()
-        .map(|member| member_id(simulation, member).len());
-    let id_cells = ids.max().unwrap_or(0).max(NAME_CELLS);
-    let topics = view
-        .partitions
-        .iter()
-        .map(|read| topic(simulation, read.partition).len());
-    let topic_cells = topics.max().unwrap_or(0).max(NAME_CELLS);
-    let group_cells = name.len().max(NAME_CELLS);
+    let id_cells = width(members.iter().map(|it| member_id(simulation, it)));
+    let partitions = view.partitions.iter();
+    let topic_cells = width(partitions.map(|read| topic(simulation, read.partition)));
+    let group_cells = width([name]);
     append(
         text,
         format_args!(
@@ -298,23 +287,20 @@ fn state(simulation: &Simulation, (name, view): (&str, &GroupView), text: &mut S
 
 fn members_table(
     simulation: &Simulation,
-    (name, members): (&str, &[GroupMemberView]),
+    name: &str,
+    members: &[GroupMemberView],
     text: &mut String,
     rest: impl Fn(&GroupMemberView) -> String,
     rest_header: &str,
 ) {
-    let ids = members
-        .iter()
-        .map(|member| member_id(simulation, member).len());
-    let id_cells = ids.max().unwrap_or(0).max(NAME_CELLS);
+    let id_cells = width(members.iter().map(|it| member_id(simulation, it)));
     let instance = |member: &GroupMemberView| simulation.instance_id(member.consumer);
     let longest = members.iter().filter_map(instance).map(str::len).max();
     let instance_cell = |text: &str| {
         let cells = longest.map(|it| it.max(INSTANCE_HEADER.len()));
         cells.map_or(String::new(), |cells| format!("{text:<cells$} "))
     };
-    let clients = members.iter().map(|member| member.client_id.len());
-    let client_cells = clients.max().unwrap_or(0).max(NAME_CELLS);
+    let client_cells = width(members.iter().map(|it| &it.client_id));
     append(
         text,
         format_args!(
@@ -345,23 +331,14 @@ fn members_table(
 
 /// `events:0,1,2;other:0`
 fn assignment(simulation: &Simulation, member: &GroupMemberView) -> String {
-    let mut text = String::new();
-    let mut assigned = member.assigned.clone();
-    assigned.stable_sort_by_key(|partition| partition.name());
-    let mut last = None;
-    for partition in assigned {
-        let name = partition.name();
-        if last == Some(name.topic) {
-            append(&mut text, format_args!(",{}", name.number));
-        } else {
-            let gap = if last.is_some() { ";" } else { "" };
-            let topic = topic(simulation, partition);
-            append(&mut text, format_args!("{gap}{topic}:{}", name.number));
-        }
-        last = Some(name.topic);
+    if member.assigned.is_empty() {
+        return "-".to_owned();
     }
-    if text.is_empty() {
-        text.push('-');
-    }
-    text
+    let mut assigned: Vec<_> = member.assigned.iter().map(|it| it.name()).collect();
+    assigned.stable_sort();
+    let topics = assigned.chunk_by(|a, b| a.topic == b.topic).map(|own| {
+        let numbers = joined(own.iter().map(|it| it.number));
+        format!("{}:{numbers}", topic_name(simulation, own[0].topic))
+    });
+    topics.collect::<Vec<_>>().join(";")
 }

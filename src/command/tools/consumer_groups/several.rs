@@ -1,8 +1,8 @@
 //! The invocations of `kafka-consumer-groups.sh` that a released `Command` cannot express: several
 //! groups, resets to a time or from a file, `--export` and `--list --state`.
 
-use super::output::{NO_ACTION, answer, reset_table};
-use super::{KafkaConsumerGroups, USAGE, line, scope_flags, target_flag};
+use super::output::{NO_ACTION, answer, reset_table, width};
+use super::{KafkaConsumerGroups, USAGE, describe_line, scope_flags, target_flag};
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
@@ -252,8 +252,7 @@ impl Query for Describe {
     }
 
     fn line(&self, names: &Names) -> String {
-        let all = line(&GroupsInquiry::Describe(None, self.1), names);
-        all.replace(" --all-groups", &group_flags(&self.0, names))
+        describe_line(&group_flags(&self.0, names), self.1)
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
@@ -285,7 +284,7 @@ impl Query for ListStates {
                 self.0.is_empty() || self.0.split(',').any(|it| it.eq_ignore_ascii_case(state))
             })
             .collect();
-        let width = rows.iter().map(|it| it.0.len()).fold(15, usize::max) + 10;
+        let width = width(rows.iter().map(|it| it.0)) + 10;
         let mut text = String::new();
         for (group, state) in [("GROUP", "STATE")].into_iter().chain(rows) {
             append(&mut text, format_args!("{group:width$} {state:20}\n"));
