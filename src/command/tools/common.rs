@@ -110,6 +110,12 @@ pub(super) fn broker_ids(simulation: &Simulation, brokers: &[BrokerIndex]) -> St
     joined(brokers.iter().map(|&it| broker_id(simulation, it)))
 }
 
+/// ` NAME VALUE` for a canonical line; nothing without a value.
+pub(super) fn flag(name: &str, value: Option<impl ToString>) -> String {
+    let written = |it: String| format!(" {name} {}", shell_words::quote(&it));
+    value.map_or_else(String::new, |it| written(it.to_string()))
+}
+
 /// Items with commas between them.
 pub(super) fn joined(items: impl IntoIterator<Item: ToString>) -> String {
     let texts: Vec<_> = items.into_iter().map(|it| it.to_string()).collect();

@@ -13,6 +13,7 @@ use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::TopicIndex;
 
+use super::common::flag;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
 use crate::command::problem::Problem;
@@ -303,12 +304,7 @@ fn change_flags(changes: &[(String, Option<String>)]) -> String {
         Some(format!("{key}={list}"))
     });
     let deleted = changes.iter().filter(|(_, value)| value.is_none());
-    let lists = [
-        ("add", set.collect::<Vec<_>>()),
-        ("delete", deleted.map(|(key, _)| key.clone()).collect()),
-    ];
-    let given = lists.iter().filter(|(_, list)| !list.is_empty());
-    let flags = given
-        .map(|(flag, list)| format!(" --{flag}-config {}", shell_words::quote(&list.join(","))));
-    flags.collect::<Vec<_>>().concat()
+    let given = |list: Vec<String>| (!list.is_empty()).then(|| list.join(","));
+    let deleted = deleted.map(|(key, _)| key.clone()).collect();
+    flag("--add-config", given(set.collect())) + &flag("--delete-config", given(deleted))
 }

@@ -1,6 +1,6 @@
 //! `kafka-console-consumer.sh` (`ConsoleConsumer`, `DefaultMessageFormatter`).
 
-use super::common::bootstrap_broker;
+use super::common::{bootstrap_broker, flag};
 use super::query::Query;
 use super::reader::{Field, Read, Record, Request, Start, WAIT_MAX, separator};
 use crate::command::names::Names;
@@ -215,27 +215,20 @@ impl Query for Consume {
 
     fn line(&self, _names: &Names) -> String {
         let (request, mut line) = (&self.request, "kafka-console-consumer.sh".to_owned());
-        let mut flag = |name: &str, value: Option<String>| {
-            line.extend(value.map(|it| format!(" {name} {}", shell_words::quote(&it))));
-        };
-        flag(self.selection.0, Some(self.selection.1.clone()));
-        flag("--partition", request.partition.map(|it| it.to_string()));
+        line += &flag(self.selection.0, Some(&self.selection.1));
+        line += &flag("--partition", request.partition);
         if let Start::Offset(offset) = request.start {
-            flag("--offset", Some(offset.to_string()));
+            line += &flag("--offset", Some(offset));
         }
-        flag("--max-messages", request.count.map(|it| it.to_string()));
-        flag(
-            "--timeout-ms",
-            self.has_timeout
-                .then(|| request.wait.as_millis().to_string()),
-        );
-        let is_committed = request.visibility == Visibility::Committed;
-        flag(
-            "--isolation-level",
-            is_committed.then(|| "read_committed".to_owned()),
-        );
+        line += &flag("--max-messages", request.count);
+        if self.has_timeout {
+            line += &flag("--timeout-ms", Some(request.wait.as_millis()));
+        }
+        if request.visibility == Visibility::Committed {
+            line.push_str(" --isolation-level read_committed");
+        }
         for (key, value) in &self.format {
-            flag("--formatter-property", Some(format!("{key}={value}")));
+            line += &flag("--formatter-property", Some(format!("{key}={value}")));
         }
         if request.start == Start::Earliest {
             line.push_str(" --from-beginning");

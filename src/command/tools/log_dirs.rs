@@ -3,7 +3,7 @@
 //! Simplifications: a broker has one directory; internal topics are absent; partitions are in
 //! scenario order.
 
-use super::common::{broker_id, broker_ids, joined, listed_brokers};
+use super::common::{broker_id, broker_ids, flag, joined, listed_brokers};
 use super::dump_log::LOG_DIR;
 use super::query::Query;
 use crate::command::names::Names;
@@ -65,17 +65,10 @@ impl Resolver<'_> {
 
 impl Query for LogDirs {
     fn line(&self, _names: &Names) -> String {
-        let lists = [
-            ("broker", joined(&self.brokers)),
-            ("topic", self.topics.join(",")),
-        ];
-        let given = lists.iter().filter(|(_, list)| !list.is_empty());
-        let flags =
-            given.map(|(kind, list)| format!(" --{kind}-list {}", shell_words::quote(list)));
-        format!(
-            "kafka-log-dirs.sh --describe{}",
-            flags.collect::<Vec<_>>().concat()
-        )
+        let given = |list: String| Some(list).filter(|it| !it.is_empty());
+        let brokers = flag("--broker-list", given(joined(&self.brokers)));
+        let topics = flag("--topic-list", given(joined(&self.topics)));
+        format!("kafka-log-dirs.sh --describe{brokers}{topics}")
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {

@@ -8,7 +8,7 @@ use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
-use crate::command::tools::common::{bootstrap_broker, broker_id};
+use crate::command::tools::common::{bootstrap_broker, broker_id, flag};
 use crate::command::tools::query::Query;
 use crate::command::tools::reader::{Field, Record, Request, Start, WAIT_MAX, separator};
 use crate::compact::SortedMap;
@@ -101,16 +101,14 @@ impl Query for Consume {
             Start::Time(time) => Some(format!("s@{time}")),
         };
         let is_uncommitted = request.visibility == Visibility::Uncommitted;
+        let level = is_uncommitted.then_some("isolation.level=read_uncommitted");
         let values = [
-            ("-t", Some(self.topic.clone())),
-            ("-p", request.partition.map(|it| it.to_string())),
-            ("-o", start),
-            ("-c", request.count.map(|it| it.to_string())),
-            ("-f", self.format.clone().filter(|it| it != "%s\\n")),
-            (
-                "-X",
-                is_uncommitted.then(|| "isolation.level=read_uncommitted".to_owned()),
-            ),
+            flag("-t", Some(&self.topic)),
+            flag("-p", request.partition),
+            flag("-o", start),
+            flag("-c", request.count),
+            flag("-f", self.format.as_ref().filter(|it| *it != "%s\\n")),
+            flag("-X", level),
         ];
         let switches = [
             (" -e", request.wait == SimSpan::ZERO),
@@ -118,10 +116,7 @@ impl Query for Consume {
             (" -Z", !self.null.is_empty()),
             (" -q", self.is_quiet),
         ];
-        let mut line = "kcat -C".to_owned();
-        for (flag, value) in values {
-            line.extend(value.map(|it| format!(" {flag} {}", shell_words::quote(&it))));
-        }
+        let mut line = format!("kcat -C{}", values.concat());
         line.extend(switches.into_iter().filter(|it| it.1).map(|it| it.0));
         line
     }

@@ -11,8 +11,8 @@ use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::command::tools::common::{
-    address, bootstrap_broker, broker_id, broker_ids, existing_topics, joined, listed_brokers,
-    topic_name,
+    address, bootstrap_broker, broker_id, broker_ids, existing_topics, flag, joined,
+    listed_brokers, topic_name,
 };
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
@@ -39,12 +39,8 @@ struct Metadata<'a> {
 
 impl Query for List {
     fn line(&self, _names: &Names) -> String {
-        let topic = self
-            .topic
-            .as_deref()
-            .map(|it| format!(" -t {}", shell_words::quote(it)));
         let json = if self.is_json { " -J" } else { "" };
-        format!("kcat -L{}{json}", topic.unwrap_or_default())
+        format!("kcat -L{}{json}", flag("-t", self.topic.as_ref()))
     }
 
     fn output(&self, simulation: &Simulation) -> Result<Reply, String> {
