@@ -111,14 +111,8 @@ impl Machine<'_> {
                     return Err("usage: sleep SECONDS".into());
                 };
                 let span = clock::duration(time)?;
-                self.ask(&format!("wait {}", units::show_duration(span)))
-                    .and_then(|it| {
-                        if self.is_captured() {
-                            Ok(0)
-                        } else {
-                            self.reply(&it.text())
-                        }
-                    })
+                let reply = self.ask(&format!("wait {}", units::show_duration(span)))?;
+                self.reply_unless_captured(&reply.text())
             }
             "seq" => self.print(&seq(arguments)?),
             "date" => self.print(&clock::date(words, self.backend.simulation())?),

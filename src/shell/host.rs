@@ -10,7 +10,7 @@ mod scale;
 mod systemd;
 
 use super::machine::{Machine, Status, Stop, problem, unsupported};
-use super::{Backend, clock, expand, tool};
+use super::{clock, expand, tool};
 use crate::logs::processes::{Exit, Life};
 use crate::sim::config::Peer;
 use crate::sim::fact::BrokerState;
@@ -32,25 +32,18 @@ const START_PATIENCE: SimSpan = SimSpan::from_seconds(60);
 /// How long a command waits for a broker to stop or start.
 const WAIT_MAX_SECONDS: u64 = 120;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
 enum Control {
+    #[strum(serialize = "start", serialize = "up")]
     Start,
+    #[strum(serialize = "stop", serialize = "down")]
     Stop,
     Restart,
     Kill,
 }
 
 impl Control {
-    fn of(verb: &str) -> Option<Self> {
-        Some(match verb {
-            "start" | "up" => Self::Start,
-            "stop" | "down" => Self::Stop,
-            "restart" => Self::Restart,
-            "kill" => Self::Kill,
-            _ => return None,
-        })
-    }
-
     /// What the signal of a `kill` command does.
     fn of_signal(signal: &str) -> Result<Self, Stop> {
         match signal.to_uppercase().trim_start_matches("SIG") {
@@ -96,10 +89,6 @@ const fn exit_code(exit: Exit) -> u8 {
         Exit::Stopped => 143,
         Exit::Failed => 1,
     }
-}
-
-pub(super) fn broker_id(backend: &dyn Backend, broker: BrokerIndex) -> String {
-    backend.names().broker_name(broker)
 }
 
 /// A process id that is unique among brokers, and changes with each start.
@@ -496,10 +485,7 @@ impl Machine<'_> {
     /// [`Self::control`] for a command that prints nothing of its own.
     fn control_and_reply(&mut self, processes: &[Process], control: Control) -> Status {
         let reply = self.control(processes, control)?;
-        if self.is_captured() {
-            return Ok(0);
-        }
-        self.reply(&reply)
+        self.reply_unless_captured(&reply)
     }
 
     /// Lets time pass in steps of so many seconds, as a command that blocks does.

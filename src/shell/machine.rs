@@ -184,6 +184,14 @@ impl<'a> Machine<'a> {
         self.print(&format!("{text}\n"))
     }
 
+    /// [`Self::reply`] for a command whose real counterpart prints nothing.
+    pub(super) fn reply_unless_captured(&mut self, text: &str) -> Status {
+        if self.is_captured() {
+            return Ok(0);
+        }
+        self.reply(text)
+    }
+
     /// Writes a line to the terminal, past any pipe or redirection.
     pub(super) fn note(&mut self, text: &str) {
         let line = format!("{}\n", expand::shown(text));

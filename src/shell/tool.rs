@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
+use super::expand;
 use super::files::base_name;
 use super::machine::{Machine, Status, Stop, WHOLE, problem};
-use super::{expand, host};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::command::{self, Kind, Reply, words};
 use crate::os::interrupt;
@@ -195,7 +195,7 @@ impl Machine<'_> {
     /// Moves the paths of log segments to the log directory of the current host.
     fn segments(&self, paths: &str) -> String {
         let broker = match self.current_host().as_deref() {
-            Ok(&[Process::Broker(it)]) => Some(host::broker_id(self.backend, it)),
+            Ok(&[Process::Broker(it)]) => Some(self.backend.names().broker_name(it)),
             _ => None,
         };
         let moved = paths.split(',').map(|path| {

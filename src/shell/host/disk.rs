@@ -1,6 +1,6 @@
 //! `df`, `du` and `iostat` for a broker's log directory.
 
-use super::{broker_id, row, table};
+use super::{row, table};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::compact::Sort;
 use crate::shell::expand;
@@ -50,7 +50,7 @@ impl Machine<'_> {
         let id = path.and_then(|it| it.strip_prefix(LOG_DIR)?.split('/').next());
         let named = id.and_then(|it| self.backend.names().broker(it));
         let broker = named.map_or_else(|| self.current_broker(), Ok)?;
-        let id = broker_id(self.backend, broker);
+        let id = self.backend.names().broker_name(broker);
         self.backend
             .inspected(tool, verb, Some(Peer::Broker(broker)));
         Ok((broker, format!("{LOG_DIR}{id}")))

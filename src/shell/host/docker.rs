@@ -49,7 +49,7 @@ impl Machine<'_> {
                 Ok(0)
             }
             _ => {
-                let control = Control::of(&verb).ok_or_else(|| {
+                let control = verb.parse::<Control>().map_err(|_| {
                     unsupported(format!(
                         "`docker {verb}` is not supported\n\
                          use exec, ps, logs, start, stop, restart, kill, up, down, scale or cp"

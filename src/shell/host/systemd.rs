@@ -80,7 +80,7 @@ impl Machine<'_> {
         if processes.is_empty() {
             return Err(format!("`{verb}` needs a unit, such as `kafka`").into());
         }
-        if let Some(control) = Control::of(verb) {
+        if let Ok(control) = verb.parse::<Control>() {
             let control = match control {
                 Control::Kill => Control::of_signal(options.value("s").unwrap_or("TERM"))?,
                 other => other,
