@@ -459,13 +459,6 @@ impl Imported {
 }
 
 fn syntax_of(name: &str, text: &str, selection: &Selection) -> Syntax {
-    match selection.format.as_deref() {
-        Some("properties") => Syntax::Properties,
-        Some("yaml") => Syntax::Yaml,
-        Some("json") => Syntax::Json,
-        Some("env") => Syntax::Env,
-        Some("python") => Syntax::Python,
-        Some("log") => Syntax::Log,
-        _ => Syntax::detect(name, text),
-    }
+    let chosen = selection.format.as_ref().and_then(|it| it.parse().ok());
+    chosen.unwrap_or_else(|| Syntax::detect(name, text))
 }

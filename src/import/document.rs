@@ -18,7 +18,8 @@ const FLAT_BYTES_MAX: usize = 16 << 20;
 /// Levels of nesting at most.
 const DEPTH_MAX: usize = 64;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
 pub(crate) enum Syntax {
     Properties,
     Env,

@@ -8,15 +8,18 @@ use crate::kafka::config::catalog::Component;
 use super::binder;
 use super::names::{self, Names, is_misspelled_variable, is_variable, normalized};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString)]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum Layout {
     /// Every key goes to the client as written.
+    #[strum(serialize = "properties")]
     Plain,
     Spring,
     Quarkus,
     Connect,
     Streams,
     /// An application's own prefixes, such as `KAFKA_PRODUCER_` or `Kafka:Producer`.
+    #[strum(disabled)]
     Prefixed,
 }
 

@@ -36,14 +36,8 @@ pub(super) fn find<'a>(
     groups.stable_sort_by_key(|(group, entries)| (group.is_empty(), entries[0].line));
     let mut sections = Vec::new();
     for (group, entries) in groups {
-        let layout = match selection.format.as_deref() {
-            Some("properties") => Layout::Plain,
-            Some("spring") => Layout::Spring,
-            Some("quarkus") => Layout::Quarkus,
-            Some("connect") => Layout::Connect,
-            Some("streams") => Layout::Streams,
-            _ => Layout::detect(&entries, syntax, role, &names),
-        };
+        let chosen = selection.format.as_ref().and_then(|it| it.parse().ok());
+        let layout = chosen.unwrap_or_else(|| Layout::detect(&entries, syntax, role, &names));
         let bindings = layout.bind(&entries, role, &names);
         if !configures(role, &entries, &bindings) {
             continue;
