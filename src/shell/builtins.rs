@@ -8,7 +8,7 @@ use super::input::BYTES_MAX;
 use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
 use super::options::Options;
 use super::{clock, expand, tool, work};
-use crate::command::{Kind, Resembles, units};
+use crate::command::{Kind, Resembles};
 use crate::secrets::Syntax;
 use crate::text::pattern::is_in;
 use crate::text::strings::{append, nearest};
@@ -110,8 +110,7 @@ impl Machine<'_> {
                 let [time] = arguments else {
                     return Err("usage: sleep SECONDS".into());
                 };
-                let span = clock::duration(time)?;
-                let reply = self.ask(&format!("wait {}", units::show_duration(span)))?;
+                let reply = self.wait(clock::duration(time)?)?;
                 self.reply_unless_captured(&reply.text())
             }
             "seq" => self.print(&seq(arguments)?),

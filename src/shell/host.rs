@@ -500,7 +500,7 @@ impl Machine<'_> {
             if is_done(self, process) {
                 return Ok(());
             }
-            self.ask(&format!("wait {seconds}s"))?;
+            self.wait(SimSpan::from_seconds(seconds))?;
         }
         let name = self.host_name(process);
         let message = format!("timed out after {WAIT_MAX_SECONDS}s waiting for {name}");

@@ -6,9 +6,10 @@ use super::expand;
 use super::files::base_name;
 use super::machine::{Machine, Status, Stop, WHOLE, problem};
 use crate::command::tools::dump_log::LOG_DIR;
-use crate::command::{self, Kind, Reply, words};
+use crate::command::{self, Kind, Reply, units, words};
 use crate::os::interrupt;
 use crate::sim::log_event::Process;
+use crate::sim::time::SimSpan;
 use crate::text::pattern::is_in;
 
 /// Flags that name a client's properties file.
@@ -53,9 +54,6 @@ impl Machine<'_> {
     /// Runs a line of the grammar and returns its reply.
     pub(super) fn ask(&mut self, line: &str) -> Result<Reply, Stop> {
         self.step()?;
-        if self.watching.is_some() && line.starts_with("wait ") {
-            return Err("a watched command cannot wait".into());
-        }
         let line = &self.state.secrets.mask_arguments(line);
         let result = self.backend.execute(line);
         interrupt::check()?;
@@ -66,6 +64,19 @@ impl Machine<'_> {
                 _ => Stop::Failed(problem),
             }
         })
+    }
+
+    /// Lets simulated time pass, and returns the reply.
+    pub(super) fn wait(&mut self, span: SimSpan) -> Result<Reply, Stop> {
+        self.check_may_wait()?;
+        self.ask(&format!("wait {}", units::show_duration(span)))
+    }
+
+    fn check_may_wait(&self) -> Result<(), Stop> {
+        match self.watching {
+            Some(_) => Err("a watched command cannot wait".into()),
+            None => Ok(()),
+        }
     }
 
     /// Runs a line of the grammar and prints its reply.
@@ -106,6 +117,7 @@ impl Machine<'_> {
             "logs" if self.is_captured() || words.iter().any(|it| is_in(it, "-f --follow")) => {
                 return self.piped_logs(words);
             }
+            "wait" => self.check_may_wait().map(|()| words.to_vec())?,
             _ if is_tool(name) => self.tool_words(name, &words[1..])?,
             _ => words.to_vec(),
         };
