@@ -50,10 +50,9 @@ pub(crate) fn describe_topics(
 
 /// What of a topic a filter lets through.
 fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> String {
+    let views = partition_views(simulation, topic);
     if filter == TopicFilter::WithOverrides {
-        let described = describe(simulation, topic);
-        let head = described.split_inclusive('\n').next();
-        return head.unwrap_or_default().to_owned();
+        return summary(simulation, topic, &views).unwrap_or_default();
     }
     let is_shown = |view: &PartitionView| match filter {
         TopicFilter::WithOverrides => false,
@@ -62,7 +61,6 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
         TopicFilter::UnderMinIsr => view.isr.len() < view.min_isr,
         TopicFilter::AtMinIsr => view.isr.len() == view.min_isr,
     };
-    let views = partition_views(simulation, topic);
     let shown = views.into_iter().filter(is_shown);
     shown
         .map(|it| describe_partition(simulation, &it))
@@ -71,11 +69,18 @@ fn filtered(simulation: &Simulation, topic: TopicIndex, filter: TopicFilter) -> 
 
 fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
     let views = partition_views(simulation, topic);
-    let (Some(first), Some(settings)) = (views.first(), simulation.topic_settings(topic)) else {
+    let Some(mut text) = summary(simulation, topic, &views) else {
         return String::new();
     };
+    text.extend(views.iter().map(|it| describe_partition(simulation, it)));
+    text
+}
+
+/// The first line of a topic's description, if the topic exists.
+fn summary(simulation: &Simulation, topic: TopicIndex, views: &[PartitionView]) -> Option<String> {
+    let (first, settings) = (views.first()?, simulation.topic_settings(topic)?);
     let name = topic_name(simulation, topic);
-    let mut text = format!(
+    Some(format!(
         "Topic: {name}\tTopicId: {}\tPartitionCount: {}\tReplicationFactor: {}\tConfigs: {}\n",
         uuid(
             name,
@@ -84,9 +89,7 @@ fn describe(simulation: &Simulation, topic: TopicIndex) -> String {
         views.len(),
         first.replicas.len(),
         configs(settings, simulation.topic_configs(topic)),
-    );
-    text.extend(views.iter().map(|it| describe_partition(simulation, it)));
-    text
+    ))
 }
 
 fn describe_partition(simulation: &Simulation, view: &PartitionView) -> String {
