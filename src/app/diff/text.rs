@@ -196,7 +196,7 @@ fn mean(metric: &str, stats: &Value) -> Option<Row> {
 fn weight(row: &Row) -> f64 {
     row.numbers.map_or(1.0, |(a, b)| {
         let larger = a.abs().max(b.abs());
-        let scale = 10_f64.powi(decimals(larger).into());
+        let scale = f64::from(10_u32.pow(decimals(larger).into()));
         (b - a).abs() / ((larger * scale).round() / scale).max(f64::MIN_POSITIVE)
     })
 }
