@@ -34,7 +34,7 @@ pub use compat::parse;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
 pub(crate) use deploy::hosts;
 pub use names::Names;
-pub(crate) use parse::{Parsed, parse_action, parse_line};
+pub(crate) use parse::{Bootstrap, Parsed, parse_action, parse_invocation, parse_line};
 pub use problem::CommandProblem;
 pub(crate) use problem::{Kind, Problem, Resembles};
 pub use reference::reference;

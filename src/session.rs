@@ -322,11 +322,12 @@ impl Session {
         {
             return Ok(output?.into());
         }
-        let (operation, output) = match command::parse_line(line, &self.names)? {
+        let (parsed, bootstrap) = command::parse_invocation(line, &self.names)?;
+        let (operation, output) = match parsed {
             command::Parsed::Operation(operation, output) => (operation, output),
             command::Parsed::Query(query) => {
                 self.record_read(line, query.meaning(self.simulation.config()));
-                return Ok(output::run(&*query, line, &self.simulation)?);
+                return Ok(output::run(&*query, bootstrap, line, &self.simulation)?);
             }
         };
         // The operation has no secrets, so its rendering is safe to store.
@@ -336,16 +337,17 @@ impl Session {
             command::render_action(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
-        Ok(self.run_operation(operation, output, &line)?)
+        Ok(self.run_operation(operation, output, bootstrap, &line)?)
     }
 
     fn run_operation(
         &mut self,
         operation: Operation,
         output: Option<ToolOutput>,
+        bootstrap: command::Bootstrap,
         line: &str,
     ) -> Result<Reply, CommandProblem> {
-        let reply = output::of_operation(&operation, output, line, &self.simulation);
+        let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
         let reply = reply.unwrap_or_else(|| match operation.command() {
             Some(command) => self.reply(command, line).map(Reply::from),
             None => Ok(line.to_owned().into()),

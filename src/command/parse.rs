@@ -23,9 +23,9 @@ use super::names::Names;
 use super::problem::{CommandProblem, Kind, Problem, Resembles};
 use super::reference::usage;
 use super::setting;
-use super::tools::ToolOutput;
 use super::tools::flags::{self, Prepared};
 use super::tools::query::Query;
+use super::tools::{Tool, ToolOutput};
 use super::words::{self, Word};
 use crate::secrets::Secrets;
 use crate::text::strings::{listed, nearest};
@@ -49,6 +49,15 @@ pub(crate) enum Parsed {
     Query(Box<dyn Query>),
 }
 
+/// What a command connects to first.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Bootstrap {
+    /// A broker, as a Java tool does: the command times out if none responds.
+    Broker,
+    /// A controller, or nothing; `kcat` reports an unreachable cluster in its own way.
+    Other,
+}
+
 impl From<Command> for Parsed {
     fn from(command: Command) -> Self {
         Self::Operation(command.into(), None)
@@ -68,13 +77,18 @@ pub(crate) fn parse_action(line: &str, names: &Names) -> Result<Operation, Comma
 
 /// Parses one line typed at the prompt.
 pub(crate) fn parse_line(line: &str, names: &Names) -> Result<Parsed, Problem> {
+    Ok(parse_invocation(line, names)?.0)
+}
+
+/// The same for a line that is about to run.
+pub(crate) fn parse_invocation(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     resolve(line, names).map_err(|mut problem| {
         problem.detail.message = Secrets::default().mask_error(&problem.detail.message, line);
         problem
     })
 }
 
-fn resolve(line: &str, names: &Names) -> Result<Parsed, Problem> {
+fn resolve(line: &str, names: &Names) -> Result<(Parsed, Bootstrap), Problem> {
     let has_file = line.contains("-json-file") || line.contains(" --stdin ");
     let limit = if has_file {
         INLINED_BYTES_MAX
@@ -86,9 +100,11 @@ fn resolve(line: &str, names: &Names) -> Result<Parsed, Problem> {
         return Err(Problem::new(message, 0..0));
     }
     let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
+    let is_controller = |it: &Word| it.text.split('=').next() == Some("--bootstrap-controller");
+    let has_controller = words.iter().any(is_controller);
     let words = match flags::prepare(words, &GRAMMAR)? {
         Prepared::Words(words) => words,
-        Prepared::Help(help) => return Ok(help.into()),
+        Prepared::Help(help) => return Ok((help.into(), Bootstrap::Other)),
     };
     let place = Places {
         words: &words,
@@ -100,7 +116,12 @@ fn resolve(line: &str, names: &Names) -> Result<Parsed, Problem> {
         .with_borrow_mut(|parser| parser.try_get_matches_from_mut(texts))
         .and_then(|mut matches| Line::from_arg_matches_mut(&mut matches))
         .map_err(|error| from_clap(&error, &place))?;
-    Resolver { names, place }.verb(parsed.verb)
+    let bootstrap = match parsed.verb {
+        Verb::Tool(Tool::DumpLog(_) | Tool::Kcat(_)) => Bootstrap::Other,
+        Verb::Tool(_) if !has_controller => Bootstrap::Broker,
+        _ => Bootstrap::Other,
+    };
+    Ok((Resolver { names, place }.verb(parsed.verb)?, bootstrap))
 }
 
 /// The words of the line, to point at.

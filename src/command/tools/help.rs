@@ -66,8 +66,4 @@ impl Query for Help {
         let version = || format!("{}\n", simulation.config().kafka);
         Ok(self.text.clone().unwrap_or_else(version).into())
     }
-
-    fn is_admin_request(&self) -> bool {
-        false
-    }
 }

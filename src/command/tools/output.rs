@@ -2,7 +2,7 @@
 
 mod compat;
 
-use crate::command::{CommandProblem, Reply};
+use crate::command::{Bootstrap, CommandProblem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::operation::{Operation, Step};
@@ -19,10 +19,11 @@ pub use compat::outcome;
 /// The output or error of a tool invocation that can fail; `None` for other commands.
 fn command_outcome(
     command: &Command,
+    bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<Reply, CommandProblem>> {
-    let result = match (check_reachable(line, simulation), command) {
+    let result = match (check_reachable(bootstrap, simulation), command) {
         (Err(exception), _) => Err(exception),
         (_, Command::Inquire(Inquiry::Inspect(it))) => query::of(it).output(simulation),
         _ => command_result(command, simulation)?.map(Reply::from),
@@ -34,16 +35,19 @@ fn command_outcome(
 pub(crate) fn of_operation(
     operation: &Operation,
     output: Option<ToolOutput>,
+    bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<Reply, CommandProblem>> {
     let result = match (output, operation.steps.first()?) {
-        (Some(output), _) => check_reachable(line, simulation).and_then(|()| output(simulation)),
+        (Some(output), _) => {
+            check_reachable(bootstrap, simulation).and_then(|()| output(simulation))
+        }
         // A producer reports an unreachable cluster in its own way.
         (_, Step::Produce(tool)) => writer::output(operation, tool, simulation),
         (_, Step::Deploy(deploy)) => Err(simulation.deployed(deploy).err()?),
         (_, Step::Credential(it, _)) => Err(simulation.check_credential(it).err()?),
-        _ => return command_outcome(operation.command()?, line, simulation),
+        _ => return command_outcome(operation.command()?, bootstrap, line, simulation),
     };
     Some(result.map_err(|text| failure(&text, line)))
 }
@@ -56,11 +60,12 @@ pub fn answer(inquiry: &Inquiry, simulation: &Simulation) -> String {
 /// Runs a read-only invocation that has no [`Command`].
 pub(crate) fn run(
     query: &dyn query::Query,
+    bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
 ) -> Result<Reply, CommandProblem> {
     if query.is_admin_request() {
-        check_reachable(line, simulation).map_err(|text| failure(&text, line))?;
+        check_reachable(bootstrap, simulation).map_err(|text| failure(&text, line))?;
     }
     query
         .output(simulation)
@@ -72,12 +77,8 @@ fn failure(text: &str, line: &str) -> CommandProblem {
 }
 
 /// Fails with Kafka's exception if the tool needs a broker and none responds.
-fn check_reachable(line: &str, simulation: &Simulation) -> Result<(), String> {
-    let line = line.trim_start();
-    let needs_broker = line.starts_with("kafka-")
-        && !line.starts_with("kafka-dump-log")
-        && !line.contains("--bootstrap-controller");
-    if !needs_broker {
+fn check_reachable(bootstrap: Bootstrap, simulation: &Simulation) -> Result<(), String> {
+    if bootstrap != Bootstrap::Broker {
         return Ok(());
     }
     let brokers = simulation.config().broker_indices();

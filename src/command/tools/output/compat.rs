@@ -1,6 +1,6 @@
 //! Released entry points that the product no longer uses.
 
-use crate::command::{Command, CommandProblem, Reply};
+use crate::command::{Bootstrap, Command, CommandProblem, Reply};
 use crate::sim::Simulation;
 
 /// The output or error of a tool invocation that can fail; `None` for other commands.
@@ -9,5 +9,14 @@ pub fn outcome(
     line: &str,
     simulation: &Simulation,
 ) -> Option<Result<String, CommandProblem>> {
-    Some(super::command_outcome(command, line, simulation)?.map(Reply::text))
+    let tool = line.trim_start();
+    let needs_broker = tool.starts_with("kafka-")
+        && !tool.starts_with("kafka-dump-log")
+        && !tool.contains("--bootstrap-controller");
+    let bootstrap = if needs_broker {
+        Bootstrap::Broker
+    } else {
+        Bootstrap::Other
+    };
+    Some(super::command_outcome(command, bootstrap, line, simulation)?.map(Reply::text))
 }
