@@ -189,12 +189,15 @@ fn next_verb<'a>(
 ) -> Option<&'a Word> {
     loop {
         let word = words.next()?;
-        let mut arguments = definition.get_arguments();
-        let is_flag = arguments.any(|arg| word.text.strip_prefix("--") == arg.get_long());
-        if !is_flag || !word.text.starts_with("--") {
+        let attached = word.text.split_once('=');
+        let flag = attached.map_or(&*word.text, |(flag, _)| flag);
+        let mut known = definition.get_arguments().filter_map(clap::Arg::get_long);
+        if !known.any(|it| flag.strip_prefix("--") == Some(it)) {
             return Some(word);
         }
-        words.next(); // Its value.
+        if attached.is_none() {
+            words.next(); // Its value.
+        }
     }
 }
 

@@ -233,6 +233,29 @@ fn watch_renews_every_five_simulated_seconds() {
     assert_eq!(shell.pass(3).0.renew_watch().as_deref(), Some("00:00:53\n"));
     shell.shows("watch broker stop 1", "not repeated");
     assert_eq!(shell.pass(5).0.renew_watch(), None);
+    for line in ["watch sleep 5", "watch wait 5s"] {
+        shell.fails(line, "a watched command cannot wait");
+    }
+}
+
+#[test]
+fn only_tools_that_start_at_a_broker_time_out_without_one() {
+    const TIMEOUT: &str = "errors.TimeoutException";
+    let mut shell = Shell::new();
+    shell.ok("broker kill '*'");
+    shell
+        .pass(1)
+        .fails("kafka-topics.sh --list", TIMEOUT)
+        .fails("kafka-features.sh describe", TIMEOUT)
+        .fails(
+            "kafka-acls.sh --list --principal User:a--bootstrap-controller",
+            TIMEOUT,
+        )
+        .shows("kafka-topics.sh --help", "--describe");
+    for flag in ["--bootstrap-controller c:1", "--bootstrap-controller=c:1"] {
+        let line = format!("kafka-features.sh {flag} describe");
+        shell.shows(&line, "metadata.version");
+    }
 }
 
 #[test]
