@@ -35,6 +35,7 @@ mod masking;
 mod metrics;
 mod monitoring;
 mod narration;
+mod observed;
 mod old_versions;
 mod openmetrics;
 mod operator;

@@ -24,7 +24,8 @@ pub fn written(text: &str) -> Arc<Scenario> {
     })
 }
 
-fn loaded(source: Source) -> Arc<Scenario> {
+/// A valid scenario.
+pub fn loaded(source: Source) -> Arc<Scenario> {
     match scenario::load(source, &Overrides::default()) {
         Ok(scenario) => Arc::new(scenario),
         Err(problems) => panic!("{}", problems.render(Paint::Plain)),
