@@ -3,7 +3,7 @@
 mod compat;
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 
@@ -22,8 +22,11 @@ pub(crate) struct ListOptions {}
 #[derive(Default, Args)]
 #[non_exhaustive]
 pub(crate) struct ShowOptions {
-    /// Scenario name.
+    /// Scenario name, or with `--merged` also a file.
     name: String,
+    /// Apply `extends`, `set` and producers' `config-file`, and print one document.
+    #[arg(long)]
+    merged: bool,
 }
 
 #[derive(Default, Args)]
@@ -48,6 +51,10 @@ pub fn print(text: &str) -> Exit {
 }
 
 pub(crate) fn print_source(options: &ShowOptions) -> Exit {
+    if options.merged {
+        let scenario = select::open_one(Path::new(&options.name), &Overrides::default());
+        return scenario.map_or_else(refuse, |it| print(&scenario::merged::text(&it)));
+    }
     match library::find(&options.name) {
         Ok(text) => print(text),
         Err(missing) => {

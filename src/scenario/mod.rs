@@ -15,6 +15,7 @@ mod instant;
 pub mod library;
 mod loaded;
 mod lower;
+pub(crate) mod merged;
 mod parse;
 mod problem;
 

@@ -22,9 +22,8 @@ use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
 
 use super::fields::ROOT;
-use super::problem::Findings;
-use super::sources::Sources;
-use super::{Loaded, Source, extend, tree};
+use super::merged::document;
+use super::{Loaded, Source};
 use phrases::Rewriter;
 use roles::Roles;
 
@@ -309,35 +308,6 @@ fn description(host: &Host) -> String {
         sentences.push(format!("{kind}: {}.", listed(&names, "and")));
     }
     sentences.join(" ")
-}
-
-/// A scenario that has loaded before, merged with those that it extends.
-fn document(source: &Source) -> Table {
-    let mut sources = Sources::default();
-    let main = sources.open(source.clone()).ok();
-    let whole = main.map(|main| extend::read(&mut sources, main, &mut Findings::default()));
-    whole.map(|it| plain_table(&it.table)).unwrap_or_default()
-}
-
-fn plain_table(table: &tree::Table) -> Table {
-    let entries = table.entries.iter();
-    let entries = entries.map(|it| (it.key.clone(), plain(&it.node.value)));
-    entries.collect()
-}
-
-fn plain(value: &tree::Value) -> Value {
-    match value {
-        tree::Value::Text(text) | tree::Value::Datetime(text) => text.as_str().into(),
-        tree::Value::Integer(it) => {
-            Value::Integer(it.and_then(|it| it.try_into().ok()).unwrap_or(i64::MAX))
-        }
-        tree::Value::Float(text) => Value::Float(text.parse().unwrap_or(f64::NAN)),
-        tree::Value::Boolean(flag) => Value::Boolean(*flag),
-        tree::Value::Array(items) => {
-            Value::Array(items.iter().map(|it| plain(&it.value)).collect())
-        }
-        tree::Value::Table(table) => Value::Table(plain_table(table)),
-    }
 }
 
 fn table(parent: &Table, key: &str) -> Table {

@@ -1,0 +1,74 @@
+//! A scenario as one document, with what it extends and sets applied.
+
+use toml::{Table, Value};
+
+use crate::sim::config::ClientConfig;
+
+use super::problem::Findings;
+use super::sources::Sources;
+use super::{Loaded, Source, extend, secrets, tree};
+
+/// The scenario as TOML, with secrets masked. The settings of each producer's `config-file`
+/// replace the reference to it; other paths stay as they are written.
+pub(crate) fn text(scenario: &Loaded) -> String {
+    let mut root = document(&scenario.origin.source);
+    let producers = root.get_mut("producer").and_then(Value::as_array_mut);
+    for producer in producers.into_iter().flatten() {
+        if let Some(producer) = producer.as_table_mut() {
+            inline_config_file(producer, scenario);
+        }
+    }
+    secrets::redact_toml(&root.to_string())
+}
+
+fn inline_config_file(table: &mut Table, scenario: &Loaded) {
+    let name = table.get("name").and_then(Value::as_str).unwrap_or("");
+    let names = [name.to_owned(), format!("{name}-1")];
+    let producers = &scenario.config.producers;
+    let named = |name: &String| producers.iter().find(|it| it.name == *name);
+    let Some(producer) = names.iter().find_map(named) else {
+        return;
+    };
+    if !table.contains_key("config-file") {
+        return;
+    }
+    table.retain(|key, _| !key.starts_with("config-"));
+    let (client, version) = match &producer.client {
+        ClientConfig::Java(settings) => ("java", settings.version.to_string()),
+        ClientConfig::Rdkafka(settings) => ("librdkafka", settings.version.to_string()),
+    };
+    let given = producer.given.iter();
+    let given = given.map(|(key, value)| (key.clone(), value.as_str().into()));
+    table.insert("client".into(), client.into());
+    table.insert("version".into(), version.into());
+    table.insert("config".into(), Value::Table(given.collect()));
+}
+
+/// A scenario that has loaded before, merged with those that it extends.
+pub(super) fn document(source: &Source) -> Table {
+    let mut sources = Sources::default();
+    let main = sources.open(source.clone()).ok();
+    let whole = main.map(|main| extend::read(&mut sources, main, &mut Findings::default()));
+    whole.map(|it| plain_table(&it.table)).unwrap_or_default()
+}
+
+fn plain_table(table: &tree::Table) -> Table {
+    let entries = table.entries.iter();
+    let entries = entries.map(|it| (it.key.clone(), plain(&it.node.value)));
+    entries.collect()
+}
+
+fn plain(value: &tree::Value) -> Value {
+    match value {
+        tree::Value::Text(text) | tree::Value::Datetime(text) => text.as_str().into(),
+        tree::Value::Integer(it) => {
+            Value::Integer(it.and_then(|it| it.try_into().ok()).unwrap_or(i64::MAX))
+        }
+        tree::Value::Float(text) => Value::Float(text.parse().unwrap_or(f64::NAN)),
+        tree::Value::Boolean(flag) => Value::Boolean(*flag),
+        tree::Value::Array(items) => {
+            Value::Array(items.iter().map(|it| plain(&it.value)).collect())
+        }
+        tree::Value::Table(table) => Value::Table(plain_table(table)),
+    }
+}
