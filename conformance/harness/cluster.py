@@ -11,12 +11,11 @@ import threading
 import time
 from pathlib import Path
 
-from harness import java
-from harness.process import end, spawn
+from harness import java, node
+from harness.process import end
 from harness.relay import Relay
 
 BROKERS = (1, 2, 3)
-CLUSTER_ID = "a2RyaWxsLWNvbmZvcm1hbg"
 START_SECONDS_MAX = 60
 CONTROLLED_SHUTDOWN_SECONDS_MAX = 60
 
@@ -186,34 +185,21 @@ class Cluster:
             "log.dirs": self.log_folder(broker),
             **self.config,
         }
-        lines = [f"{key}={value}\n" for key, value in properties.items()]
-        self.properties_path(broker).write_text("".join(lines))
+        node.write_properties(self.properties_path(broker), properties)
 
     def properties_path(self, broker):
         return self.folder / f"broker-{broker}.properties"
 
     def format(self):
         """Formats one log folder with the storage tool and copies it: only the node id differs."""
-        first = self.properties_path(1)
-        arguments = ["format", "-t", CLUSTER_ID, "-c", first]
-        for feature in self.features:
-            arguments += ["--feature", feature]
-        java.run_text("kafka.tools.StorageTool", arguments)
+        node.format_storage(self.properties_path(1), self.features)
         for broker in BROKERS[1:]:
-            shutil.copytree(self.log_folder(1), self.log_folder(broker))
-            meta = self.log_folder(broker) / "meta.properties"
-            lines = meta.read_text().splitlines()
-            own = {"node.id": f"node.id={broker}", "directory.id": f"directory.id={uuid(broker)}"}
-            meta.write_text("".join(own.get(line.split("=")[0], line) + "\n" for line in lines))
+            node.copy_storage(self.log_folder(1), self.log_folder(broker), broker)
 
     # === Life and death of brokers
 
     def spawn_broker(self, broker):
-        log = open(self.folder / f"broker-{broker}.log", "ab")
-        warn = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"
-        command = java.command("kafka.Kafka", [self.properties_path(broker)], options=[warn])
-        self.processes[broker] = spawn(command, stdout=log, stderr=log)
-        log.close()
+        self.processes[broker] = node.start(self.properties_path(broker))
 
     def start(self, broker):
         """Starts a broker that was killed or stopped and waits until it serves."""
@@ -323,11 +309,6 @@ class Cluster:
         for pattern, replacement in SCRUBBED:
             text = re.sub(pattern, replacement, text)
         return text
-
-
-def uuid(broker):
-    """A directory id in Kafka's form: 16 bytes in URL-safe base64."""
-    return f"a2RyaWxsLWZvbGRlci0{broker}AA"
 
 
 def free_ports(count):

@@ -9,6 +9,7 @@ import traceback
 
 from harness import golden, java
 from harness.cluster import Cluster
+from harness.node import KAFKA_VERSION
 
 # In this order: what needs no brokers comes first and fails early.
 PROBES = [
@@ -47,7 +48,6 @@ PROBES = [
     "log_lines",
     "exporter",
 ]
-KAFKA_VERSION = "4.3.1"
 
 
 class TimeLimitExceeded(Exception):

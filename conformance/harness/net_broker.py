@@ -4,8 +4,8 @@ import tempfile
 from pathlib import Path
 from typing import Any, Self
 
-from harness import java
-from harness.cluster import CLUSTER_ID, SMALL, Cluster, free_ports
+from harness import node
+from harness.cluster import SMALL, Cluster, free_ports
 
 
 class Broker(Cluster):
@@ -24,8 +24,7 @@ class Broker(Cluster):
         try:
             self.folder = Path(tempfile.mkdtemp(prefix="kdrill-conformance-"))
             self.write_properties(1)
-            arguments = ["format", "-t", CLUSTER_ID, "-c", self.properties_path(1)]
-            java.run_text("kafka.tools.StorageTool", arguments)
+            node.format_storage(self.properties_path(1))
             self.spawn_broker(1)
             self.wait_until_registered([1])
         except BaseException:
@@ -58,5 +57,4 @@ class Broker(Cluster):
             "log.dirs": self.log_folder(broker),
             **self.config,
         }
-        lines = [f"{key}={value}\n" for key, value in properties.items()]
-        self.properties_path(broker).write_text("".join(lines))
+        node.write_properties(self.properties_path(broker), properties)

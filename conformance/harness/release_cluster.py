@@ -12,13 +12,11 @@ from pathlib import Path
 from confluent_kafka import KafkaException  # type: ignore[import-not-found]
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import-not-found]
 
-from harness import java
-from harness.cluster import CLUSTER_ID, SMALL, ClusterFailed, free_ports
-from harness.driver import KAFKA_VERSION
-from harness.process import end, spawn
+from harness.cluster import SMALL, ClusterFailed, free_ports
+from harness.node import KAFKA_VERSION, format_storage, run_tool, start, write_properties
+from harness.process import end
 from harness.relay import Relay
 
-POM = Path(__file__).resolve().parents[1] / "java" / "broker.xml"
 START_SECONDS_MAX = 180
 ONE_REPLICA = {
     "offsets.topic.replication.factor": "1",
@@ -31,7 +29,7 @@ class ReleaseCluster:
     """Clients reach broker N through the relay link `client-N`, or directly."""
 
     def __init__(self, release: str, folder: Path, stack: ExitStack) -> None:
-        self.jars, self.folder, self.stack = jars_of(release), folder, stack
+        self.release, self.folder, self.stack = release, folder, stack
         self.relay = Relay()
         stack.callback(self.relay.close)
         self.controller_port, self.relay_port, *self.ports = free_ports(8)
@@ -61,12 +59,10 @@ class ReleaseCluster:
             "log.dirs": self.folder / f"broker-{node}",
         }
         path = self.folder / f"broker-{node}.properties"
-        path.write_text("".join(f"{k}={v}\n" for k, v in properties.items()))
-        self.run("kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", str(path))
+        write_properties(path, properties)
+        format_storage(path, release=self.release)
         log_path = path.with_suffix(".log")
-        with log_path.open("ab") as log:
-            command = self.command("kafka.Kafka", str(path))
-            self.processes[node] = process = spawn(command, stdout=log, stderr=log)
+        self.processes[node] = process = start(path, self.release)
         self.stack.callback(end, process)
         deadline = time.monotonic() + START_SECONDS_MAX
         while not self.is_registered(node, direct):
@@ -106,17 +102,9 @@ class ReleaseCluster:
                     raise
                 time.sleep(1)
 
-    def command(self, main_class: str, *arguments: str) -> list[str]:
-        options = [*java.JVM_OPTIONS, "-cp", str(self.jars / "*")]
-        return ["java", *options, main_class, *arguments]
-
     def run(self, main_class: str, *arguments: str) -> str:
         """The standard output of one of this release's tools."""
-        command = self.command(main_class, *arguments)
-        code, output, errors = java.finish(command, "", 180, subprocess.PIPE)
-        if code != 0:
-            raise java.JavaFailed(f"{main_class} ended with {code}:\n{errors}{output}")
-        return str(output)
+        return run_tool(main_class, arguments, self.release)
 
 
 @contextmanager
@@ -128,17 +116,3 @@ def release_cluster(release: str = KAFKA_VERSION) -> Iterator[ReleaseCluster]:
         cluster = ReleaseCluster(release, folder, stack)
         cluster.start(1)
         yield cluster
-
-
-def jars_of(release: str) -> Path:
-    if release == KAFKA_VERSION:
-        return java.CACHE / "lib"
-    jars = java.CACHE / f"broker-{release}"
-    if not (jars / "complete").exists():
-        goal = (
-            "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
-        )
-        options = [f"-Dkafka.version={release}", f"-DoutputDirectory={jars}"]
-        subprocess.run(["mvn", "-B", "-q", "-f", str(POM), goal, *options], check=True)
-        (jars / "complete").touch()
-    return jars

@@ -11,9 +11,9 @@ from typing import Any, Self
 
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import-not-found]
 
-from harness import java
-from harness.cluster import CLUSTER_ID, SMALL
-from harness.process import end, spawn
+from harness.cluster import SMALL
+from harness.node import KAFKA_VERSION, format_storage, start, write_properties
+from harness.process import end
 
 HOST = "127.0.0.1"
 START_SECONDS_MAX = 180
@@ -72,23 +72,19 @@ class Broker:
             **config,
         }
         self.configure({})
-        arguments = ["format", "-t", CLUSTER_ID, "-c", self.properties]
-        java.run_text("kafka.tools.StorageTool", arguments)
+        format_storage(self.properties)
 
     def configure(self, changes: dict[str, Any]) -> None:
         """Takes effect at the next start."""
         self.settings.update(changes)
-        self.properties.write_text(
-            "".join(f"{key}={value}\n" for key, value in self.settings.items())
-        )
+        write_properties(self.properties, self.settings)
 
     def spawn(self) -> None:
         """Starts the process, with an empty log."""
         main = "kdrill.conformance.live.SecBroker"
-        command = java.command(main, [self.properties], options=LOGGING)
-        with self.log.open("wb") as log:
-            pipe = subprocess.PIPE
-            self.process = spawn(command, stdin=pipe, stdout=pipe, stderr=log)
+        self.log.write_text("")
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        self.process: Any = start(self.properties, KAFKA_VERSION, LOGGING, main, **pipes)
 
     def serves(self) -> bool:
         """Waits until the broker has started or its process has ended."""

@@ -16,7 +16,7 @@ from typing import Any
 from harness import java, load
 from harness.cluster import BROKERS, Cluster, free_ports
 from harness.driver import Lab
-from harness.process import spawn
+from harness.node import start
 
 NAME = "exporter"
 TIME_LIMIT_SECONDS = 900
@@ -178,10 +178,8 @@ class Monitored(Cluster):
             self.folder / f"exporter-{broker}.yml", STYLES["jmx"], self.version
         )
         self.agents[broker] = agent
-        properties = [self.properties_path(broker)]
-        command = java.command("kafka.Kafka", properties, options=[agent.option])
-        with (self.folder / f"broker-{broker}.log").open("ab") as log:
-            self.processes[broker] = spawn(command, stdout=log, stderr=log)
+        properties = self.properties_path(broker)
+        self.processes[broker] = start(properties, options=[agent.option])
 
     def scrape(self, broker: int, style: str) -> Page | None:
         self.agents[broker].configure(STYLES[style])

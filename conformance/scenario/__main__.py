@@ -1,0 +1,132 @@
+"""Plays a scenario with real clients and brokers on loopback, and compares kdrill with them.
+
+Exits with 0 if every value agrees, 1 if one differs, and 2 if the scenario cannot be played.
+"""
+
+import argparse
+import json
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+import confluent_kafka  # type: ignore[import-not-found]
+from harness.cluster import ClusterFailed
+from harness.driver import interrupt
+from harness.java import JavaFailed
+from harness.process import EndedEarly
+
+from scenario import kdrill, measures, player
+from scenario import plan as plans
+from scenario.kdrill import Table, Unplayable
+from scenario.measures import Value
+from scenario.plan import Plan
+
+RECORDINGS = kdrill.ROOT / "tests" / "golden" / "real" / "scenarios"
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="conformance/run scenario", description=__doc__)
+    parser.add_argument("scenario", metavar="FILE", help="a file or a built-in scenario")
+    parser.add_argument("--runs", type=int, default=1, metavar="N", help="default: 1; 0 only predicts")
+    parser.add_argument(
+        "--save",
+        action="store_true",
+        help="keep the first prediction and all runs in tests/golden/real/scenarios",
+    )
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep logs and events in DIR")
+    return parser.parse_args()
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    plan = plans.read(arguments.scenario)
+    for item in plan.not_played:
+        print(f"Not played: {item}", flush=True)
+    if arguments.save and plan.not_played:
+        raise Unplayable("--save needs a scenario that is played whole")
+    prediction = measures.predicted(plan, kdrill.simulate(arguments.scenario))
+    path = RECORDINGS / f"{Path(arguments.scenario).stem}.json"
+    recording: Table = {"first_prediction": prediction, "runs": []}
+    if arguments.save and path.exists():
+        recording = json.loads(path.read_text())
+    if arguments.save:
+        save(path, recording)
+    for number in range(arguments.runs):
+        print(f"Run {number + 1} of {arguments.runs}", file=sys.stderr, flush=True)
+        recording["runs"].append(record(plan, arguments.keep))
+        if arguments.save:
+            save(path, recording)
+    differences = print_comparison(prediction, recording["runs"])
+    if recording["runs"]:
+        partly = f"; {len(plan.not_played)} not played (see above)" * bool(plan.not_played)
+        print(f"\n{differences or 'No'} value{'s' * (differences > 1)} outside the tolerance{partly}")
+    return int(differences > 0)
+
+
+def record(plan: Plan, keep: Path | None) -> Table:
+    if keep:
+        keep.mkdir(parents=True, exist_ok=True)
+        run = player.play(plan, Path(tempfile.mkdtemp(prefix="run-", dir=keep.resolve())))
+    else:
+        with tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder:
+            run = player.play(plan, Path(folder))
+    values = measures.recorded(plan, run)
+    allowed = {name: measures.tolerance(plan, name, real) for name, real in values.items()}
+    return {
+        "kafka": plan.release,
+        "librdkafka": confluent_kafka.libversion()[0],
+        "values": values,
+        "tolerances": {name: it for name, it in allowed.items() if it},
+        "remarks": run.remarks,
+    }
+
+
+def save(path: Path, recording: Table) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    unfinished = path.with_suffix(".unfinished")
+    runs = ",\n".join(map(json.dumps, recording["runs"]))
+    first = json.dumps(recording["first_prediction"])
+    unfinished.write_text(f'{{"first_prediction": {first},\n"runs": [\n{runs}\n]}}\n')
+    unfinished.replace(path)
+
+
+def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
+    """Prints the values that are not zero everywhere. Returns how many differ from every run."""
+    differences, width = 0, max(map(len, prediction))
+    print(f"\n  {'':{width}}  {'predicted':>9}  recorded")
+    for name, value in prediction.items():
+        real = [(it["values"][name], it["tolerances"].get(name, 0)) for it in runs if name in it["values"]]
+        differs = bool(real) and not any(measures.agrees(value, *it) for it in real)
+        differences += differs
+        mark = "✗" if differs else " "
+        if isinstance(value, list):
+            for error in sorted({*value, *(error for it, _ in real for error in it)}):
+                seen = sum(error in it for it, _ in real)
+                is_predicted = error in value
+                own = mark if seen != len(real) * is_predicted else " "
+                row = f"{'yes' if is_predicted else 'no':>9}  in {seen} of {len(real)}"
+                print(f"{own} {name:{width}}  {row}\n      {error}")
+        elif value or any(it for it, _ in real):
+            cells = [shown(it) + f" ±{allowed:g}" * bool(allowed) for it, allowed in real]
+            print(f"{mark} {name:{width}}  {shown(value):>9}  {', '.join(cells) or '-'}")
+    for number, run in enumerate(runs, 1):
+        for remark in run["remarks"]:
+            print(f"Run {number}: {remark}")
+    return differences
+
+
+def shown(value: Value) -> str:
+    return "never" if value is None else str(value)
+
+
+if __name__ == "__main__":
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, interrupt)
+    try:
+        sys.exit(main())
+    except (Unplayable, ClusterFailed, JavaFailed, EndedEarly) as failure:
+        print(f"error: {failure}", file=sys.stderr)
+        sys.exit(2)
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -1,0 +1,220 @@
+"""The real brokers and controller of a scenario, and Kafka's tools against them."""
+
+import signal
+import socket
+import subprocess
+import threading
+import time
+from contextlib import ExitStack, suppress
+from pathlib import Path
+
+from confluent_kafka import KafkaException  # type: ignore[import-not-found]
+from confluent_kafka.admin import AdminClient  # type: ignore[import-not-found]
+from harness import java, node
+from harness.cluster import ClusterFailed
+from harness.process import end
+
+from scenario import security, support
+from scenario.kdrill import Table
+from scenario.links import HOST, background
+from scenario.network import CONTROLLER, Network
+from scenario.plan import Plan, login_name
+from scenario.timeline import TOOLS
+
+TOOLS_APP = "kdrill.conformance.live.ScenarioTools"
+START_SECONDS_MAX = 180
+# Less memory and fewer threads. None of these affects a compared value.
+SMALL = {
+    "num.network.threads": 1,
+    "offsets.topic.num.partitions": 1,
+    "log.cleaner.dedupe.buffer.size": 8 << 20,
+    "log.index.size.max.bytes": 1 << 20,
+    "initial.broker.registration.timeout.ms": START_SECONDS_MAX * 1000,
+}
+
+
+class Brokers(ExitStack):
+    """Started by `start_all`. Leaving the `with` block kills every process."""
+
+    def __init__(self, plan: Plan, folder: Path) -> None:
+        super().__init__()
+        self.plan, self.folder = plan, folder
+        protocols = {it.name: security.listener_protocol(plan, it) for it in plan.producers}
+        self.network = Network(plan, protocols)
+        self.callback(self.network.close)
+        self.callback(self.kill_all)
+        voters = plan.cluster.get("controllers") or [max(plan.brokers) + 1]
+        self.voters = {voter: self.network.spare_ports.pop() for voter in voters}
+        self.nodes = sorted({*plan.brokers, *voters}, key=lambda it: it not in voters)
+        self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        # Brokers that the timeline has not stopped or paused.
+        self.responsive = set(plan.brokers)
+        # How long each broker that the timeline started took to open its port.
+        self.start_seconds: list[tuple[int, float]] = []
+        self.tools = self.enter_context(java.Program(TOOLS_APP, options=[java.NO_LOG]))
+        self.tools_lock = threading.Lock()
+
+    def start_all(self) -> None:
+        for number in self.nodes:
+            node.write_properties(self.properties(number), self.settings(number))
+        first, *others = self.nodes
+        level = self.plan.cluster.get("transaction-version")
+        has_level = level and self.plan.release >= "4"
+        features = [f"transaction.version={level}"] if has_level else []
+        node.format_storage(self.properties(first), features, self.plan.release)
+        for number in others:
+            node.copy_storage(self.logs(first), self.logs(number), number)
+        for number in self.nodes:
+            self.start(number)
+        deadline = time.monotonic() + START_SECONDS_MAX
+        for broker in self.plan.brokers:
+            while not self.knows_all_brokers(broker):
+                self.check_running(deadline)
+                time.sleep(0.2)
+        self.start_seconds.clear()
+
+    def check_running(self, deadline: float) -> None:
+        for number, process in self.processes.items():
+            if process.poll() is not None or time.monotonic() > deadline:
+                log = self.properties(number).with_suffix(".log").read_text(errors="replace")
+                raise ClusterFailed(f"node {number} did not start:\n{log[-3000:]}")
+
+    def knows_all_brokers(self, broker: int) -> bool:
+        if not is_open(self.network.direct.ports[broker]):
+            return False
+        with suppress(KafkaException):
+            return len(self.metadata([broker]).brokers) == len(self.plan.brokers)
+        return False
+
+    def properties(self, number: int) -> Path:
+        return self.folder / f"node-{number}.properties"
+
+    def logs(self, number: int) -> Path:
+        return self.folder / f"node-{number}"
+
+    def host(self, number: int) -> str:
+        return str(number) if number in self.plan.brokers else CONTROLLER
+
+    def settings(self, number: int) -> dict[str, object]:
+        plan, network = self.plan, self.network
+        is_broker, is_voter = number in plan.brokers, number in self.voters
+        listeners = list(network.listeners.values()) if is_broker else []
+        ports = {it.name: it.ports[number] for it in listeners}
+        ports |= {"CONTROLLER": self.voters[number]} if is_voter else {}
+        protocols = {it.name: it.protocol for it in listeners} | {"CONTROLLER": "PLAINTEXT"}
+        settings: dict[str, object] = {**SMALL, **support.local_settings(plan.cluster)}
+        for table in plan.tables("broker"):
+            if table["id"] == number:
+                settings |= support.local_settings(table)
+                settings |= {"broker.rack": table["rack"]} if "rack" in table else {}
+        settings |= security.node_settings(plan, protocols, self.folder)
+        settings |= {
+            "node.id": number,
+            "process.roles": ",".join(["broker"] * is_broker + ["controller"] * is_voter),
+            "controller.quorum.voters": ",".join(self.voter(number, it) for it in self.voters),
+            "controller.listener.names": "CONTROLLER",
+            "listeners": ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items()),
+            "listener.security.protocol.map": ",".join(map(":".join, protocols.items())),
+            "log.dirs": self.logs(number),
+        }
+        if is_broker:
+            advertised = [f"{it.name}://{HOST}:{it.advertised[number]}" for it in listeners]
+            settings["advertised.listeners"] = ",".join(advertised)
+            settings["inter.broker.listener.name"] = network.listener_of[str(number)].name
+        return settings
+
+    def voter(self, source: int, voter: int) -> str:
+        port = self.voters[voter]
+        if self.host(voter) == CONTROLLER:
+            port = self.network.route(self.host(source), CONTROLLER, port)
+        return f"{voter}@{HOST}:{port}"
+
+    def start(self, number: int) -> None:
+        """Starts a node once its last process has ended, without waiting for either."""
+        previous = self.processes.get(number)
+        if previous and previous.poll() is None and number in self.responsive:
+            return
+        if previous and previous.poll() is None:
+            background(self.start_after, number, previous)
+            return
+        process = node.start(self.properties(number), self.plan.release)
+        self.processes[number] = process
+        background(self.follow, number, process)
+
+    def start_after(self, number: int, previous: "subprocess.Popen[bytes]") -> None:
+        """Stays alive with the new process, which the kernel kills when this thread ends."""
+        previous.wait()
+        if self.processes.get(number) is previous:
+            self.start(number)
+            self.processes[number].wait()
+
+    def follow(self, number: int, process: "subprocess.Popen[bytes]") -> None:
+        began = time.monotonic()
+        port = self.network.direct.ports.get(number) or self.voters[number]
+        while process.poll() is None and not is_open(port):
+            time.sleep(0.05)
+        if process.poll() is None:
+            self.start_seconds.append((number, time.monotonic() - began))
+            self.responsive |= {number} & set(self.plan.brokers)
+            self.network.set_up(self.host(number), True)
+        process.wait()
+        self.network.set_up(self.host(number), False)
+
+    def signal(self, broker: int, number: signal.Signals) -> None:
+        process = self.processes[broker]
+        process.send_signal(number)
+        self.responsive.discard(broker)
+        if number == signal.SIGCONT and process.poll() is None:
+            self.responsive.add(broker)
+
+    def kill_all(self) -> None:
+        processes, self.processes = self.processes, {}
+        for process in processes.values():
+            process.kill()
+        for process in processes.values():
+            end(process)
+
+    def addresses(self, brokers: list[int] | None = None) -> str:
+        brokers = brokers or sorted(self.responsive) or self.plan.brokers
+        return ",".join(f"{HOST}:{self.network.direct.ports[it]}" for it in brokers)
+
+    def metadata(self, brokers: list[int] | None = None) -> "AdminClient.ClusterMetadata":
+        admin = AdminClient({"bootstrap.servers": self.addresses(brokers), "log_level": 0})
+        return admin.list_topics(timeout=3)
+
+    def tool(self, words: list[str]) -> str | None:
+        """Runs a tool. Returns what it printed if it failed."""
+        tool, *arguments = (self.argument(word) for word in words)
+        arguments = ["--bootstrap-server", self.addresses(), *arguments]
+        with self.tools_lock:
+            reply = self.tools.ask({"tool": TOOLS[tool], "arguments": arguments})
+        return None if reply["exit"] == 0 else str(reply["output"]).strip()
+
+    def argument(self, word: str) -> str:
+        """kdrill takes JSON where the tools want a file."""
+        if word.startswith("{"):
+            path = self.folder / f"argument-{time.monotonic_ns()}.json"
+            path.write_text(word)
+            return str(path)
+        return f"User:{login_name(word)}" if word.startswith("User:") else word
+
+    def final_logs(self) -> dict[str, list[Table]]:
+        """For each topic, the replica of each partition that has the latest leader's log."""
+        logs: dict[str, list[Table]] = {}
+        for name in sorted({it.name for it in self.folder.glob("node-*/*-*[0-9]")}):
+            topic = name.rpartition("-")[0]
+            if topic.startswith(("__", "kdrill-")):
+                continue
+            replicas = [
+                self.tools.ask({"segments": sorted(map(str, replica.glob("*.log")))})
+                for replica in self.folder.glob(f"node-*/{name}")
+            ]
+            latest = max(replicas, key=lambda it: (it["epoch"], it["end"]))
+            logs.setdefault(topic, []).append(latest)
+        return logs
+
+
+def is_open(port: int) -> bool:
+    with socket.socket() as probe:
+        probe.settimeout(1)
+        return probe.connect_ex((HOST, port)) == 0

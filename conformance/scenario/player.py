@@ -1,0 +1,231 @@
+"""Plays a scenario once: sets the cluster up, runs the applications and applies the timeline."""
+
+import json
+import os
+import signal
+import sys
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from harness import node
+from harness.cluster import ClusterFailed
+from harness.process import LineProgram
+
+from scenario import kdrill, security, support, units
+from scenario.brokers import Brokers
+from scenario.kdrill import Table
+from scenario.plan import Plan, Producer, login_name
+from scenario.timeline import Command
+
+STATE_TOPIC, WARM_UP_TOPIC = "__transaction_state", "kdrill-warm-up"
+SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM, "restart": signal.SIGTERM}
+SIGNALS |= {"pause": signal.SIGSTOP, "resume": signal.SIGCONT, "crash": signal.SIGKILL}
+LATE_SECONDS = 1
+
+
+@dataclass
+class Run:
+    """`events` have the shape of kdrill's trace. `remarks` say where the run left the plan."""
+
+    events: list[Table] = field(default_factory=list)
+    logs: dict[str, list[Table]] = field(default_factory=dict)
+    remarks: list[str] = field(default_factory=list)
+
+
+@dataclass(frozen=True)
+class Process:
+    """One life of a producer; a restart has another. It waits until its `start`."""
+
+    producer: Producer
+    start: float
+    program: LineProgram
+
+    def signal(self, number: signal.Signals) -> None:
+        with suppress(ProcessLookupError):
+            os.killpg(self.program.process.pid, number)
+
+
+def play(plan: Plan, folder: Path) -> Run:
+    with Brokers(plan, folder) as brokers:
+        progress(f"starting {len(brokers.nodes)} nodes of Kafka {plan.release}")
+        brokers.start_all()
+        for words in set_up(plan):
+            if failure := brokers.tool(words):
+                raise ClusterFailed(f"{words[0]} failed: {failure}")
+        return Player(plan, brokers).play()
+
+
+def progress(text: str) -> None:
+    print(f"  {text}", file=sys.stderr, flush=True)
+
+
+def set_up(plan: Plan) -> Iterator[list[str]]:
+    config = support.settings(plan.cluster)
+    for table in plan.tables("topic"):
+        yield create(table["name"], plan.replicas[table["name"]], support.settings(table))
+    yield create(WARM_UP_TOPIC, ring(plan, len(plan.brokers), 3), {})
+    factor = int(config.get("transaction.state.log.replication.factor", 3))
+    if any(it.is_transactional for it in plan.producers) and factor <= len(plan.brokers):
+        # Created here because a coordinator would place its replicas at random.
+        min_isr = config.get("transaction.state.log.min.isr", "2")
+        settings = {"cleanup.policy": "compact", "min.insync.replicas": min_isr}
+        settings["unclean.leader.election.enable"] = "false"
+        yield create(STATE_TOPIC, ring(plan, state_partitions(plan), factor), settings)
+    for quota in plan.tables("quota"):
+        rate = f"producer_byte_rate={units.amount(quota['producer-byte-rate']):.0f}"
+        words = ["kafka-configs", "--alter", "--add-config", rate]
+        for key, flag in (("client-id", "--client"), ("user", "--user")):
+            if quota.get(key) == "<default>":
+                words.append(f"{flag}-defaults")
+            elif key in quota:
+                words += [flag, login_name(quota[key])]
+        yield words
+    yield from security.set_credentials(plan, "*", is_valid=True)
+    yield from security.add_acls(plan)
+    # Loads the classes of the timeline's tools, which would otherwise delay it.
+    yield ["kafka-configs", "--describe", "--topic", WARM_UP_TOPIC]
+
+
+def create(topic: str, replicas: list[list[int]], config: dict[str, str]) -> list[str]:
+    assignment = ",".join(":".join(map(str, brokers)) for brokers in replicas)
+    settings = [word for pair in config.items() for word in ("--config", "=".join(pair))]
+    flags = ["--topic", topic, "--replica-assignment", assignment, *settings]
+    return ["kafka-topics", "--create", *flags]
+
+
+def ring(plan: Plan, partitions: int, factor: int) -> list[list[int]]:
+    count = len(plan.brokers)
+    return [(plan.brokers * 2)[n % count :][: min(factor, count)] for n in range(partitions)]
+
+
+def state_partitions(plan: Plan) -> int:
+    config = support.settings(plan.cluster)
+    return int(config.get("transaction.state.log.num.partitions", 50))
+
+
+class Player:
+    def __init__(self, plan: Plan, brokers: Brokers) -> None:
+        self.plan, self.brokers, self.run = plan, brokers, Run()
+        self.processes: list[Process] = []
+        self.began = 0.0
+        # Tools run in order, beside the faults: one may wait long for a paused broker.
+        self.operator = ThreadPoolExecutor(max_workers=1)
+        brokers.callback(self.operator.shutdown, wait=False, cancel_futures=True)
+
+    def now(self) -> float:
+        return time.monotonic() - self.began
+
+    def play(self) -> Run:
+        for producer in self.plan.producers:
+            restarts = self.commands_for(producer, "producer", "restart")
+            for start in [producer.start, *(it.at for it in restarts)]:
+                self.launch(producer, start)
+        for process in self.processes:
+            process.program.receive()
+        progress(f"playing {self.plan.duration:g} s")
+        self.began = time.monotonic() + 0.5
+        for process in self.processes:
+            process.program.send(self.began)
+        for command in self.plan.commands:
+            time.sleep(max(0, command.at - self.now()))
+            progress(f"{command.at:g} s: {' '.join(command.words)}")
+            self.apply(command)
+        time.sleep(max(0, self.plan.duration - self.now()))
+        return self.finish()
+
+    def commands_for(self, producer: Producer, *verb: str) -> list[Command]:
+        targets = [[*verb, name] for name in (producer.name, producer.table["name"])]
+        is_original = "-clone" not in producer.name.removeprefix(producer.table["name"])
+        targets = targets if is_original else targets[:1]
+        return [it for it in self.plan.commands if it.words[: len(verb) + 1] in targets]
+
+    def launch(self, producer: Producer, start: float) -> None:
+        folder, network = self.brokers.folder, self.brokers.network
+        config = support.local_settings(producer.table)
+        config |= security.client_settings(producer, folder)
+        rates = self.commands_for(producer, "rate")
+        request = {
+            "name": producer.name,
+            "start": start,
+            "table": producer.table,
+            "rates": [(it.at, 0, units.amount(it.words[2])) for it in rates],
+            "jar": producer.release and str(node.client_jar(producer.release)),
+            "config": config | {"bootstrap.servers": network.bootstrap(producer)},
+            "warm_up": {"topic": WARM_UP_TOPIC, "bootstrap": network.direct.bootstrap},
+            "files": str(folder / f"{producer.name}.{len(self.processes)}"),
+        }
+        command = [sys.executable, "-m", "scenario.application"]
+        process = Process(producer, start, LineProgram(producer.name, command))
+        self.brokers.enter_context(process.program)
+        self.brokers.callback(process.signal, signal.SIGKILL)
+        self.processes.append(process)
+        process.program.send(request)
+
+    def apply(self, command: Command) -> None:
+        match command.words:
+            case ["broker", verb, broker]:
+                if verb != "start":
+                    self.brokers.signal(int(broker), SIGNALS[verb])
+                if verb in ("start", "restart"):
+                    self.brokers.start(int(broker))
+            case ["coordinator", "kill", transactional_id]:
+                self.brokers.signal(self.coordinator(transactional_id), signal.SIGKILL)
+            case ["link", verb, a, b, *value]:
+                self.brokers.network.apply(verb, [a, b], next(iter(value), None))
+            case ["producer", verb, _] if verb != "clone":
+                self.signal_producers(command, SIGNALS["crash" if verb == "restart" else verb])
+            case ["credentials", verb, user]:
+                for words in security.set_credentials(self.plan, user, verb == "renew"):
+                    self.operator.submit(self.run_tool, command, words)
+            case ["rate", *_] | ["producer", "clone", _]:
+                pass  # The applications know these in advance.
+            case words:
+                self.operator.submit(self.run_tool, command, words)
+
+    def coordinator(self, transactional_id: str) -> int:
+        code = 0
+        for character in transactional_id:
+            code = (31 * code + ord(character) + 2**31) % 2**32 - 2**31
+        partitions = self.brokers.metadata().topics[STATE_TOPIC].partitions
+        return int(partitions[abs(code) % state_partitions(self.plan)].leader)
+
+    def signal_producers(self, command: Command, number: signal.Signals) -> None:
+        for process in self.processes:
+            is_named = command in self.commands_for(process.producer, *command.words[:2])
+            is_running = process.start < command.at and process.program.process.poll() is None
+            if is_named and is_running:
+                process.signal(number)
+                if number == signal.SIGKILL:
+                    event = {"kind": "application-exited", "producer": process.producer.name}
+                    self.run.events.append({**event, "at_seconds": command.at})
+
+    def run_tool(self, command: Command, words: list[str]) -> None:
+        failure, line = self.brokers.tool(words), " ".join(command.words)
+        if failure is not None:
+            self.run.remarks.append(f"`{line}` failed: {failure.partition(chr(10))[0]}")
+        elif (late := self.now() - command.at) > LATE_SECONDS:
+            self.run.remarks.append(f"`{line}` took {late:.1f} s; kdrill takes no time")
+
+    def finish(self) -> Run:
+        """Freezes the run by killing every process, then reads what they left."""
+        for process in self.processes:
+            process.signal(signal.SIGKILL)
+        self.brokers.kill_all()
+        if self.brokers.tools_lock.locked():
+            self.run.remarks.append("a tool was still running at the end")
+        with self.brokers.tools_lock:
+            self.run.logs = self.brokers.final_logs()
+        for path in self.brokers.folder.glob("*.events"):
+            self.run.events += kdrill.read_lines(path)
+        for broker, seconds in self.brokers.start_seconds:
+            self.run.remarks.append(f"broker {broker} opened its port after {seconds:.1f} s")
+        for event in self.run.events:
+            if event["kind"] == "application-crashed":
+                raise ClusterFailed(json.dumps(event))
+            if event["kind"] == "remark":
+                self.run.remarks.append(f"{event['producer']}: {event['text']}")
+        return self.run

@@ -1,0 +1,104 @@
+"""Listener protocols, logins and ACLs. Keys and passwords are generated for each run."""
+
+import re
+import secrets
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+from scenario import support
+from scenario.plan import Plan, Producer, login_name
+
+PASSWORD = secrets.token_hex(8)
+MODULES = {
+    "PLAIN": "org.apache.kafka.common.security.plain.PlainLoginModule",
+    "SCRAM": "org.apache.kafka.common.security.scram.ScramLoginModule",
+}
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+RESOURCES = ("topic", "group", "transactional-id")
+
+
+def listener_protocol(plan: Plan, producer: Producer) -> str:
+    """The client's own protocol, unless the scenario's `listeners` do not offer it."""
+    config = support.settings(plan.cluster)
+    pairs = re.findall(r"(\w+):(\w+)", config.get("listener.security.protocol.map", ""))
+    protocols = {name.upper(): protocol.upper() for name, protocol in pairs}
+    controllers = config.get("controller.listener.names", "CONTROLLER").upper().split(",")
+    names = re.findall(r"(\w+)://", config.get("listeners", "").upper())
+    offered = [protocols.get(it, it) for it in names if it not in controllers]
+    wanted = support.settings(producer.table).get("security.protocol", "PLAINTEXT")
+    return producer.protocol if wanted.upper() in offered or not offered else offered[0]
+
+
+def key_store(folder: Path) -> Path:
+    """A self-signed certificate, which the brokers present and Java clients trust."""
+    path = folder / "keys.p12"
+    if not path.exists():
+        flags = ["-keyalg", "EC", "-dname", "CN=kafka", "-ext", "SAN=ip:127.0.0.1"]
+        store = ["-keystore", str(path), "-storepass", PASSWORD]
+        subprocess.run(["keytool", "-genkeypair", *flags, *store], check=True, capture_output=True)
+    return path
+
+
+def node_settings(plan: Plan, protocols: dict[str, str], folder: Path) -> dict[str, object]:
+    """`protocols` is by listener name."""
+    settings: dict[str, object] = {}
+    users = {it.user for it in plan.producers if it.user}
+    logins = " ".join(f'"user_{user}"="{PASSWORD}"' for user in sorted(users))
+    mechanisms = sorted({it.mechanism for it in plan.producers})
+    for name in (name for name, protocol in protocols.items() if "SASL" in protocol):
+        settings["sasl.enabled.mechanisms"] = ",".join(mechanisms)
+        for mechanism in mechanisms:
+            key = f"listener.name.{name}.{mechanism}.sasl.jaas.config".lower()
+            settings[key] = f"{MODULES[mechanism[:5]]} required {logins};"
+    if any("SSL" in protocol for protocol in protocols.values()):
+        settings["ssl.keystore.location"] = key_store(folder)
+        settings["ssl.keystore.password"] = PASSWORD
+    if plan.has_authorizer:
+        listed = support.settings(plan.cluster).get("super.users", "").split(";")
+        supers = ["ANONYMOUS", *map(login_name, filter(None, listed))]
+        settings["authorizer.class.name"] = AUTHORIZER
+        settings["super.users"] = ";".join(f"User:{user}" for user in supers)
+    return settings
+
+
+def client_settings(producer: Producer, folder: Path) -> dict[str, str]:
+    settings = {"security.protocol": producer.protocol}
+    if "SSL" in producer.protocol and producer.release:
+        settings["ssl.truststore.location"] = str(key_store(folder))
+        settings["ssl.truststore.password"] = PASSWORD
+    elif "SSL" in producer.protocol:
+        settings["enable.ssl.certificate.verification"] = "false"
+    if producer.user:
+        settings["sasl.mechanism"] = producer.mechanism
+        login = f'username="{producer.user}" password="{PASSWORD}"'
+        java = {"sasl.jaas.config": f"{MODULES[producer.mechanism[:5]]} required {login};"}
+        native = {"sasl.username": producer.user, "sasl.password": PASSWORD}
+        settings |= java if producer.release else native
+    return settings
+
+
+def set_credentials(plan: Plan, user: str, is_valid: bool) -> Iterator[list[str]]:
+    """The commands that set the SCRAM password of a user, or of all for `*`."""
+    password = PASSWORD if is_valid else f"not-{PASSWORD}"
+    logins = {(it.user, it.mechanism) for it in plan.producers if it.user}
+    for name, mechanism in sorted(logins):
+        if mechanism != "PLAIN" and login_name(user) in ("*", name):
+            setting = f"{mechanism}=[password={password}]"
+            yield ["kafka-configs", "--alter", "--user", name, "--add-config", setting]
+
+
+def add_acls(plan: Plan) -> Iterator[list[str]]:
+    """As in kdrill, everything is allowed if no ACL of the scenario allows anything."""
+    acls = plan.tables("acl")
+    allows = any(acl.get("permission", "allow") == "allow" for acl in acls)
+    if plan.has_authorizer and not allows:
+        everybody = {"principal": "*", "operations": ["All"], "cluster": True}
+        acls.append(everybody | dict.fromkeys(RESOURCES, "*"))
+    for acl in acls:
+        principal = f"User:{acl['principal'].removeprefix('User:')}"
+        words = [f"--{acl.get('permission', 'allow')}-principal", principal]
+        words += ["--resource-pattern-type", acl.get("pattern", "literal")]
+        words += [word for it in acl["operations"] for word in ("--operation", it)]
+        words += [word for it in RESOURCES if it in acl for word in (f"--{it}", acl[it])]
+        yield ["kafka-acls", "--add", *words, *["--cluster"] * acl.get("cluster", False)]
