@@ -17,7 +17,7 @@ from harness.process import end
 from scenario import security, support
 from scenario.kdrill import Table
 from scenario.links import HOST, background
-from scenario.network import CONTROLLER, Network
+from scenario.network import Network
 from scenario.plan import Plan, login_name
 from scenario.timeline import TOOLS
 
@@ -43,8 +43,7 @@ class Brokers(ExitStack):
         self.network = Network(plan, protocols)
         self.callback(self.network.close)
         self.callback(self.kill_all)
-        voters = plan.cluster.get("controllers") or [max(plan.brokers) + 1]
-        self.voters = {voter: self.network.spare_ports.pop() for voter in voters}
+        voters = self.network.voters
         self.nodes = sorted({*plan.brokers, *voters}, key=lambda it: it not in voters)
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
         # Brokers that the timeline has not stopped or paused.
@@ -92,42 +91,35 @@ class Brokers(ExitStack):
     def logs(self, number: int) -> Path:
         return self.folder / f"node-{number}"
 
-    def host(self, number: int) -> str:
-        return str(number) if number in self.plan.brokers else CONTROLLER
-
     def settings(self, number: int) -> dict[str, object]:
         plan, network = self.plan, self.network
-        is_broker, is_voter = number in plan.brokers, number in self.voters
-        listeners = list(network.listeners.values()) if is_broker else []
-        ports = {it.name: it.ports[number] for it in listeners}
-        ports |= {"CONTROLLER": self.voters[number]} if is_voter else {}
-        protocols = {it.name: it.protocol for it in listeners} | {"CONTROLLER": "PLAINTEXT"}
+        is_broker, is_voter = number in plan.brokers, number in network.voters
+        listeners = [it for it in network.listeners.values() if number in it.ports]
+        own = network.controller_listener_of(number)
+        protocols = {it.name: it.protocol for it in [own, *listeners]}
+        controllers = [own, *(it for it in listeners if it.is_controller)]
+        # Controller listeners can be advertised from 3.9, and only then need to be.
+        advertised = [it for it in listeners if plan.release >= "3.9" or not it.is_controller]
         settings: dict[str, object] = {**SMALL, **support.local_settings(plan.cluster)}
         for table in plan.tables("broker"):
             if table["id"] == number:
                 settings |= support.local_settings(table)
                 settings |= {"broker.rack": table["rack"]} if "rack" in table else {}
         settings |= security.node_settings(plan, protocols, self.folder)
-        settings |= {
-            "node.id": number,
-            "process.roles": ",".join(["broker"] * is_broker + ["controller"] * is_voter),
-            "controller.quorum.voters": ",".join(self.voter(number, it) for it in self.voters),
-            "controller.listener.names": "CONTROLLER",
-            "listeners": ",".join(f"{name}://{HOST}:{port}" for name, port in ports.items()),
-            "listener.security.protocol.map": ",".join(map(":".join, protocols.items())),
-            "log.dirs": self.logs(number),
+        lists = {
+            "process.roles": ["broker"] * is_broker + ["controller"] * is_voter,
+            "controller.quorum.voters": [f"{n}@{HOST}:{it}" for n, it in own.advertised.items()],
+            "controller.listener.names": list(dict.fromkeys(it.name for it in controllers)),
+            "listeners": [f"{it.name}://{HOST}:{it.ports[number]}" for it in listeners],
+            "advertised.listeners": [
+                f"{it.name}://{HOST}:{it.advertised[number]}" for it in advertised
+            ],
+            "listener.security.protocol.map": list(map(":".join, protocols.items())),
         }
+        settings |= {key: ",".join(items) for key, items in lists.items() if items}
         if is_broker:
-            advertised = [f"{it.name}://{HOST}:{it.advertised[number]}" for it in listeners]
-            settings["advertised.listeners"] = ",".join(advertised)
             settings["inter.broker.listener.name"] = network.listener_of[str(number)].name
-        return settings
-
-    def voter(self, source: int, voter: int) -> str:
-        port = self.voters[voter]
-        if self.host(voter) == CONTROLLER:
-            port = self.network.route(self.host(source), CONTROLLER, port)
-        return f"{voter}@{HOST}:{port}"
+        return settings | {"node.id": number, "log.dirs": self.logs(number)}
 
     def start(self, number: int) -> None:
         """Starts a node once its last process has ended, without waiting for either."""
@@ -150,15 +142,15 @@ class Brokers(ExitStack):
 
     def follow(self, number: int, process: "subprocess.Popen[bytes]") -> None:
         began = time.monotonic()
-        port = self.network.direct.ports.get(number) or self.voters[number]
+        port = (self.network.quorum.ports | self.network.direct.ports)[number]
         while process.poll() is None and not is_open(port):
             time.sleep(0.05)
         if process.poll() is None:
             self.start_seconds.append((number, time.monotonic() - began))
             self.responsive |= {number} & set(self.plan.brokers)
-            self.network.set_up(self.host(number), True)
+            self.network.set_up(number, True)
         process.wait()
-        self.network.set_up(self.host(number), False)
+        self.network.set_up(number, False)
 
     def signal(self, broker: int, number: signal.Signals) -> None:
         process = self.processes[broker]

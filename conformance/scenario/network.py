@@ -14,16 +14,16 @@ from scenario.links import HOST, Link
 from scenario.plan import Plan, Producer
 
 CONTROLLER = "controller"
-DIRECT = "DIRECT"
 
 
 @dataclass(frozen=True)
 class Listener:
     name: str
     protocol: str
-    # By broker id.
+    # By node id.
     ports: dict[int, int]
     advertised: dict[int, int]
+    is_controller: bool
 
     @property
     def bootstrap(self) -> str:
@@ -34,15 +34,29 @@ class Network:
     def __init__(self, plan: Plan, protocols: dict[str, str]) -> None:
         """`protocols` has the security protocol of the listener that each producer reaches."""
         self.plan = plan
-        hosts = len(plan.producers) + len(plan.brokers) + 2
-        self.spare_ports = free_ports(2 * hosts * (len(plan.brokers) + 1))
-        self.links: dict[tuple[str, str], Link] = {}
+        self.voters: list[int] = plan.cluster.get("controllers") or [max(plan.brokers) + 1]
+        hosts = len(plan.producers) + 2 * len(plan.brokers) + 2
+        self.spare_ports = free_ports(2 * hosts * len(plan.brokers))
+        self.links: dict[tuple[str, str, str], Link] = {}
         self.listeners: dict[str, Listener] = {}
-        self.direct = self.add_listener(DIRECT, "PLAINTEXT")
+        self.direct = self.listener_for(None, "PLAINTEXT")
+        self.quorum = self.listener_for(None, "PLAINTEXT", is_controller=True)
         self.listener_of = {
             host: self.listener_for(host, protocols.get(host, "PLAINTEXT"))
             for host in [*protocols, *map(str, plan.brokers)]
         }
+        # Voters share one listener, so faults between them are not played.
+        self.observers = {
+            broker: self.listener_for(str(broker), "PLAINTEXT", is_controller=True)
+            for broker in plan.brokers
+            if broker not in self.voters
+        }
+
+    def controller_listener_of(self, node: int) -> Listener:
+        return self.observers.get(node, self.quorum)
+
+    def host(self, node: int) -> str:
+        return str(node) if node in self.plan.brokers else CONTROLLER
 
     def names(self, host: str) -> set[str]:
         """The link endpoints that include a host."""
@@ -55,27 +69,24 @@ class Network:
         (a, b), sources, targets = ends, self.names(source), self.names(target)
         return (a in sources and b in targets) or (b in sources and a in targets)
 
-    def add_listener(self, name: str, protocol: str) -> Listener:
-        ports = {broker: self.spare_ports.pop() for broker in self.plan.brokers}
-        self.listeners[name] = Listener(name, protocol, ports, dict(ports))
+    def listener_for(
+        self, source: str | None, protocol: str, is_controller: bool = False
+    ) -> Listener:
+        """The listener through which a host, or the player itself, reaches the nodes."""
+        nodes = self.voters if is_controller else self.plan.brokers
+        shapes = {it: source and self.shape(source, self.host(it)) for it in nodes}
+        name = "QUORUM" if is_controller else protocol.replace("_", "") + "CLIENTS"
+        name += str(len(self.listeners)) if any(shapes.values()) else ""
+        if name not in self.listeners:
+            ports = {node: self.spare_ports.pop() for node in nodes}
+            listener = Listener(name, protocol, ports, dict(ports), is_controller)
+            self.listeners[name] = listener
+            for node, shape in shapes.items():
+                if source and shape:
+                    link = Link(self.spare_ports.pop(), ports[node], *shape)
+                    self.links[source, self.host(node), name] = link
+                    listener.advertised[node] = link.port
         return self.listeners[name]
-
-    def listener_for(self, host: str, protocol: str) -> Listener:
-        if not any(self.shape(host, str(broker)) for broker in self.plan.brokers):
-            name = DIRECT if protocol == "PLAINTEXT" else protocol.replace("_", "")
-            return self.listeners.get(name) or self.add_listener(name, protocol)
-        listener = self.add_listener(f"HOST{len(self.listeners)}", protocol)
-        for broker, port in listener.ports.items():
-            listener.advertised[broker] = self.route(host, str(broker), port)
-        return listener
-
-    def route(self, source: str, target: str, port: int) -> int:
-        """The port through which `source` reaches `port` of `target`."""
-        shape = self.shape(source, target)
-        if shape is None:
-            return port
-        self.links[source, target] = Link(self.spare_ports.pop(), port, *shape)
-        return self.links[source, target].port
 
     def shape(self, source: str, target: str) -> tuple[float, float | None] | None:
         """One-way delay and bandwidth of a link, or None if loopback will do."""
@@ -96,14 +107,14 @@ class Network:
         read = {"delay": units.seconds, "limit": units.amount}.get(verb)
         value = read(argument) if read and argument and argument != "none" else None
         clients = {producer.name for producer in self.plan.producers}
-        for (source, target), link in self.links.items():
+        for (source, target, _), link in self.links.items():
             if self.joins(ends, source, target) and (verb != "reset" or source in clients):
                 link.apply(verb, value)
 
-    def set_up(self, node: str, is_up: bool) -> None:
+    def set_up(self, node: int, is_up: bool) -> None:
         """Opens or closes the proxies in front of a node, to follow its own ports."""
-        for (_, target), link in self.links.items():
-            if target == node:
+        for (_, target, _), link in self.links.items():
+            if target == self.host(node):
                 link.set_target_up(is_up)
 
     def bootstrap(self, producer: Producer) -> str:

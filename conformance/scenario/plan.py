@@ -166,6 +166,10 @@ def add_commands(plan: Plan) -> None:
         match command.words:
             case ["producer", "clone", name]:
                 add_clone(plan, name, command.at)
+            case ["link", *_] if "controllers" in plan.cluster:
+                clients = {it.table["name"] for it in plan.producers}
+                if not clients & set(command.words[2:4]):
+                    plan.not_played.append("link faults between combined controllers")
             case ["credentials", "expire", user]:
                 users = [it for it in plan.producers if user in ("*", it.user)]
                 if any(it.mechanism == "PLAIN" for it in users):
