@@ -165,12 +165,15 @@ class RdkafkaClient:
         ]
         packed = b"".join(ARGUMENT.pack(*it) for it in arguments)
         count = ctypes.c_size_t(len(arguments))
-        failure = failure_of_error(pointer_from("produceva", self.handle, packed, count))
+        error = pointer_from("produceva", self.handle, packed, count)
+        failure = failure_of_error(error)
         if failure is None:
             return None
-        # Only this variant of `produce` puts a prefix before the error's own text.
+        # kdrill reports the code of `rd_kafka_produce()`, which is `_FATAL` for any fatal error,
+        # with the explanation that only `rd_kafka_produceva()` gives.
+        name = "_FATAL" if LIB.rd_kafka_error_is_fatal(error) else failure.error
         message = re.sub(r"^Failed to \w+ message: ", "", failure.message)
-        return Failure(failure.error, message, failure.error == "_QUEUE_FULL")
+        return Failure(name, message, name == "_QUEUE_FULL")
 
     def call(self, name: str, timeout_ms: int | None = None) -> Failure | None:
         timeout = -1 if timeout_ms is None else timeout_ms

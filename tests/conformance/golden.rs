@@ -1,7 +1,7 @@
 //! What the real clients and brokers did, as `conformance/run` recorded it.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use serde_json::Value;
@@ -16,30 +16,52 @@ pub struct Golden {
 
 /// All recordings, in order of their names.
 pub fn all() -> Vec<Golden> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/real");
-    let files = std::fs::read_dir(&folder).expect("there is a folder of recordings");
-    let mut names: Vec<_> = files
-        .map(|file| file.expect("a readable folder").path())
-        .filter(|path| {
-            path.extension()
-                .is_some_and(|extension| extension == "json")
-        })
-        .collect();
-    names.sort();
-    names.iter().map(|path| read(path)).collect()
+    let probes = files_in(&folder()).into_iter().map(|path| stem(&path));
+    probes.map(|probe| of(&probe)).collect()
 }
 
-/// One recording.
+/// One recording: a file, or a folder with a file for each case.
 pub fn of(probe: &str) -> Golden {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/real");
-    read(&folder.join(format!("{probe}.json")))
+    let cases = folder().join(probe);
+    if !cases.is_dir() {
+        return read(&cases.with_extension("json"));
+    }
+    let files = files_in(&cases).into_iter();
+    Golden {
+        probe: probe.to_owned(),
+        cases: files.map(|path| (stem(&path), json(&path))).collect(),
+    }
+}
+
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden/real")
+}
+
+/// The folders and JSON files in a folder, sorted.
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    let files = std::fs::read_dir(folder).expect("there is a folder of recordings");
+    let mut paths: Vec<_> = files
+        .map(|file| file.expect("a readable folder").path())
+        .filter(|path| path.is_dir() || path.extension().is_some_and(|it| it == "json"))
+        .collect();
+    paths.sort();
+    paths
+}
+
+/// A file's name without its extension.
+pub fn stem(path: &Path) -> String {
+    let stem = path.file_stem().expect("a file has a name");
+    stem.to_string_lossy().into_owned()
+}
+
+fn json(path: &Path) -> Value {
+    let text =
+        std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 fn read(path: &Path) -> Golden {
-    let text =
-        std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-    let value: Value =
-        serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    let value = json(path);
     let cases = value["cases"].as_object().expect("a recording has cases");
     Golden {
         probe: value["probe"]

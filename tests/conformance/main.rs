@@ -39,6 +39,7 @@ mod retries_live;
 mod retries_moved;
 mod retries_reset;
 mod sampled;
+mod scenarios;
 mod security;
 mod sizes;
 mod sizes_compressed;
@@ -63,7 +64,7 @@ use comparison::Comparison;
 use not_yet_modelled::{NOT_YET_MODELLED, matches};
 
 /// What compares the cases of each probe.
-const COMPARED: [fn() -> Vec<Comparison>; 40] = [
+const COMPARED: [fn() -> Vec<Comparison>; 41] = [
     acls_tool::compare,
     addresses::compare,
     client_tools::compare,
@@ -91,6 +92,7 @@ const COMPARED: [fn() -> Vec<Comparison>; 40] = [
     retries_live::compare,
     retries_moved::compare,
     retries_reset::compare,
+    scenarios::compare,
     security::compare,
     sizes::compare,
     sizes_compressed::compare,

@@ -1,0 +1,221 @@
+//! Scenarios that `conformance/run scenario --save` played on real Kafka.
+//!
+//! A recording has the values of each run with their tolerances, and kdrill's prediction from
+//! before the first run. `conformance/scenario/measures.py` defines the values.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::LazyLock;
+
+use regex::Regex;
+use serde_json::{Map, Value, json};
+
+use crate::comparison::{Comparison, Figure, Tolerance, Value as Compared};
+use crate::golden;
+
+pub const PROBE: &str = "scenarios";
+
+/// The folders of `tests/fixtures/played`, and what each compares.
+const SETS: [(&str, &str); 4] = [
+    ("survey", "two mechanisms at once"),
+    ("holdout", "two mechanisms at once, written after the fixes"),
+    ("listeners", "security protocol mismatch"),
+    ("releases", "markers of a partition without a leader"),
+];
+
+type Values = Map<String, Value>;
+
+pub fn compare() -> Vec<Comparison> {
+    let recordings = golden::of(PROBE).cases;
+    let played = SETS.iter().flat_map(|(folder, mechanism)| {
+        let files = files_in(folder).into_iter();
+        files.map(|(name, path)| {
+            let simulated = simulate(&path);
+            comparison(&name, mechanism, &simulated, &recordings[&name])
+        })
+    });
+    played.collect()
+}
+
+/// The section of `docs/conformance.md` on how the saved predictions fared.
+pub fn first_try() -> String {
+    let recordings = golden::of(PROBE).cases;
+    let mut text = String::from(
+        "## First-try agreement\n\n\
+         These scenarios combine two mechanisms. Their predictions were saved before they were\n\
+         [played on real Kafka](../conformance/README.md#playing-a-scenario). The survey's misses\n\
+         were then used to correct the model; the holdout was written after those corrections.\n\
+         A scenario agrees if each value is within the tolerance of one of its recorded runs.\n\n\
+         | Set | Client | Agreed | Missed |\n|---|---|---:|---|\n",
+    );
+    for (folder, _) in &SETS[..2] {
+        for (suffix, client) in [("-java", "Java"), ("-rdkafka", "librdkafka")] {
+            let mut names: Vec<_> = files_in(folder).into_keys().collect();
+            names.retain(|name| name.ends_with(suffix));
+            let count = names.len();
+            names.retain(|name| {
+                let first = recordings[name]["first_prediction"].as_object().unwrap();
+                !comparison(name, "", first, &recordings[name]).holds()
+            });
+            let (agreed, missed) = (count - names.len(), names.join(", "));
+            let _written = writeln!(
+                text,
+                "| {folder} | {client} | {agreed} of {count} | {missed} |"
+            );
+        }
+    }
+    text
+}
+
+/// By name.
+fn files_in(folder: &str) -> BTreeMap<String, PathBuf> {
+    let played = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/played");
+    let files = std::fs::read_dir(played.join(folder)).unwrap();
+    let paths = files.map(|file| file.unwrap().path());
+    paths.map(|path| (golden::stem(&path), path)).collect()
+}
+
+/// Compares each value with the recorded run that is closest to it.
+fn comparison(
+    name: &str,
+    mechanism: &'static str,
+    simulated: &Values,
+    recording: &Value,
+) -> Comparison {
+    let runs = recording["runs"].as_array().unwrap();
+    assert!(!runs.is_empty(), "{name} was not played");
+    let names: BTreeSet<_> = runs
+        .iter()
+        .flat_map(|run| run["values"].as_object().unwrap().keys())
+        .collect();
+    let mut comparison = Comparison::new(format!("{PROBE}/{name}"), mechanism);
+    for name in names {
+        let value = simulated.get(name).unwrap_or(&Value::Null);
+        let figures = runs.iter().filter_map(|run| {
+            let allowed = run["tolerances"][name].as_f64();
+            Some(figure(name, run["values"].get(name)?, value, allowed))
+        });
+        let closest = figures.min_by(|a, b| a.strain().total_cmp(&b.strain()));
+        comparison.figures.extend(closest);
+    }
+    comparison
+}
+
+fn figure(name: &str, real: &Value, simulated: &Value, allowed: Option<f64>) -> Figure {
+    /// The smallest time that a recording holds. Zero never agrees with a nonzero value.
+    const LEAST: f64 = 0.01;
+    let tolerance = real.as_f64().zip(allowed).map(|(real, allowed)| {
+        let low = (real - allowed).max(LEAST);
+        Tolerance::Range(low, real + allowed, "15%, a second of load, or 1.2 s")
+    });
+    // Of two sets of errors, only what the other lacks is shown.
+    let shown = |value: &Value, other: &Value| match (value, other.as_array()) {
+        (Value::Array(errors), Some(others)) => {
+            let own = errors.iter().filter(|error| !others.contains(error));
+            let own: Vec<_> = own.filter_map(Value::as_str).collect();
+            Compared::Text(own.join("; "))
+        }
+        _ => value
+            .as_f64()
+            .map_or(Compared::Text("never".into()), Compared::Number),
+    };
+    Figure {
+        name: name.to_owned(),
+        real: shown(real, simulated),
+        simulated: shown(simulated, real),
+        tolerance: tolerance.unwrap_or(Tolerance::Exact),
+    }
+}
+
+/// The values of a headless run, from its report and its trace.
+fn simulate(scenario: &Path) -> Values {
+    let folder = tempfile::tempdir().unwrap();
+    let trace = folder.path().join("trace");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
+    command.arg("run").arg(scenario).args(["--format", "json"]);
+    let output = command.arg("--trace").arg(&trace).output().unwrap();
+    assert!(output.status.success(), "{scenario:?}: {output:?}");
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let trace = std::fs::read_to_string(trace).unwrap();
+    let lines = trace.lines().map(|it| serde_json::from_str(it).unwrap());
+    let events: Vec<Value> = lines.collect();
+
+    let mut values = Values::new();
+    for (name, ledger) in report["ledger"]["producers"].as_object().unwrap() {
+        let own: Vec<_> = events.iter().filter(|it| it["producer"] == *name).collect();
+        let named = of_producer(ledger, &own).map(|(key, it)| (format!("{name}: {key}"), it));
+        values.extend(named);
+    }
+    for (name, total) in [
+        ("duplicates", "records_duplicated"),
+        ("failed but stored", "records_failed_present"),
+        ("acknowledged but lost", "records_lost_acknowledged"),
+    ] {
+        values.insert(name.into(), report["totals"][total].clone());
+    }
+    for kind in ["COMMIT", "ABORT"] {
+        let markers = events.iter().filter(|it| it["kind"] == "marker-written");
+        let count = markers.filter(|it| it["result"] == kind).count();
+        values.insert(format!("{kind} markers"), count.into());
+    }
+    for (name, partition) in report["partitions"].as_object().unwrap() {
+        let topic = name.rsplit_once('-').unwrap().0;
+        let end = values.entry(format!("log end of {topic}")).or_insert(json!(0));
+        *end = (end.as_u64().unwrap() + partition["log_end_offset"].as_u64().unwrap()).into();
+    }
+    values
+}
+
+fn of_producer(ledger: &Value, events: &[&Value]) -> [(&'static str, Value); 9] {
+    let of_kind = |kind: &'static str| events.iter().filter(move |it| it["kind"] == kind);
+    let at = |wanted: &'static str| events.iter().filter(move |it| place(it) == Some(wanted));
+    let first = |event: Option<&&Value>| event.map_or(Value::Null, |it| it["at_seconds"].clone());
+    let acknowledged: u64 = ["acked_present", "lost_acknowledged", "unconfirmed"]
+        .iter()
+        .filter_map(|kind| ledger[format!("records_{kind}")].as_u64())
+        .sum();
+    let failed: u64 = at("callback").filter_map(|it| it["records"].as_u64()).sum();
+    let errors: BTreeSet<_> = events.iter().filter_map(|it| error_text(it)).collect();
+    [
+        ("acknowledged", acknowledged.into()),
+        ("failed", failed.into()),
+        ("refused", at("send").count().into()),
+        ("exits", of_kind("application-exited").count().into()),
+        ("first failed callback, s", first(at("callback").next())),
+        ("first refused send, s", first(at("send").next())),
+        ("first failed call, s", first(at("call").next())),
+        (
+            "first wait for memory, s",
+            first(of_kind("pool-exhausted").next()),
+        ),
+        ("errors", json!(errors)),
+    ]
+}
+
+/// Where the application meets an event's error, if it does.
+fn place(event: &Value) -> Option<&'static str> {
+    event.get("error")?;
+    match event["kind"].as_str()? {
+        "batch-failed" | "unassigned-failed" => Some("callback"),
+        "record-refused" => Some("send"),
+        "transaction-call-failed" | "call-returned" => Some("call"),
+        _ => None,
+    }
+}
+
+fn error_text(event: &Value) -> Option<String> {
+    static MASKS: LazyLock<[(Regex, &str); 2]> = LazyLock::new(|| {
+        [(r"[\w.:/-]+:\d+/\w+", "BROKER"), (r"(\B-)?\d+(\.\d+)?", "N")]
+            .map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask))
+    });
+    let place = event["operation"].as_str().unwrap_or(place(event)?);
+    let step = event["call"].as_u64().map(|it| format!("step {}", it + 1));
+    let mut message = event["message"].as_str()?.to_owned();
+    for (pattern, mask) in MASKS.iter() {
+        message = pattern.replace_all(&message, *mask).into_owned();
+    }
+    let (place, error) = (step.as_deref().unwrap_or(place), event["error"].as_str()?);
+    Some(format!("{place}: {error}: {message}"))
+}
