@@ -58,10 +58,30 @@ impl KafkaVersion {
         self.at_least(4, 1)
     }
 
-    /// Whether `flush()` waits for the children of split batches, and refuses to run in a
-    /// callback (4.1).
+    /// Whether `flush()` refuses to run in a callback (4.1).
     pub fn flush_is_strict(self) -> bool {
         self.at_least(4, 1)
+    }
+
+    /// Whether `flush()` also waits for the parts of a batch that is split meanwhile (4.2).
+    pub(crate) fn flush_awaits_split_batches(self) -> bool {
+        self.at_least(4, 2)
+    }
+
+    /// Whether a denied `InitProducerId` can be repeated; before 3.6 it is fatal.
+    pub(crate) fn survives_denied_producer_id(self) -> bool {
+        self.at_least(3, 6)
+    }
+
+    /// Whether `INVALID_PRODUCER_ID_MAPPING` is always fatal (4.0).
+    pub(crate) fn treats_pid_mapping_as_fatal(self) -> bool {
+        self.at_least(4, 0)
+    }
+
+    /// Whether `send()` checks the error state after the append, and also for a producer that is
+    /// only idempotent (3.1.1). Older clients check transactional producers, before the append.
+    pub(crate) fn checks_state_after_append(self) -> bool {
+        self >= Self::new(3, 1, 1)
     }
 
     /// Whether the client speaks transaction version 2 (KIP-890).

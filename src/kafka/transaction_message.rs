@@ -25,6 +25,21 @@ pub const TRANSACTIONS_NOT_ENABLED: &str = "Cannot use transactional methods wit
 pub const NOT_TRANSACTIONAL: &str = "Transactional method invoked on a non-transactional producer.";
 /// `IllegalArgumentException` of offsets without a group (`KafkaProducer`).
 pub const GROUP_METADATA_NULL: &str = "Consumer group metadata could not be null";
+/// `ProducerFencedException` of `INVALID_PRODUCER_EPOCH` before 2.7 (`Errors`).
+pub(crate) const OLD_EPOCH_BEFORE_2_7: &str = "Producer attempted an operation with an old epoch. \
+     Either there is a newer producer with the same transactionalId, or the producer's \
+     transaction has been expired by the broker.";
+/// `ProducerFencedException` of a fenced owner's next call, from 2.3 to 3.1.0
+/// (`TransactionManager.maybeFailWithError`).
+pub(crate) const FENCED_BEFORE_3_1_1: &str = "The producer has been rejected from the broker \
+     because it tried to use an old epoch with the transactionalId";
+/// `KafkaException` of `send()` in an error state, up to 3.1.0
+/// (`TransactionManager.failIfNotReadyForSend`).
+pub(crate) const SEND_IN_ERROR_STATE: &str = "Cannot perform send because at least one previous \
+     transactional or idempotent request has failed with errors.";
+/// `IllegalStateException` of `send()` before `initTransactions()`, up to 3.1.0.
+pub(crate) const SEND_BEFORE_INIT: &str = "Cannot perform a 'send' before completing a call to \
+     initTransactions when transactions are enabled.";
 /// Start of the `KafkaException` of sequences whose fate is unknown
 /// (`TransactionManager.maybeResolveSequences`).
 const UNRESOLVED: &str = "The client hasn't received acknowledgment for some previously sent \

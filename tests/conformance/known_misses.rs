@@ -107,18 +107,6 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         &[("disks/recovery-128-mib-1-per-batch", "recovery time, ms")],
     ),
     (
-        "When its only broker closes the connection, the Java client rebootstraps at once. The \
-         simulated client first tries to reconnect, and a record that it accepts meanwhile \
-         expires.",
-        &[
-            ("addresses/bootstrap-lost-then-outage-java", "errors"),
-            (
-                "addresses/bootstrap-lost-then-outage-java",
-                "error messages",
-            ),
-        ],
-    ),
-    (
         "Without rebootstrapping, librdkafka reported its first timeout late, probably because it \
          does not scan for timeouts during reconnect backoff. The number of failures depends on \
          where the repair falls in a backoff of up to 10 s, and only one run was recorded.",

@@ -9,11 +9,13 @@ mod choice;
 pub(super) mod client;
 mod close;
 mod drain;
+mod errors;
 mod expiry;
 pub(super) mod idempotence;
 mod log_events;
 mod login;
 mod metadata;
+mod metadata_updater;
 mod metrics;
 mod network;
 mod partitioner;
@@ -83,7 +85,11 @@ impl Dialect for Client {
         place: usize,
         limit: SimTime,
     ) {
-        application.run_plain(ctx, client, place, limit);
+        if client.fatal.is_some() {
+            application.act(ctx, client, place);
+        } else {
+            application.run_plain(ctx, client, place, limit);
+        }
     }
 
     fn route(&self, key: Option<(&[u8], HashedKey)>) -> Route {
@@ -164,7 +170,7 @@ impl Dialect for Client {
 
     fn begin_flush(&mut self, now: SimTime) -> Option<u64> {
         let newest = self.accumulator.batches.newest();
-        if self.accumulator.batches.are_complete_up_to(newest) {
+        if self.is_flushed(newest) {
             return None;
         }
         self.flushes += 1;
@@ -173,7 +179,12 @@ impl Dialect for Client {
     }
 
     fn is_flushed(&self, upto: u64) -> bool {
-        self.accumulator.batches.are_complete_up_to(upto)
+        let batches = &self.accumulator.batches;
+        if self.settings.version.flush_awaits_split_batches() {
+            batches.are_complete_up_to(upto, |batch| batch.serial)
+        } else {
+            batches.are_complete_up_to(upto, |batch| batch.own_serial)
+        }
     }
 
     fn end_flush(&mut self, took: SimSpan) {

@@ -12,6 +12,7 @@ use crate::sim::fact::Exception;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::api::{Route, SendCall, Sent};
+use crate::sim::producer::dialect::Dialect;
 use crate::sim::producer::java::accumulator::{Room, Urgency};
 use crate::sim::producer::java::batch::BatchId;
 use crate::sim::producer::java::buffer_pool::Allocation;
@@ -32,6 +33,7 @@ impl Client {
                 match self.join_transaction(ctx, queue) {
                     Ok(()) => Sent::Appended(batch),
                     Err(thrown) => {
+                        self.count_refusals(ctx.now, &thrown, 1);
                         self.note_thrown(&thrown);
                         Sent::TakenAndThrown(batch, thrown)
                     }
@@ -45,11 +47,10 @@ impl Client {
         }
     }
 
-    /// `send()` of a transactional client ended in this: its own doing is not an error of the
-    /// transaction.
+    /// From 3.2, an `ApiException` of `send()` is an error of the transaction.
     pub(super) fn note_thrown(&mut self, thrown: &Arc<Exception>) {
         let is_api = thrown.class.is_java(ExceptionClass::Api);
-        if is_api {
+        if is_api && self.settings.version.at_least(3, 2) {
             self.fail_transaction(thrown);
         }
     }
@@ -58,7 +59,7 @@ impl Client {
         if self.closing != Closing::No {
             return self.fail(ctx, ExceptionClass::IllegalState, message::PRODUCER_CLOSED);
         }
-        if self.fatal.is_some() {
+        if self.fatal.is_some() && self.settings.version.checks_state_after_append() {
             return self.fail(ctx, ExceptionClass::Kafka, message::IN_ERROR_STATE);
         }
         let now_ms = ctx.now.as_millis();
@@ -95,6 +96,11 @@ impl Client {
         }
         if let Some(too_large) = self.too_large(call.payload) {
             return self.fail(ctx, ExceptionClass::RecordTooLarge, too_large);
+        }
+        if let Some(manager) = &self.transaction
+            && let Err((class, text)) = manager.check_before_append()
+        {
+            return self.fail(ctx, class, text);
         }
         self.append(ctx, call, count)
     }

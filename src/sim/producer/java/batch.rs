@@ -49,6 +49,8 @@ pub struct Batch {
     /// Grows with every batch of this client: names a batch for good, where a [`BatchId`] is used
     /// again.
     pub serial: u64,
+    /// The same, except that a part of a split batch has a new one.
+    pub own_serial: u64,
     /// Payload of its largest record, as far as settled.
     pub payload_max: u32,
     /// Whether a retry waits at all.
@@ -128,6 +130,7 @@ impl Batches {
         self.opened += 1;
         let batch = Batch {
             serial: self.opened,
+            own_serial: self.opened,
             queue,
             stage: Stage::Open,
             limit,
@@ -154,7 +157,9 @@ impl Batches {
     /// for that waits for all its parts.
     pub fn open_part(&mut self, part: Batch) -> BatchId {
         self.splits += 1;
-        self.place(part)
+        self.opened += 1;
+        let own_serial = self.opened;
+        self.place(Batch { own_serial, ..part })
     }
 
     fn place(&mut self, batch: Batch) -> BatchId {
@@ -209,8 +214,8 @@ impl Batches {
     }
 
     /// Whether every batch up to and including this serial is complete.
-    pub fn are_complete_up_to(&self, serial: u64) -> bool {
+    pub fn are_complete_up_to(&self, serial: u64, serial_of: impl Fn(&Batch) -> u64) -> bool {
         self.iter()
-            .all(|batch| batch.serial > serial || batch.stage == Stage::ExpiredInFlight)
+            .all(|batch| serial_of(batch) > serial || batch.stage == Stage::ExpiredInFlight)
     }
 }

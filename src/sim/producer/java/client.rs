@@ -18,7 +18,7 @@ use crate::sim::fact::Exception;
 use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::compressor::Compressor;
-use crate::sim::producer::connections::Connections;
+use crate::sim::producer::connections::{Connections, Slot};
 use crate::sim::producer::java::accumulator::{Accumulator, Queue, Urgency};
 use crate::sim::producer::java::batch::{BatchId, Origin};
 use crate::sim::producer::java::buffer_pool::{BufferPool, Waiter};
@@ -75,6 +75,8 @@ pub struct Client {
     pub(crate) completing: Option<RequestId>,
     /// When a denied `InitProducerId` is repeated, on the client's clock.
     pub(crate) producer_id_retry_ms: u64,
+    /// By connection: its latest authentication failure, until it is ready again.
+    pub(crate) authentication_errors: SortedMap<Slot, Arc<Exception>>,
     pub(crate) draws: Draws,
     /// What ended the client for good, if anything did.
     pub(crate) fatal: Option<Arc<Exception>>,
@@ -186,6 +188,7 @@ impl Client {
             time,
             completing: None,
             producer_id_retry_ms: 0,
+            authentication_errors: SortedMap::new(),
             fatal: None,
             woken: Vec::new(),
             counts: Counts::default(),

@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
+use crate::sim::fact::Exception;
 use crate::sim::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::application::{AppCounts, Application, Waiting};
 use crate::sim::producer::connections::Connections;
 use crate::sim::producer::dialect::Dialect;
-use crate::sim::producer::java::batch::{BatchId, Stage};
 use crate::sim::producer::java::client::Client;
+use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
@@ -34,40 +35,10 @@ impl Client {
     /// The time of `close(timeout)` is over: what is left fails.
     pub fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
         self.finish_callbacks(ctx);
-        let reason = (ExceptionClass::Kafka, message::CLOSED_FORCEFULLY);
-        self.abort_batches(ctx, reason);
+        let reason = Exception::shared(ExceptionClass::Kafka, message::CLOSED_FORCEFULLY);
+        self.abort_batches(ctx, &reason, Abort::All);
         if self.closing != Closing::Done {
             self.end(ctx);
-        }
-    }
-
-    /// Everything that is not complete fails (`RecordAccumulator.abortBatches`). What is on the
-    /// wire keeps its memory until the response comes.
-    pub(super) fn abort_batches(
-        &mut self,
-        ctx: &mut Context<'_>,
-        (class, text): (ExceptionClass, &str),
-    ) {
-        self.accumulator.settle_all();
-        let left: Vec<BatchId> = self
-            .accumulator
-            .queues
-            .iter()
-            .flat_map(|queue| queue.unfinished.iter().chain(&queue.deque))
-            .copied()
-            .collect();
-        for id in left {
-            // A retried batch stands in both lists.
-            let stage = self.accumulator.batches.get(id).stage;
-            if matches!(stage, Stage::Free | Stage::ExpiredInFlight) {
-                continue;
-            }
-            self.fail_batch(ctx, id, class, text.to_string());
-            if stage == Stage::InFlight {
-                self.accumulator.batches.get_mut(id).stage = Stage::ExpiredInFlight;
-            } else {
-                self.release(id, ctx.now);
-            }
         }
     }
 

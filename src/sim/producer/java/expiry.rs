@@ -1,11 +1,10 @@
-//! Batches that fail: too old (`delivery.timeout.ms`), or refused for good.
+//! Batches that fail: too old (`delivery.timeout.ms`), refused for good, or aborted.
 //!
 //! Source: `Sender.getExpiredInflightBatches`, `RecordAccumulator.expiredBatches`,
 //! `Sender.failBatch`. A request is never cancelled: what has expired may still be in the log.
 
 use std::sync::Arc;
 
-use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::sim::fact::{Exception, Fact, Flow};
@@ -73,15 +72,20 @@ impl Client {
         );
         let version = self.settings.version;
         let text = message::expiring(version, batch.records, &name, batch.age_ms(now_ms));
-        self.fail_batch(ctx, id, ExceptionClass::Timeout, text);
+        self.fail_batch(ctx, id, Exception::shared(ExceptionClass::Timeout, text));
+        self.release_failed(id, ctx.now);
+    }
+
+    /// Releases a batch that expired or was aborted. A request is not cancelled, so a batch in
+    /// flight keeps its place, and in newer clients its memory, until the response.
+    pub(super) fn release_failed(&mut self, id: BatchId, now: SimTime) {
+        let batch = self.accumulator.batches.get_mut(id);
         if batch.stage != Stage::InFlight {
-            self.release(id, ctx.now);
-            return;
+            return self.release(id, now);
         }
-        // The request is not cancelled: the batch's place waits for its response.
-        self.accumulator.batches.get_mut(id).stage = Stage::ExpiredInFlight;
+        batch.stage = Stage::ExpiredInFlight;
         if !self.settings.version.keeps_memory_of_expired_requests() {
-            self.free_memory(id, ctx.now);
+            self.free_memory(id, now);
         }
     }
 
@@ -90,15 +94,13 @@ impl Client {
         &mut self,
         ctx: &mut Context<'_>,
         id: BatchId,
-        class: ExceptionClass,
-        text: String,
+        exception: Arc<Exception>,
     ) {
         let batch = self.accumulator.batches.get(id);
         let (records, queue) = (batch.records, batch.queue);
         let topic = self.accumulator.queues[queue as usize].topic.index();
         self.metrics
             .batch_failed(topic, records, ctx.now.as_millis());
-        let exception = Exception::shared(class, text);
         self.fail_transaction(&exception);
         self.report_failure(ctx, id, exception);
     }
@@ -155,13 +157,37 @@ impl Client {
         self.accumulator.batches.close(id);
     }
 
-    /// How an error of a finished batch reads in the application.
-    pub(super) fn text_of(error: ErrorCode, node: i32) -> String {
-        match error {
-            ErrorCode::NetworkException => message::disconnected(node),
-            ErrorCode::RequestTimedOut => message::disconnected_due_to_timeout(node),
-            ErrorCode::ClusterAuthorizationFailed => message::NOT_IDEMPOTENT.to_string(),
-            error => error.default_message().to_string(),
+    /// Fails incomplete batches without counting them in `record-error-total`.
+    pub(super) fn abort_batches(
+        &mut self,
+        ctx: &mut Context<'_>,
+        error: &Arc<Exception>,
+        which: Abort,
+    ) {
+        if self.accumulator.is_empty() {
+            return;
+        }
+        self.accumulator.settle_all();
+        let queues = self.accumulator.queues.iter();
+        let batches = queues.flat_map(|queue| queue.unfinished.iter().chain(&queue.deque));
+        for id in batches.copied().collect::<Vec<_>>() {
+            let batch = self.accumulator.batches.get(id);
+            let is_spared = which == Abort::Undrained && batch.base_sequence >= 0;
+            // A retried batch is in both lists.
+            if is_spared || matches!(batch.stage, Stage::Free | Stage::ExpiredInFlight) {
+                continue;
+            }
+            self.report_failure(ctx, id, Arc::clone(error));
+            self.release_failed(id, ctx.now);
         }
     }
+}
+
+/// Which batches are aborted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Abort {
+    /// Those without a sequence number (`RecordAccumulator.abortUndrainedBatches`).
+    Undrained,
+    /// All (`RecordAccumulator.abortBatches`).
+    All,
 }

@@ -2,7 +2,6 @@
 //! producer that is not transactional asks for its id by itself and bumps its epoch; of a
 //! transactional one `transaction` says which id and epoch it has.
 
-use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::log::partition::next_sequence;
 use crate::sim::producer::java::accumulator::{Accumulator, Queue, Sequences};
@@ -81,19 +80,6 @@ impl Idempotence {
     /// Whether the sender's next turn has nothing to do for it.
     pub fn is_at_rest(&self) -> bool {
         self.lets_data_pass() && self.rewrite.is_empty() && self.unresolved.is_empty()
-    }
-
-    /// Whether an error of a batch ends the client (`maybeTransitionToErrorState`).
-    pub fn is_fatal(&self, error: ErrorCode) -> bool {
-        let is_fatal = matches!(
-            error,
-            ErrorCode::ClusterAuthorizationFailed
-                | ErrorCode::TransactionalIdAuthorizationFailed
-                | ErrorCode::ProducerFenced
-                | ErrorCode::UnsupportedVersion
-                | ErrorCode::InvalidProducerIdMapping
-        );
-        self.is_on() && is_fatal
     }
 
     /// Producer id and epoch, or (-1, -1).

@@ -49,6 +49,9 @@ impl Client {
                     .open_request(ctx, slot, ApiKey::ApiVersions);
                 let bytes = api_versions_request_bytes(self.client_id.len() as u32);
                 if self.is_measured(slot) {
+                    // From the ApiVersions request on, the request timeout applies.
+                    let connection = self.connections.get_mut(slot);
+                    (connection.setup_deadline_ms, connection.setup_failures) = (u64::MAX, 0);
                     self.metrics
                         .request_sent(slot as usize, bytes, ctx.now.as_millis());
                 }
@@ -57,13 +60,17 @@ impl Client {
             }
             Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
             Progress::Ready => {
-                let connection = self.connections.get_mut(slot);
-                (connection.failed_attempts, connection.setup_failures) = (0, 0);
+                self.connections.get_mut(slot).failed_attempts = 0;
+                self.authentication_errors.remove(&slot);
                 let (producer, node) = (self.me, self.connections.node_of(slot));
                 ctx.fact(self.rank, Fact::Connected { producer, node });
             }
             Progress::Failed(exception) => {
+                // It lengthens the reconnect backoff twice: as a disconnect, and as itself.
+                let connection = self.connections.get_mut(slot);
+                connection.failed_attempts = connection.failed_attempts.saturating_add(1);
                 self.disconnect(ctx, slot, Disconnect::Reset);
+                self.authentication_errors.insert(slot, exception.clone());
                 let to = Endpoint::Node(self.connections.node_of(slot));
                 self.log_network(
                     ctx,

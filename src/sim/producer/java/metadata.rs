@@ -1,7 +1,7 @@
 //! `Metadata` and `ProducerMetadata`: what a client knows of topics, and when it asks again.
 
 use crate::kafka::backoff::ExponentialBackoff;
-use crate::kafka::settings::MetadataSettings;
+use crate::kafka::settings::{MetadataSettings, RecoveryStrategy};
 use crate::sim::Sparse;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
@@ -25,7 +25,10 @@ pub struct ClientMetadata {
     not_before_ms: u64,
     failed_attempts: u32,
     equivalent_responses: u32,
-    attempt_started_ms: Option<u64>,
+    /// When `version` last grew.
+    updated_ms: u64,
+    /// Since when an update has been due without success, or the latest rebootstrap.
+    pub attempt_started_ms: Option<u64>,
     /// Whether a request is on its way.
     pub in_flight: InFlightUpdate,
     /// Thrown to the next call that waits for metadata (`Metadata.fatalError`).
@@ -103,6 +106,7 @@ impl ClientMetadata {
             not_before_ms: 0,
             failed_attempts: 0,
             equivalent_responses: 0,
+            updated_ms: 0,
             attempt_started_ms: None,
             in_flight: InFlightUpdate::None,
             authentication_error: None,
@@ -161,7 +165,7 @@ impl ClientMetadata {
         self.topics.iter().filter(|it| it.1.is_known).count() as u32
     }
 
-    /// `send()` touches a topic: unknown ones are fetched at once.
+    /// Renews a topic (`ProducerMetadata.add`): unknown ones are fetched at once.
     pub fn touch(&mut self, topic: TopicIndex, now_ms: u64) {
         let state = &mut self.topics[topic.index()];
         let is_first = state.used_ms.replace(now_ms).is_none();
@@ -175,8 +179,10 @@ impl ClientMetadata {
         }
     }
 
-    /// A waiting `send()` asks for another look at its topic.
+    /// A waiting `send()` renews its topic and asks for it, at first and after each update.
     pub fn request_topic(&mut self, topic: TopicIndex) {
+        let used_ms = self.topic(topic).used_ms.unwrap_or(0);
+        self.touch(topic, used_ms.max(self.updated_ms));
         if self.topic(topic).is_new {
             if self.pending == Pending::Nothing {
                 self.pending = Pending::NewTopics;
@@ -206,14 +212,16 @@ impl ClientMetadata {
         wanted.max(self.not_before_ms)
     }
 
-    /// Whether updates have failed for so long that the client starts from the bootstrap again.
-    pub fn must_rebootstrap(&self, settings: &MetadataSettings, now_ms: u64) -> bool {
-        let (Some(trigger), Some(started)) =
-            (settings.rebootstrap_trigger_ms, self.attempt_started_ms)
-        else {
-            return false;
-        };
-        now_ms.saturating_sub(started) > trigger
+    /// When updates will have failed for longer than the rebootstrap trigger.
+    pub fn rebootstrap_ms(&self, settings: &MetadataSettings) -> u64 {
+        match (self.attempt_started_ms, settings.rebootstrap_trigger_ms) {
+            (Some(started), Some(trigger))
+                if settings.recovery == RecoveryStrategy::Rebootstrap =>
+            {
+                started.saturating_add(trigger).saturating_add(1)
+            }
+            _ => u64::MAX,
+        }
     }
 
     /// The topics that the next request lists.
@@ -225,8 +233,9 @@ impl ClientMetadata {
         } else {
             InFlightUpdate::Full
         };
-        self.attempt_started_ms.get_or_insert(now_ms);
-        self.drop_idle(now_ms, settings.max_idle_ms);
+        if age >= settings.max_age_ms {
+            self.equivalent_responses = 0;
+        }
         self.topics
             .iter()
             .filter(|(_, topic)| topic.used_ms.is_some() && (topic.is_new || !is_partial))
@@ -242,13 +251,15 @@ impl ClientMetadata {
         backoff: ExponentialBackoff,
         draws: &mut Stream,
     ) {
-        if self.in_flight == InFlightUpdate::Full {
+        let is_full = self.in_flight == InFlightUpdate::Full;
+        if is_full {
             self.last_success_ms = Some(now_ms);
         }
         self.in_flight = InFlightUpdate::None;
         self.failed_attempts = 0;
         self.attempt_started_ms = None;
         self.version += 1;
+        self.updated_ms = now_ms;
         for &topic in asked {
             self.topics[topic.index()].is_new = false;
         }
@@ -257,7 +268,9 @@ impl ClientMetadata {
             News::Nothing => self.equivalent_responses.saturating_add(1),
         };
         let left = self.topics.values().iter().any(|topic| topic.is_new);
-        self.pending = if left {
+        self.pending = if !is_full && self.pending == Pending::Everything {
+            Pending::Everything
+        } else if left {
             Pending::NewTopics
         } else {
             Pending::Nothing
@@ -271,31 +284,37 @@ impl ClientMetadata {
         self.in_flight = InFlightUpdate::None;
         let wait = backoff.backoff_ms(self.failed_attempts, draws.bits32());
         self.failed_attempts = self.failed_attempts.saturating_add(1);
+        self.equivalent_responses = 0;
         self.not_before_ms = now_ms + wait;
         self.pending = Pending::Everything;
     }
 
     /// Back to the bootstrap addresses: cached topics are gone.
-    pub fn rebootstrap(&mut self) {
+    pub fn rebootstrap(&mut self, now_ms: u64) {
         self.nodes.clear();
         self.version += 1;
+        self.updated_ms = now_ms;
         self.pending = Pending::Everything;
-        self.attempt_started_ms = None;
+        self.attempt_started_ms = Some(now_ms);
         for topic in self.topics.values_mut() {
             topic.is_known = false;
         }
     }
 
-    /// Forgets topics that nobody used for `metadata.max.idle.ms`.
-    fn drop_idle(&mut self, now_ms: u64, max_idle_ms: u64) {
-        for topic in self.topics.values_mut() {
-            if topic
-                .used_ms
-                .is_some_and(|used| now_ms.saturating_sub(used) > max_idle_ms)
-            {
-                (topic.used_ms, topic.is_new, topic.is_known) = (None, false, false);
-            }
+    /// Stops asking for topics that nobody used for `metadata.max.idle.ms`, and returns them. A
+    /// topic stays until its first response (`ProducerMetadata.retainTopic`).
+    pub fn drop_idle(&mut self, now_ms: u64, max_idle_ms: u64) -> Vec<TopicIndex> {
+        let is_expired = |used_ms| now_ms.saturating_sub(used_ms) >= max_idle_ms;
+        let idle: Vec<_> = self
+            .topics
+            .iter()
+            .filter(|(_, topic)| !topic.is_new && topic.used_ms.is_some_and(is_expired))
+            .map(|(place, _)| TopicIndex(place as u16))
+            .collect();
+        for topic in &idle {
+            self.topics[topic.index()].used_ms = None;
         }
+        idle
     }
 }
 
@@ -355,7 +374,7 @@ mod tests {
     fn a_rebootstrap_forgets_topics() {
         let mut metadata = ClientMetadata::new();
         metadata.topic_mut(TOPIC).is_known = true;
-        metadata.rebootstrap();
+        metadata.rebootstrap(0);
         assert_eq!(metadata.partitions(TOPIC), None);
     }
 }

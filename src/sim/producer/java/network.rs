@@ -1,10 +1,8 @@
-//! `NetworkClient`: connecting, sending, disconnects, timeouts, metadata requests, rebootstrap.
+//! `NetworkClient`: connecting, sending, disconnects, timeouts and the choice of a node.
 
 use crate::kafka::error::ErrorCode;
-use crate::kafka::settings::RecoveryStrategy;
-use crate::kafka::wire::{init_producer_id_request_bytes, metadata_request_bytes};
+use crate::kafka::wire::init_producer_id_request_bytes;
 use crate::sim::fact::{Disconnect, Fact, Node};
-use crate::sim::log_event::ProducerEvent;
 use crate::sim::operation::Address;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::{Connection, InFlight, Slot, Usable};
@@ -19,10 +17,21 @@ use crate::sim::view::ConnectionState;
 pub(super) enum LeastLoaded {
     /// A node to send to, or to connect to.
     Node(Slot),
-    /// Only connections in flight, or busy ones.
-    Wait,
-    /// Every known node is disconnected and in backoff.
+    /// No node can take a request, and this one is being connected.
+    Connecting(Slot),
+    /// No node can take a request or be connected, but a full connection is ready.
+    Busy,
+    /// Every known node is throttled, or disconnected and in backoff.
     Nobody,
+}
+
+/// When a connection times out. Until its TLS and SASL handshakes are done, that is the setup
+/// timeout.
+fn deadline_ms(connection: &Connection, request_timeout_ms: u64) -> u64 {
+    match connection.setup_deadline_ms {
+        u64::MAX => connection.deadline_ms(request_timeout_ms),
+        setup_ms => setup_ms,
+    }
 }
 
 impl Client {
@@ -70,13 +79,15 @@ impl Client {
         let backoff = self.settings.reconnect_backoff;
         let node = self.connections.node_of(slot);
         let connection = self.connections.get_mut(slot);
-        let was_connecting = connection.state == ConnectionState::Connecting;
-        connection.state = ConnectionState::Disconnected;
-        connection.retry_at_ms = now_ms + backoff.backoff_ms(connection.failed_attempts, draw);
-        connection.failed_attempts = connection.failed_attempts.saturating_add(1);
-        if was_connecting && why == Disconnect::SetupTimeout {
+        if connection.setup_deadline_ms != u64::MAX {
             connection.setup_failures = connection.setup_failures.saturating_add(1);
         }
+        connection.state = ConnectionState::Disconnected;
+        connection.setup_deadline_ms = u64::MAX;
+        // `lastConnectAttemptMs` also moves at a disconnect.
+        connection.attempted = ctx.now;
+        connection.retry_at_ms = now_ms + backoff.backoff_ms(connection.failed_attempts, draw);
+        connection.failed_attempts = connection.failed_attempts.saturating_add(1);
         let in_flight = std::mem::take(&mut connection.in_flight);
         self.metrics.connection_closed(now_ms);
         let is_own_doing = !matches!(why, Disconnect::Reset | Disconnect::Refused);
@@ -92,20 +103,20 @@ impl Client {
             },
         );
         let error = match why {
-            Disconnect::RequestTimeout => ErrorCode::RequestTimedOut,
+            Disconnect::RequestTimeout if self.settings.version.at_least(3, 5) => {
+                ErrorCode::RequestTimedOut
+            }
             _ => ErrorCode::NetworkException,
         };
         for sent in in_flight {
             self.give_up_request(ctx, sent, error);
         }
-        if why != Disconnect::Local {
-            // A disconnect while an update is due counts as a failed update: it backs off, which
-            // gives the nodes time to become connectable again.
-            if self.metadata.due_ms(&self.settings.metadata) <= now_ms {
-                self.fail_metadata_update(ctx);
-            }
-            self.metadata.request_update();
+        // A disconnect while an update is due counts as a failed update: it backs off, which
+        // gives the nodes time to become connectable again.
+        if self.metadata.due_ms(&self.settings.metadata) <= now_ms {
+            self.fail_metadata_update(ctx);
         }
+        self.metadata.request_update();
     }
 
     fn give_up_request(&mut self, ctx: &mut Context<'_>, sent: InFlight, error: ErrorCode) {
@@ -123,12 +134,6 @@ impl Client {
         ctx.requests.release(sent.request);
     }
 
-    fn fail_metadata_update(&mut self, ctx: &Context<'_>) {
-        let backoff = self.settings.retry_backoff;
-        self.metadata
-            .fail_update(ctx.now.as_millis(), backoff, &mut self.draws.retry_backoff);
-    }
-
     /// Requests and connection attempts that took too long, connections that idle too long.
     #[cold]
     pub(super) fn time_out(&mut self, ctx: &mut Context<'_>) {
@@ -137,9 +142,8 @@ impl Client {
         let idle_ms = self.settings.connections_max_idle_ms;
         for slot in 0..self.led_by.len() as Slot * 2 {
             let connection = self.connections.get(slot);
-            let is_connecting = connection.state == ConnectionState::Connecting;
-            if connection.deadline_ms(timeout_ms) <= now_ms {
-                let why = if is_connecting {
+            if deadline_ms(connection, timeout_ms) <= now_ms {
+                let why = if connection.setup_deadline_ms <= now_ms {
                     Disconnect::SetupTimeout
                 } else {
                     Disconnect::RequestTimeout
@@ -159,49 +163,11 @@ impl Client {
         let idle_ms = self.settings.connections_max_idle_ms;
         let of_connection = |connection: &Connection| {
             let idle_ms = connection.idle_deadline_ms(idle_ms);
-            idle_ms.min(connection.deadline_ms(timeout_ms))
+            idle_ms.min(deadline_ms(connection, timeout_ms))
         };
         let first_ms = self.connections.timing_out().map(of_connection).min();
         let later_ms = now_ms.saturating_add(timeout_ms.min(idle_ms));
         self.timeout_not_before_ms = first_ms.unwrap_or(u64::MAX).min(later_ms);
-    }
-
-    /// Sends a metadata request if one is due and somebody can take it; goes back to the bootstrap
-    /// addresses if nobody can.
-    pub(super) fn update_metadata(&mut self, ctx: &mut Context<'_>) {
-        let now_ms = ctx.now.as_millis();
-        if self.metadata.due_ms(&self.settings.metadata) <= now_ms {
-            self.update_metadata_now(ctx);
-        }
-    }
-
-    #[cold]
-    fn update_metadata_now(&mut self, ctx: &mut Context<'_>) {
-        let now_ms = ctx.now.as_millis();
-        let rebootstraps = self.settings.metadata.recovery == RecoveryStrategy::Rebootstrap;
-        if rebootstraps
-            && self
-                .metadata
-                .must_rebootstrap(&self.settings.metadata, now_ms)
-        {
-            self.disconnect_all(ctx);
-            self.rebootstrap(ctx);
-        }
-        let mut found = self.least_loaded_node(ctx);
-        if matches!(found, LeastLoaded::Nobody) && rebootstraps && !self.metadata.nodes.is_empty() {
-            self.rebootstrap(ctx);
-            found = self.least_loaded_node(ctx);
-        }
-        let LeastLoaded::Node(slot) = found else {
-            if matches!(found, LeastLoaded::Nobody) {
-                let retry_ms = now_ms + self.settings.reconnect_backoff.initial_ms.max(1);
-                self.sleep.wake_by_ms(retry_ms);
-            }
-            return;
-        };
-        if self.approach(ctx, slot) {
-            self.send_metadata_request(ctx, slot);
-        }
     }
 
     /// Whether a node may be sent to now; connects, or remembers when to look again.
@@ -215,19 +181,6 @@ impl Client {
             Usable::Now | Usable::Later => {}
         }
         usable == Usable::Now && !self.renews_session(ctx, slot)
-    }
-
-    fn send_metadata_request(&mut self, ctx: &mut Context<'_>, slot: Slot) {
-        let now_ms = ctx.now.as_millis();
-        let topics = self.metadata.begin_update(now_ms, &self.settings.metadata);
-        let name_bytes: Vec<_> = topics
-            .iter()
-            .map(|t| ctx.config.topics[t.index()].name.len() as u32)
-            .collect();
-        let id = self.connections.open_request(ctx, slot, ApiKey::Metadata);
-        ctx.requests.get_mut(id).topics.extend(topics);
-        let bytes = metadata_request_bytes(self.client_id.len() as u32, &name_bytes);
-        self.transmit(ctx, slot, id, bytes);
     }
 
     /// Asks for a producer id, which comes before any data.
@@ -244,8 +197,14 @@ impl Client {
 
     #[cold]
     fn init_producer_id_now(&mut self, ctx: &mut Context<'_>) {
-        let LeastLoaded::Node(slot) = self.least_loaded_node(ctx) else {
-            return;
+        let slot = match self.least_loaded_node(ctx) {
+            LeastLoaded::Node(slot) => slot,
+            LeastLoaded::Connecting(_) => return,
+            LeastLoaded::Busy | LeastLoaded::Nobody => {
+                let backoff_ms = self.settings.retry_backoff_ms.max(1);
+                let retry_ms = ctx.now.as_millis().saturating_add(backoff_ms);
+                return self.sleep.wake_by_ms(retry_ms);
+            }
         };
         if self.approach(ctx, slot) {
             let id = self
@@ -261,18 +220,11 @@ impl Client {
     /// `leastLoadedNode`: from a random start, a ready node with nothing in flight; else the one
     /// with the fewest; else one that connects; else the one whose last attempt is oldest.
     pub(super) fn least_loaded_node(&mut self, ctx: &Context<'_>) -> LeastLoaded {
-        let slots: Vec<Slot> = if self.metadata.nodes.is_empty() {
-            (0..self.led_by.len() as Slot).collect()
-        } else {
-            self.metadata
-                .nodes
-                .iter()
-                .map(|&broker| self.connections.slot_of(broker))
-                .collect()
-        };
+        let slots = self.known_nodes();
         let start = self.draws.least_loaded_node.below(slots.len() as u64) as usize;
         let max_in_flight = self.settings.max_in_flight as usize;
-        let (mut fewest, mut connecting, mut oldest) = (None, false, None);
+        let (mut fewest, mut connecting, mut oldest) = (None, None, None);
+        let mut fallback = LeastLoaded::Nobody;
         for step in 0..slots.len() {
             let slot = slots[(start + step) % slots.len()];
             let connection = self.connections.get(slot);
@@ -289,9 +241,9 @@ impl Client {
                         fewest = Some((load, slot));
                     }
                 }
-                ConnectionState::Ready => connecting = true,
+                ConnectionState::Ready => fallback = LeastLoaded::Busy,
                 ConnectionState::Connecting | ConnectionState::CheckingApiVersions => {
-                    connecting = true;
+                    connecting = Some(slot);
                 }
                 ConnectionState::Disconnected => {
                     let may = connection.retry_at_ms <= ctx.now.as_millis();
@@ -302,32 +254,29 @@ impl Client {
                 }
             }
         }
-        let is_waiting = fewest.is_none() && connecting;
-        let found = fewest
-            .map(|(_, slot)| slot)
-            .or(oldest.map(|(_, slot)| slot));
-        match found {
-            _ if is_waiting => LeastLoaded::Wait,
-            Some(slot) => LeastLoaded::Node(slot),
-            None => LeastLoaded::Nobody,
+        match (fewest, connecting, oldest) {
+            (Some((_, slot)), _, _) | (None, None, Some((_, slot))) => LeastLoaded::Node(slot),
+            (None, Some(slot), _) => LeastLoaded::Connecting(slot),
+            (None, None, None) => fallback,
         }
     }
 
-    /// Forgets brokers and topics, and starts from `bootstrap.servers` again.
-    fn rebootstrap(&mut self, ctx: &mut Context<'_>) {
-        self.fix_weights();
-        self.metadata.rebootstrap();
-        for place in 0..self.accumulator.queues.len() as u32 {
-            self.accumulator.front_mut(place).leader = None;
+    /// The connections to the brokers in the metadata, or else to the bootstrap addresses.
+    pub(super) fn known_nodes(&self) -> Vec<Slot> {
+        if self.metadata.nodes.is_empty() {
+            return (0..self.led_by.len() as Slot).collect();
         }
-        self.sort_by_leader();
-        self.woken.push(Woken::Metadata);
-        self.log(ctx, ProducerEvent::Rebootstrapped);
-        ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
+        let brokers = self.metadata.nodes.iter();
+        brokers.map(|&it| self.connections.slot_of(it)).collect()
     }
 
-    fn disconnect_all(&mut self, ctx: &mut Context<'_>) {
-        for slot in 0..self.led_by.len() as Slot * 2 {
+    /// Closes those of these connections that are open.
+    pub(super) fn close_connections(
+        &mut self,
+        ctx: &mut Context<'_>,
+        slots: impl IntoIterator<Item = Slot>,
+    ) {
+        for slot in slots {
             if self.connections.get(slot).state != ConnectionState::Disconnected {
                 self.disconnect(ctx, slot, Disconnect::Local);
             }
@@ -338,7 +287,7 @@ impl Client {
     pub(super) fn end(&mut self, ctx: &mut Context<'_>) {
         self.closing = Closing::Done;
         self.finish_callbacks(ctx);
-        self.disconnect_all(ctx);
+        self.close_connections(ctx, 0..self.led_by.len() as Slot * 2);
         self.woken.push(Woken::Completed);
         ctx.fact(self.rank, Fact::ClientClosed { producer: self.me });
     }

@@ -7,18 +7,19 @@ use std::sync::Arc;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, Node};
-use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::log::partition::next_sequence;
 use crate::sim::log_event::ProducerEvent;
+use crate::sim::producer::api::Closing;
 use crate::sim::producer::connections::Slot;
 use crate::sim::producer::java::batch::{BatchId, LeaderOfRetry, Stage};
-use crate::sim::producer::java::client::{Client, Left, Woken};
+use crate::sim::producer::java::client::{Client, Left};
+use crate::sim::producer::java::errors::{exception_of, is_fatal};
+use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::idempotence::{Idempotence, ProducerIdState};
-use crate::sim::producer::java::metadata::{News, Standing};
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};
 use crate::sim::runtime::context::Context;
-use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
+use crate::sim::view::ConnectionState;
 
 /// A response to a produce request of one partition, with its frame: what byte counters take any
 /// response for.
@@ -86,9 +87,13 @@ impl Client {
             return;
         }
         let Some((producer_id, epoch)) = ctx.requests.get(id).producer_id else {
+            let version = self.settings.version;
+            let denied = exception_of(ErrorCode::ClusterAuthorizationFailed, version);
+            if !version.survives_denied_producer_id() {
+                return self.fail_for_good(ctx, denied);
+            }
             // `Sender.shouldHandleAuthorizationError`: what waits fails, and the client asks again.
-            let error = ErrorCode::ClusterAuthorizationFailed;
-            self.abort_batches(ctx, (error.exception(), error.default_message()));
+            self.abort_batches(ctx, &denied, Abort::All);
             self.idempotence.state = ProducerIdState::Wanted;
             let backoff_ms = self.settings.retry_backoff.initial_ms.max(1);
             self.producer_id_retry_ms = ctx.now.as_millis().saturating_add(backoff_ms);
@@ -109,101 +114,8 @@ impl Client {
         ctx.fact(self.rank, fact);
     }
 
-    /// Metadata replaces what was known, partition by partition where it is not older.
-    #[cold]
-    fn on_metadata(&mut self, ctx: &mut Context<'_>, id: RequestId) {
-        let request = ctx.requests.get(id);
-        let Some(image) = request.image.clone() else {
-            return;
-        };
-        let (topics, denied) = (request.topics.clone(), request.denied_topics.clone());
-        self.fix_weights();
-        let mut news = News::Nothing;
-        let mut wants_another = false;
-        for &topic in &topics {
-            if denied.contains(&topic) {
-                self.log_topic_error(ctx, topic, ErrorCode::TopicAuthorizationFailed);
-                self.forget_denied(topic, ctx.now);
-                continue;
-            }
-            let known = image.topic(topic);
-            if !self.follow_deletions(topic, known.deletions) || known.partitions.is_empty() {
-                self.log_topic_error(ctx, topic, ErrorCode::UnknownTopicOrPartition);
-                wants_another = true;
-                continue;
-            }
-            let before = self.metadata.topic(topic);
-            let (from, to) = (before.queues.len(), known.partitions.len());
-            if !before.is_known || from < to {
-                news = News::Newer;
-            }
-            self.learn_partitions(topic, &known.partitions);
-            if (1..to).contains(&from) {
-                self.say_learned(ctx, topic, (from as u32, to as u32));
-            }
-            for place in self.metadata.topic(topic).queues.clone() {
-                let queue = &mut self.accumulator.queues[place as usize];
-                // The client may have heard of a partition from a broker that knows more.
-                let state = image.find(queue.partition);
-                let Some(state) = state.filter(|state| state.epoch >= queue.leader_epoch) else {
-                    continue;
-                };
-                let is_newer = state.epoch > queue.leader_epoch;
-                queue.leader_epoch = state.epoch;
-                self.accumulator.front_mut(place).leader = state.leader;
-                wants_another |= state.leader.is_none();
-                if is_newer {
-                    news = News::Newer;
-                    self.skip_backoff(place);
-                }
-            }
-        }
-        let own_rack = self.rack(ctx.config);
-        let nodes = (0_u16..).zip(&image.unfenced).zip(&ctx.config.brokers);
-        let nodes = nodes
-            .filter(|((_, unfenced), _)| **unfenced)
-            .map(|((broker, _), config)| {
-                let standing = Standing::of(own_rack.as_deref(), config.rack.as_deref());
-                (BrokerIndex(broker), standing)
-            });
-        self.metadata.learn_nodes(nodes);
-        self.sort_by_leader();
-        let backoff = self.settings.retry_backoff;
-        let moment = (news, ctx.now.as_millis());
-        self.metadata
-            .end_update(moment, &topics, backoff, &mut self.draws.retry_backoff);
-        if wants_another {
-            self.metadata.request_update();
-        }
-        self.woken.push(Woken::Metadata);
-        if news == News::Newer {
-            let (producer, topics) = (self.me, self.metadata.topics_known());
-            ctx.fact(self.rank, Fact::MetadataUpdated { producer, topics });
-        }
-    }
-
-    /// The client may not describe this topic, so its metadata no longer has it.
-    fn forget_denied(&mut self, topic: TopicIndex, now: SimTime) {
-        let state = self.metadata.topic_mut(topic);
-        (state.is_known, state.denied_at) = (false, now);
-        for &place in &state.queues {
-            self.accumulator.front_mut(place).leader = None;
-        }
-    }
-
-    fn say_learned(&self, ctx: &mut Context<'_>, topic: TopicIndex, (from, to): (u32, u32)) {
-        let producer = self.me;
-        let fact = Fact::PartitionsLearned {
-            producer,
-            topic,
-            from,
-            to,
-        };
-        ctx.fact(self.rank, fact);
-    }
-
     /// KIP-951: a retried batch goes at once to a leader that is newer than its last attempt.
-    fn skip_backoff(&mut self, place: u32) {
+    pub(super) fn skip_backoff(&mut self, place: u32) {
         for id in self.accumulator.queues[place as usize].deque.clone() {
             self.skip_backoff_of(id);
         }
@@ -224,7 +136,7 @@ impl Client {
             match part.error {
                 // The broker has it, and has forgotten where: a success without offset.
                 None | Some(ErrorCode::DuplicateSequenceNumber) => self.succeed(ctx, id, part),
-                Some(error) => self.on_error(ctx, part.batch, error, slot),
+                Some(error) => self.on_error(ctx, part, error, slot),
             }
         }
         self.learn_named_leaders(&parts);
@@ -262,10 +174,9 @@ impl Client {
     pub(super) fn lose_produce(&mut self, ctx: &mut Context<'_>, id: RequestId, error: ErrorCode) {
         let slot = ctx.requests.get(id).channel.slot;
         // The broker may still work on the request: its parts stay there.
-        let batches: Vec<BatchId> = ctx.requests.get(id).parts.iter().map(|p| p.batch).collect();
-        for batch in batches {
-            self.unmute(batch);
-            self.on_error(ctx, batch, error, slot);
+        for part in &ctx.requests.get(id).parts.clone() {
+            self.unmute(part.batch);
+            self.on_error(ctx, part, error, slot);
         }
     }
 
@@ -318,15 +229,20 @@ impl Client {
 
     /// A batch came back with an error: it is sent again, or fails.
     #[cold]
-    fn on_error(&mut self, ctx: &mut Context<'_>, id: BatchId, error: ErrorCode, slot: Slot) {
+    fn on_error(&mut self, ctx: &mut Context<'_>, sent: &Part, error: ErrorCode, slot: Slot) {
         self.left = Left::Something;
+        if error.is_invalid_metadata() {
+            self.metadata.request_update();
+        }
+        let id = sent.batch;
         let batch = self.accumulator.batches.get(id);
         if batch.stage == Stage::ExpiredInFlight {
-            // `Sender.failBatch` counts such a batch a second time.
-            let topic = self.accumulator.queues[batch.queue as usize].topic.index();
-            let records = batch.records;
-            self.metrics
-                .batch_failed(topic, records, ctx.now.as_millis());
+            // `Sender.failBatch` counts such a batch again. A closed client completes no request.
+            if self.closing != Closing::Done {
+                let topic = self.accumulator.queues[batch.queue as usize].topic.index();
+                self.metrics
+                    .batch_failed(topic, batch.records, ctx.now.as_millis());
+            }
             self.release_expired(ctx, id);
             return;
         }
@@ -335,10 +251,7 @@ impl Client {
             self.split(ctx, id);
             return;
         }
-        if error.is_invalid_metadata() {
-            self.metadata.request_update();
-        }
-        if self.may_retry(ctx, id, error) {
+        if self.may_retry(ctx, sent, error) {
             self.log_retry(ctx, id, error, slot);
             self.retry(ctx, id, error);
             return;
@@ -352,22 +265,13 @@ impl Client {
             ErrorCode::OutOfOrderSequenceNumber | ErrorCode::UnknownProducerId
         );
         let adjusts = (had_retries || leaves_gap) && self.idempotence.is_on();
-        let node = match self.connections.node_of(slot) {
-            Node::Bootstrap(broker) => -1 - i32::from(broker.0),
-            Node::Broker(broker) => ctx.config.brokers[broker.index()].id as i32,
-        };
         let failed = (batch.base_sequence, batch.records);
-        let topic = self.accumulator.queues[place as usize].topic;
-        let text = match error {
-            ErrorCode::TopicAuthorizationFailed => {
-                message::topic_not_authorized(&ctx.config.topics[topic.index()].name)
-            }
-            error => Self::text_of(error, node),
-        };
-        if self.transaction.is_none() && self.idempotence.is_fatal(error) {
-            self.fail_for_good(ctx, error, &text);
+        let exception = self.exception_of_batch(ctx, sent, error, slot);
+        let is_only_idempotent = self.idempotence.is_on() && self.transaction.is_none();
+        if is_only_idempotent && is_fatal(&exception, self.settings.version) {
+            self.fail_for_good(ctx, Arc::clone(&exception));
         }
-        self.fail_batch(ctx, id, error.exception(), text);
+        self.fail_batch(ctx, id, exception);
         self.release(id, ctx.now);
         if adjusts && self.transaction.is_some() {
             Idempotence::close_gap(&mut self.accumulator, place, failed);
@@ -376,12 +280,40 @@ impl Client {
         }
     }
 
+    /// What the callbacks of a batch get for an error (`Sender.failBatch`).
+    fn exception_of_batch(
+        &self,
+        ctx: &Context<'_>,
+        sent: &Part,
+        error: ErrorCode,
+        slot: Slot,
+    ) -> Arc<Exception> {
+        let version = self.settings.version;
+        let node = match self.connections.node_of(slot) {
+            Node::Bootstrap(broker) => -1 - i32::from(broker.0),
+            Node::Broker(broker) => ctx.config.brokers[broker.index()].id as i32,
+        };
+        let is_lost = self.connections.get(slot).state == ConnectionState::Disconnected;
+        let text = match error {
+            ErrorCode::NetworkException if is_lost && version.at_least(2, 8) => {
+                message::disconnected(node)
+            }
+            ErrorCode::RequestTimedOut if is_lost => message::disconnected_due_to_timeout(node),
+            ErrorCode::ClusterAuthorizationFailed => message::NOT_IDEMPOTENT.to_owned(),
+            ErrorCode::TopicAuthorizationFailed => {
+                let topic = sent.partition.name().topic;
+                message::topic_not_authorized(&ctx.config.topics[topic.index()].name)
+            }
+            _ => return exception_of(error, version),
+        };
+        Exception::shared(error.exception(), text)
+    }
+
     /// A fatal error of an idempotent producer: the sender gives up everything at its next turn.
-    fn fail_for_good(&mut self, ctx: &mut Context<'_>, error: ErrorCode, text: &str) {
+    fn fail_for_good(&mut self, ctx: &mut Context<'_>, fatal: Arc<Exception>) {
         if self.fatal.is_some() {
             return;
         }
-        let fatal = Exception::shared(error.exception(), text);
         let fact = Fact::ClientFailed {
             producer: self.me,
             exception: Arc::clone(&fatal),
@@ -393,9 +325,9 @@ impl Client {
         self.sleep.wake_by(ctx.now);
     }
 
-    fn may_retry(&mut self, ctx: &Context<'_>, id: BatchId, error: ErrorCode) -> bool {
+    fn may_retry(&mut self, ctx: &Context<'_>, sent: &Part, error: ErrorCode) -> bool {
         let now_ms = ctx.now.as_millis();
-        let batch = self.accumulator.batches.get(id);
+        let batch = self.accumulator.batches.get(sent.batch);
         let in_time = batch.age_ms(now_ms) < self.settings.delivery_timeout_ms;
         if !in_time || batch.attempts >= self.settings.retries {
             return false;
@@ -408,13 +340,21 @@ impl Client {
         if !self.idempotence.is_on() || error != ErrorCode::OutOfOrderSequenceNumber {
             return error.is_retriable();
         }
-        // An earlier batch that is still to come will fix it; else the client bumps its epoch.
         let sequences = self.accumulator.queues[batch.queue as usize].sequences;
         let follows = batch.base_sequence == next_sequence(sequences.last_acked, 1);
-        if self.transaction.is_some() {
-            return sequences.unresolved.is_none() && !follows;
+        let was_renumbered = (sent.epoch, sent.base_sequence) != (batch.epoch, batch.base_sequence);
+        // Its new number, or an earlier batch that is still to come, will close the gap.
+        if sequences.unresolved.is_none() && (was_renumbered || !follows) {
+            return true;
         }
-        if sequences.unresolved.is_none() && follows {
+        if self.transaction.is_some() {
+            return false;
+        }
+        // The gap is permanent. After an expiry, only the batch right behind it bumps the epoch.
+        if sequences
+            .unresolved
+            .is_none_or(|next| next == batch.base_sequence)
+        {
             self.idempotence.request_bump(batch.queue);
         }
         true

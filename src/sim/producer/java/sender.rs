@@ -5,18 +5,17 @@
 //! after a response, an append or a timer, never twice at one moment for the same one.
 
 use crate::sim::config::BROKERS_MAX;
-use crate::sim::fact::{ErrorClass, Exception};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
 use crate::sim::producer::java::accumulator::{Patience, Readiness, Urgency};
 use crate::sim::producer::java::client::{Client, Left};
 use crate::sim::producer::java::drain::Drain;
+use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::retry_backoff::RetryBackoff;
 use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::producer::java::transaction::{Serving, State};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::pool::ones;
-use crate::sim::view::ConnectionState;
 
 /// Turns of the sender at one moment: each sends at least one request, so this is never reached
 /// unless `max.in.flight.requests.per.connection` is absurdly large.
@@ -77,7 +76,7 @@ impl Client {
         }
         self.update_metadata(ctx);
         if let Some(fatal) = self.fatal.clone() {
-            self.give_up_for_good(ctx, &fatal);
+            self.abort_batches(ctx, &fatal, Abort::All);
         } else if self.idempotence.is_on() && self.transaction.is_none() {
             self.idempotence.resolve(&mut self.accumulator);
             if self.idempotence.bump(&mut self.accumulator) {
@@ -99,6 +98,9 @@ impl Client {
         }
         self.finish_closing(ctx);
         let now_ms = ctx.now.as_millis();
+        if serving == Serving::OnlyTransaction {
+            self.poll_every(self.settings.retry_backoff_ms, now_ms);
+        }
         // An update that is due already waits for a node, not for the clock.
         let update_ms = self.metadata.due_ms(&self.settings.metadata);
         if update_ms > now_ms {
@@ -140,12 +142,13 @@ impl Client {
         }
     }
 
-    /// After a fatal error nothing is sent, and nothing is kept.
-    #[cold]
-    fn give_up_for_good(&mut self, ctx: &mut Context<'_>, fatal: &Exception) {
-        if let ErrorClass::Java(class) = fatal.class {
-            self.abort_batches(ctx, (class, &fatal.text));
-        }
+    /// The thread polls for at most `poll_ms` at a time. It is woken only for the first poll that
+    /// may find a timeout.
+    pub(super) fn poll_every(&mut self, poll_ms: u64, now_ms: u64) {
+        let rebootstrap_ms = self.metadata.rebootstrap_ms(&self.settings.metadata);
+        let first_ms = self.timeout_not_before_ms.min(rebootstrap_ms);
+        self.sleep
+            .wake_by_ms(first_ms.max(now_ms.saturating_add(poll_ms.max(1))));
     }
 
     /// One turn: ready nodes, drain, expiry, requests.
@@ -209,6 +212,8 @@ impl Client {
             };
             let Some(leader) = front.leader else {
                 look.has_unknown_leaders = true;
+                let topic = self.accumulator.queues[place as usize].topic;
+                self.metadata.touch(topic, now_ms);
                 continue;
             };
             if front.is_muted {
@@ -270,7 +275,7 @@ impl Client {
         let Some(manager) = &mut self.transaction else {
             return true;
         };
-        if manager.is_asking() {
+        if manager.is_asking() && manager.is_ongoing() {
             return false;
         }
         if !manager.is_ongoing() || manager.is_completing() || !manager.abort_to_close() {
@@ -286,9 +291,7 @@ impl Client {
         let idle_ms = self.settings.connections_max_idle_ms;
         let mut next = u64::MAX;
         for connection in self.connections.timing_out() {
-            if connection.state == ConnectionState::Connecting {
-                next = next.min(connection.setup_deadline_ms);
-            }
+            next = next.min(connection.setup_deadline_ms);
             // `NetworkClient.poll` sleeps for `request.timeout.ms` at most: a request that times
             // out while nothing else happens is noticed when that sleep is over, not before.
             if connection.is_waiting() {

@@ -157,6 +157,26 @@ impl TransactionManager {
         self.move_to(State::InTransaction)
     }
 
+    /// What `send()` throws before the append, up to 3.1.0 (`failIfNotReadyForSend`).
+    pub(in crate::sim::producer) fn check_before_append(
+        &self,
+    ) -> Result<(), (ExceptionClass, String)> {
+        if self.state == State::InTransaction || self.client.checks_state_after_append() {
+            return Ok(());
+        }
+        Err(if self.has_error() {
+            (ExceptionClass::Kafka, message::SEND_IN_ERROR_STATE.into())
+        } else if self.producer.is_none() {
+            (
+                ExceptionClass::IllegalState,
+                message::SEND_BEFORE_INIT.into(),
+            )
+        } else {
+            let text = format!("Cannot call send in state {}", self.state.name());
+            (ExceptionClass::IllegalState, text)
+        })
+    }
+
     fn join(&mut self, queue: u32, name: impl Fn() -> String) -> Outcome {
         if self.state == State::InTransaction && self.memberships.of(queue) != Membership::Out {
             return self.check_pending("send");

@@ -69,9 +69,11 @@ pub enum CoordinatorType {
 pub enum Current {
     /// The thread waits until its node is ready, up to a moment.
     AwaitingNode(TxnRequest, Slot, SimTime),
+    /// Any node will do; the thread waits for this one, which was already being connected.
+    AwaitingAny(TxnRequest, Slot),
     /// The thread sleeps before it sends a request again.
     Sleeping(TxnRequest, Slot, SimTime),
-    /// The thread sleeps because nobody can be asked.
+    /// The thread sleeps because the node that it chose could not be reached.
     Pausing(SimTime),
     /// It is on its way.
     InFlight(TxnRequest),

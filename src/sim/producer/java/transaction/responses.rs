@@ -4,14 +4,19 @@
 
 use std::sync::Arc;
 
+use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
+use crate::kafka::message::topic_not_authorized;
 use crate::kafka::transaction::{
     NO_PRODUCER_ID, ProducerIdAndEpoch, TransactionResult, TransactionVersion,
 };
 use crate::kafka::transaction_message as message;
+use crate::kafka::version::KafkaVersion;
+use crate::sim::environment::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::producer::java::client::Client;
+use crate::sim::producer::java::errors::exception_of;
 use crate::sim::producer::java::transaction::requests::{
     CoordinatorType, Current, For, TxnRequest, TxnRequestKind,
 };
@@ -40,13 +45,57 @@ impl Client {
         };
         match manager.current.take() {
             Some(Current::InFlight(request)) => match answer {
-                TxnAnswer::Error(error) => manager.on_error(request, error),
+                TxnAnswer::Error(error) => {
+                    let exception = self.exception_of_request(ctx, &manager, &request, error);
+                    manager.on_error(request, error, exception);
+                }
                 answer => self.on_success(ctx, &mut manager, (request, answer)),
             },
             other => manager.current = other,
         }
         self.log_transition(ctx, &mut manager);
         self.put_back(manager);
+    }
+
+    /// The exception of an error code. That of a denial names the group or the topics.
+    fn exception_of_request(
+        &self,
+        ctx: &Context<'_>,
+        manager: &TransactionManager,
+        request: &TxnRequest,
+        error: ErrorCode,
+    ) -> Arc<Exception> {
+        let text = match (error, &request.kind, &manager.offsets) {
+            (ErrorCode::GroupAuthorizationFailed, _, Some((group, _))) => {
+                let group = &ctx.config.groups[group.index()].name;
+                format!("Not authorized to access group: {group}")
+            }
+            (
+                ErrorCode::TopicAuthorizationFailed,
+                TxnRequestKind::AddPartitions { queues, .. },
+                _,
+            ) => topic_not_authorized(&self.denied_topics(ctx, queues).join(", ")),
+            _ => return exception_of(error, manager.client),
+        };
+        Exception::shared(error.exception(), text)
+    }
+
+    /// The topics of these queues that the client may not write to. A real response has an error
+    /// for each partition; the simulated one has only the first.
+    fn denied_topics<'a>(&self, ctx: &'a Context<'_>, queues: &[u32]) -> Vec<&'a str> {
+        let principal = ctx.access.principal(ClientIndex::Producer(self.me));
+        let mut denied = Vec::new();
+        for &queue in queues {
+            let topic = self.accumulator.queues[queue as usize].topic;
+            let name = &*ctx.config.topics[topic.index()].name;
+            let is_allowed = ctx.access.authorizer.as_ref().is_none_or(|authorizer| {
+                authorizer.allows(principal, AclOperation::Write, (ResourceType::Topic, name))
+            });
+            if !is_allowed && !denied.contains(&name) {
+                denied.push(name);
+            }
+        }
+        denied
     }
 
     fn on_success(
@@ -129,9 +178,8 @@ enum Verdict {
 
 impl TransactionManager {
     /// A request was answered with an error.
-    fn on_error(&mut self, mut request: TxnRequest, error: ErrorCode) {
-        let verdict = verdict(&request.kind, error);
-        match verdict {
+    fn on_error(&mut self, mut request: TxnRequest, error: ErrorCode, own: Arc<Exception>) {
+        match verdict(&request.kind, error, own, self.client) {
             Verdict::LookUp => self.redirect(request),
             Verdict::Retry => {
                 let is_first = self.memberships.places(Membership::In).is_empty();
@@ -170,64 +218,74 @@ impl TransactionManager {
     }
 }
 
-fn verdict(kind: &TxnRequestKind, error: ErrorCode) -> Verdict {
+/// What a client's handler makes of an error, whose exception is `own`.
+fn verdict(
+    kind: &TxnRequestKind,
+    error: ErrorCode,
+    own: Arc<Exception>,
+    client: KafkaVersion,
+) -> Verdict {
     use ErrorCode as E;
-    let own = || Exception::shared(error.exception(), error.default_message());
+    use TxnRequestKind as K;
     let kafka = |text: String| Exception::shared(ExceptionClass::Kafka, text);
-    let is_commit_of_offsets = *kind == TxnRequestKind::CommitOffsets;
-    match error {
-        E::NotCoordinator | E::CoordinatorNotAvailable => match kind {
-            TxnRequestKind::FindCoordinator(_) => Verdict::Retry,
-            _ => Verdict::LookUp,
-        },
-        E::RequestTimedOut if is_commit_of_offsets => Verdict::LookUp,
-        error if error.is_retriable() => Verdict::Retry,
-        E::InvalidProducerEpoch | E::ProducerFenced => {
-            let fenced = E::ProducerFenced;
-            Verdict::Fatal(Exception::shared(
-                fenced.exception(),
-                fenced.default_message(),
-            ))
+    let is_in_transaction = matches!(
+        kind,
+        K::AddPartitions { .. } | K::AddOffsets | K::EndTxn { .. }
+    );
+    let is_abort = matches!(kind, K::EndTxn { result, .. } if *result == TransactionResult::Abort);
+    match (error, kind) {
+        (E::NotCoordinator | E::CoordinatorNotAvailable, K::FindCoordinator(_)) => Verdict::Retry,
+        (E::NotCoordinator | E::CoordinatorNotAvailable, _)
+        | (E::RequestTimedOut, K::CommitOffsets) => Verdict::LookUp,
+        _ if error.is_retriable() => Verdict::Retry,
+        (E::InvalidProducerEpoch, K::CommitOffsets) if !client.at_least(3, 6) => {
+            Verdict::Fatal(own)
         }
-        E::TransactionAbortable => match kind {
-            TxnRequestKind::EndTxn {
-                result: TransactionResult::Abort,
-                ..
-            } => Verdict::Fatal(kafka(message::FAILED_TO_ABORT.to_owned())),
-            _ => Verdict::Abortable(own()),
-        },
-        E::UnknownProducerId if !is_commit_of_offsets => match kind {
-            TxnRequestKind::InitProducerId(_) => Verdict::Fatal(kafka(unexpected(kind, error))),
-            _ => Verdict::AbortableWithEpoch(own()),
-        },
-        E::UnknownMemberId | E::IllegalGeneration if is_commit_of_offsets => {
+        (E::InvalidProducerEpoch | E::ProducerFenced, _) => {
+            Verdict::Fatal(exception_of(E::ProducerFenced, client))
+        }
+        (E::TransactionAbortable, _) if is_abort && client.at_least(4, 1) => {
+            Verdict::Fatal(kafka(message::FAILED_TO_ABORT.to_owned()))
+        }
+        (E::TransactionAbortable | E::GroupAuthorizationFailed, _)
+        | (E::TopicAuthorizationFailed, K::AddPartitions { .. })
+        | (E::FencedInstanceId, K::CommitOffsets) => Verdict::Abortable(own),
+        (E::UnknownMemberId | E::IllegalGeneration, K::CommitOffsets) => {
             let why = error.default_message();
             let text = format!(
                 "Transaction offset Commit failed due to consumer group metadata mismatch: {why}"
             );
             Verdict::Abortable(Exception::shared(ExceptionClass::CommitFailed, text))
         }
-        E::FencedInstanceId | E::GroupAuthorizationFailed if is_commit_of_offsets => {
-            Verdict::Abortable(own())
+        (
+            E::TransactionalIdAuthorizationFailed | E::ClusterAuthorizationFailed,
+            K::InitProducerId(_),
+        ) if client.survives_denied_producer_id() => Verdict::Abortable(own),
+        (E::TransactionalIdAuthorizationFailed, _)
+        | (E::ClusterAuthorizationFailed, K::InitProducerId(_))
+        | (E::InvalidTxnState, K::EndTxn { .. }) => Verdict::Fatal(own),
+        (E::InvalidTxnState, _) if is_in_transaction && client.at_least(3, 6) => {
+            Verdict::Fatal(own)
         }
-        E::TransactionalIdAuthorizationFailed | E::ClusterAuthorizationFailed
-            if matches!(kind, TxnRequestKind::InitProducerId(_)) =>
+        (E::InvalidProducerIdMapping, _)
+            if is_in_transaction && client.treats_pid_mapping_as_fatal() =>
         {
-            Verdict::Abortable(own())
+            Verdict::Fatal(own)
         }
-        E::TransactionalIdAuthorizationFailed => Verdict::Fatal(own()),
-        E::InvalidTxnState | E::InvalidProducerIdMapping => match kind {
-            TxnRequestKind::AddPartitions { .. }
-            | TxnRequestKind::AddOffsets
-            | TxnRequestKind::EndTxn { .. } => Verdict::Fatal(own()),
-            _ => Verdict::Fatal(kafka(unexpected(kind, error))),
-        },
-        error => match kind {
-            TxnRequestKind::AddPartitions { .. } => Verdict::Abortable(kafka(format!(
-                "Could not add partitions to transaction due to errors: {error}"
-            ))),
-            kind => Verdict::Fatal(kafka(unexpected(kind, error))),
-        },
+        (E::InvalidProducerIdMapping | E::UnknownProducerId, _)
+            if is_in_transaction && client.bumps_epochs() =>
+        {
+            Verdict::AbortableWithEpoch(own)
+        }
+        // Older clients wrap these, and the wrapper's message is its cause.
+        (E::InvalidTxnState | E::InvalidProducerIdMapping, K::AddPartitions { .. }) => {
+            let class = error.exception().qualified_name();
+            Verdict::Fatal(kafka(format!("{class}: {}", own.text)))
+        }
+        (_, K::AddPartitions { .. }) => Verdict::Abortable(kafka(format!(
+            "Could not add partitions to transaction due to errors: {error}"
+        ))),
+        _ => Verdict::Fatal(kafka(unexpected(kind, error))),
     }
 }
 

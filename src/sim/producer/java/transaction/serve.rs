@@ -12,9 +12,8 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction_message as message;
 use crate::sim::fact::Exception;
 use crate::sim::producer::connections::Slot;
-use crate::sim::producer::java::accumulator::Queue;
-use crate::sim::producer::java::batch::{BatchId, Stage};
 use crate::sim::producer::java::client::{Client, Woken};
+use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::network::LeastLoaded;
 use crate::sim::producer::java::transaction::TransactionManager;
 use crate::sim::producer::java::transaction::requests::{
@@ -87,9 +86,15 @@ impl Client {
         self.resolve_sequences(manager);
         if manager.state == State::FatalError {
             if let Some(error) = manager.last_error.clone() {
-                self.abort_records(ctx, &error, Which::All);
+                self.abort_batches(ctx, &error, Abort::All);
             }
             return Step::Wait;
+        }
+        if let Some(error) = manager.take_authorization_error() {
+            self.abort_batches(ctx, &error, Abort::All);
+        }
+        if self.fails_authentication(manager) {
+            return Step::Another;
         }
         match manager.current.take() {
             Some(Current::InFlight(request)) => {
@@ -113,21 +118,52 @@ impl Client {
             Some(Current::AwaitingNode(request, slot, deadline)) => {
                 return self.await_node(ctx, manager, (request, slot, deadline));
             }
+            Some(Current::AwaitingAny(request, slot)) => {
+                if self.connections.get(slot).state == ConnectionState::Disconnected {
+                    return self.retry_elsewhere(ctx, manager, request);
+                }
+                return self.address(ctx, manager, request);
+            }
         }
         if manager.state == State::AbortableError
             && let Some(error) = manager.last_error.clone()
         {
-            self.abort_records(ctx, &error, Which::Undrained);
+            self.abort_batches(ctx, &error, Abort::Undrained);
         } else if manager.state == State::AbortingTransaction {
-            let class = ExceptionClass::TransactionAborted;
+            let class = if manager.client.at_least(2, 7) {
+                ExceptionClass::TransactionAborted
+            } else {
+                ExceptionClass::Kafka
+            };
             let error = Exception::shared(class, message::BATCH_ABORTED);
-            self.abort_records(ctx, &error, Which::Undrained);
+            self.abort_batches(ctx, &error, Abort::Undrained);
         }
         match manager.next_request(!self.accumulator.is_empty()) {
             Next::Nothing => Step::Data,
             Next::GivenUp => Step::Another,
             Next::Request(request) => self.address(ctx, manager, request),
         }
+    }
+
+    /// Whether the awaited node has failed authentication since it was last ready. The request that
+    /// waits for it is then dropped, and any other queued request makes the error fatal
+    /// (`TransactionManager.authenticationFailed`).
+    fn fails_authentication(&self, manager: &mut TransactionManager) -> bool {
+        let Some(Current::AwaitingNode(_, slot, _) | Current::AwaitingAny(_, slot)) =
+            &manager.current
+        else {
+            return false;
+        };
+        // A re-authentication begins once the request is sent, so its failure is a disconnect.
+        let is_new = !self.connections.get(*slot).handshake.is_renewal();
+        let Some(error) = self.authentication_errors.get(slot).filter(|_| is_new) else {
+            return false;
+        };
+        manager.current = None;
+        if !manager.pending.is_empty() {
+            manager.fatal(Arc::clone(error));
+        }
+        true
     }
 
     /// Finds who is to be asked.
@@ -143,13 +179,14 @@ impl Client {
                     let deadline = self.node_deadline(ctx);
                     self.await_node(ctx, manager, (request, slot, deadline))
                 }
-                LeastLoaded::Wait => {
-                    manager.enqueue(request);
+                LeastLoaded::Connecting(slot) => {
+                    manager.current = Some(Current::AwaitingAny(request, slot));
                     Step::Wait
                 }
-                LeastLoaded::Nobody => {
+                LeastLoaded::Busy | LeastLoaded::Nobody => {
                     manager.reenqueue(request);
-                    self.pause(ctx, manager);
+                    let poll = SimSpan::from_millis(manager.retry_backoff_ms.max(1));
+                    self.sleep.wake_by(ctx.now + poll);
                     Step::Wait
                 }
             };
@@ -203,7 +240,17 @@ impl Client {
             manager.current = Some(Current::AwaitingNode(request, slot, deadline));
             return Step::Wait;
         }
-        // It cannot be reached: somebody else may be the coordinator by now.
+        self.retry_elsewhere(ctx, manager, request)
+    }
+
+    /// A request's node cannot be reached; another may be the coordinator by now
+    /// (`Sender.maybeFindCoordinatorAndRetry`).
+    fn retry_elsewhere(
+        &mut self,
+        ctx: &Context<'_>,
+        manager: &mut TransactionManager,
+        request: TxnRequest,
+    ) -> Step {
         if request.coordinator().is_some() {
             manager.redirect(request);
             return Step::Another;
@@ -307,40 +354,6 @@ impl Client {
         }
     }
 
-    /// Batches fail without being sent, or whatever became of them.
-    fn abort_records(&mut self, ctx: &mut Context<'_>, error: &Arc<Exception>, which: Which) {
-        let mut queues = self.accumulator.queues.iter();
-        let is_there = |queue: &Queue| {
-            !queue.deque.is_empty() || (which == Which::All && !queue.unfinished.is_empty())
-        };
-        if !queues.any(is_there) {
-            return;
-        }
-        self.accumulator.settle_all();
-        let mut doomed: Vec<BatchId> = Vec::new();
-        for queue in &self.accumulator.queues {
-            if which == Which::All {
-                doomed.extend(&queue.unfinished);
-            }
-            doomed.extend(&queue.deque);
-        }
-        for id in doomed {
-            let batch = self.accumulator.batches.get(id);
-            let stage = batch.stage;
-            let is_spared = which == Which::Undrained && batch.base_sequence >= 0;
-            // A retried batch stands in both lists.
-            if is_spared || matches!(stage, Stage::Free | Stage::ExpiredInFlight) {
-                continue;
-            }
-            self.report_failure(ctx, id, Arc::clone(error));
-            if stage == Stage::InFlight {
-                self.accumulator.batches.get_mut(id).stage = Stage::ExpiredInFlight;
-            } else {
-                self.release(id, ctx.now);
-            }
-        }
-    }
-
     /// The connection of a transactional request is gone: whoever coordinates now is asked again.
     pub(in crate::sim::producer) fn lose_transactional(&mut self) {
         let Some(mut manager) = self.transaction.take() else {
@@ -352,13 +365,4 @@ impl Client {
         }
         self.put_back(manager);
     }
-}
-
-/// Which batches fail.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Which {
-    /// Those that were never sent (`abortUndrainedBatches`).
-    Undrained,
-    /// All (`abortBatches`).
-    All,
 }

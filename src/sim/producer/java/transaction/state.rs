@@ -5,8 +5,10 @@ use std::sync::Arc;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::transaction_message::{self as message, SequenceRecovery};
+use crate::kafka::version::KafkaVersion;
 use crate::sim::fact::Exception;
 use crate::sim::log_event::ProducerEvent;
+use crate::sim::producer::java::errors::is_fatal;
 use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 
 /// `TransactionManager.State`.
@@ -115,37 +117,36 @@ impl TransactionManager {
         let id = &self.transactional_id;
         let (producer_id, epoch) = self.producer.unwrap_or((-1, -1));
         let is = |class| error.class.is_java(class);
-        Err(if is(ExceptionClass::ProducerFenced) {
-            let text = message::fenced(id, producer_id, epoch);
-            Exception::shared(ExceptionClass::ProducerFenced, text)
-        } else if is(ExceptionClass::InvalidProducerEpoch) {
-            let text = message::old_epoch(id, producer_id, epoch);
-            Exception::shared(ExceptionClass::InvalidProducerEpoch, text)
-        } else if is(ExceptionClass::IllegalState) {
-            let text = message::invalid_previous_transition(id, producer_id, epoch);
-            Exception::shared(ExceptionClass::IllegalState, text)
-        } else {
-            Exception::shared(ExceptionClass::Kafka, message::IN_ERROR_STATE)
-        })
+        Err(
+            if is(ExceptionClass::ProducerFenced) && self.client.at_least(2, 3) {
+                let text = if self.client >= KafkaVersion::new(3, 1, 1) {
+                    message::fenced(id, producer_id, epoch)
+                } else {
+                    message::FENCED_BEFORE_3_1_1.to_owned()
+                };
+                Exception::shared(ExceptionClass::ProducerFenced, text)
+            } else if is(ExceptionClass::InvalidProducerEpoch) {
+                let text = message::old_epoch(id, producer_id, epoch);
+                Exception::shared(ExceptionClass::InvalidProducerEpoch, text)
+            } else if is(ExceptionClass::IllegalState) {
+                let text = message::invalid_previous_transition(id, producer_id, epoch);
+                Exception::shared(ExceptionClass::IllegalState, text)
+            } else {
+                Exception::shared(ExceptionClass::Kafka, message::IN_ERROR_STATE)
+            },
+        )
     }
 
     /// A batch failed for good, or `send()` ended in an exception
     /// (`maybeTransitionToErrorState`).
     pub fn on_failed(&mut self, error: &Arc<Exception>) {
-        const FATAL: [ExceptionClass; 5] = [
-            ExceptionClass::ClusterAuthorization,
-            ExceptionClass::TransactionalIdAuthorization,
-            ExceptionClass::ProducerFenced,
-            ExceptionClass::UnsupportedVersion,
-            ExceptionClass::InvalidPidMapping,
-        ];
+        if is_fatal(error, self.client) {
+            return self.fatal(Arc::clone(error));
+        }
         if self.state == State::FatalError {
             return;
         }
-        if FATAL.iter().any(|class| error.class.is_java(*class)) {
-            return self.fatal(Arc::clone(error));
-        }
-        let is_wrapped = self.client.at_least(4, 1)
+        let is_wrapped = self.client.wraps_retriable_as_abortable()
             && (error.class.is_java(ExceptionClass::Retriable)
                 || error.class.is_java(ExceptionClass::InvalidTxnState));
         let error = if is_wrapped {
@@ -165,20 +166,29 @@ impl TransactionManager {
     /// In version 1 the client itself asks for another epoch after an error
     /// (`needToTriggerEpochBumpFromClient`). Every broker that is simulated can give one.
     pub(super) fn want_epoch(&mut self) {
-        if self.version == TransactionVersion::One && self.can_raise_epoch() {
+        if self.version == TransactionVersion::One && self.client.bumps_epochs() {
             self.epoch_bump = EpochBump::AfterEnd;
         }
     }
 
-    /// Clients before 2.5 (KIP-360) keep their epoch until they are initialised again.
-    fn can_raise_epoch(&self) -> bool {
-        self.client.at_least(2, 5)
+    /// The error of a denied `InitProducerId`, if the client is in that state. It then returns to
+    /// `UNINITIALIZED` (`Sender.shouldHandleAuthorizationError`).
+    pub(super) fn take_authorization_error(&mut self) -> Option<Arc<Exception>> {
+        let error = self.last_error.take_if(|error| {
+            self.state == State::AbortableError
+                && (error
+                    .class
+                    .is_java(ExceptionClass::TransactionalIdAuthorization)
+                    || error.class.is_java(ExceptionClass::ClusterAuthorization))
+        })?;
+        self.state = State::Uninitialized;
+        Some(error)
     }
 
     /// Batches are lost that the broker may have: an abort and another epoch repair that, where
     /// the client can raise it, and nothing does where it cannot.
     pub(super) fn lose_sequences(&mut self) {
-        let recovery = if self.can_raise_epoch() {
+        let recovery = if self.client.bumps_epochs() {
             SequenceRecovery::Abort
         } else {
             SequenceRecovery::None
