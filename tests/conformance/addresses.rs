@@ -6,7 +6,7 @@ use crate::incident::{self, ONE_BROKER, at, number};
 
 const MECHANISM: &str = "unreachable addresses";
 /// By case name prefix: commands, each at the time of a recorded action or else at the start.
-const FAULTS: [(&str, &[(&str, &str)]); 6] = [
+const FAULTS: [(&str, &[(&str, &str)]); 7] = [
     (
         "advertised-refused",
         &[("", "address refuse 1"), ("repaired", "address heal 1")],
@@ -27,6 +27,18 @@ const FAULTS: [(&str, &[(&str, &str)]); 6] = [
         &[
             ("", "dns fail bootstrap"),
             ("repaired", "dns heal bootstrap"),
+        ],
+    ),
+    // The lost relay also closed Java's idle bootstrap connection, which only a reset of the link
+    // can do here. If it closed with the outage, the second disconnect would delay the rebootstrap.
+    (
+        "bootstrap-lost-then-outage-java",
+        &[
+            ("bootstrap lost", "address refuse bootstrap"),
+            ("bootstrap lost", "link reset app 1"),
+            ("outage begins", "address refuse 1"),
+            ("outage begins", "link reset app 1"),
+            ("outage ends", "address heal 1"),
         ],
     ),
     (

@@ -125,10 +125,7 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         "While authentication fails, each send() blocks until the next attempt has failed. The \
          recorded attempts took longer, probably because of cryptography on a busy machine, which \
          is not modelled. More simulated calls therefore fail in the same time.",
-        &[
-            ("security/scram-late-no-idempotence-java", "failed"),
-            ("security/tls-client-expired-java", "failed"),
-        ],
+        &[("security/scram-late-no-idempotence-java", "failed")],
     ),
     (
         "kafka-acls.sh rejects these commands for the same reason, but in other words.",
