@@ -13,7 +13,13 @@ from confluent_kafka import KafkaException  # type: ignore[import-not-found]
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import-not-found]
 
 from harness.cluster import SMALL, ClusterFailed, free_ports
-from harness.node import KAFKA_VERSION, format_storage, run_tool, start, write_properties
+from harness.node import (
+    KAFKA_VERSION,
+    format_storage,
+    run_tool,
+    start,
+    write_properties,
+)
 from harness.process import end
 from harness.relay import Relay
 

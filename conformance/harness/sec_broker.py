@@ -84,7 +84,9 @@ class Broker:
         main = "kdrill.conformance.live.SecBroker"
         self.log.write_text("")
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-        self.process: Any = start(self.properties, KAFKA_VERSION, LOGGING, main, **pipes)
+        self.process: Any = start(
+            self.properties, KAFKA_VERSION, LOGGING, main, **pipes
+        )
 
     def serves(self) -> bool:
         """Waits until the broker has started or its process has ended."""

@@ -26,15 +26,23 @@ RECORDINGS = kdrill.ROOT / "tests" / "golden" / "real" / "scenarios"
 
 
 def parse_arguments() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="conformance/run scenario", description=__doc__)
-    parser.add_argument("scenario", metavar="FILE", help="a file or a built-in scenario")
-    parser.add_argument("--runs", type=int, default=1, metavar="N", help="default: 1; 0 only predicts")
+    parser = argparse.ArgumentParser(
+        prog="conformance/run scenario", description=__doc__
+    )
+    parser.add_argument(
+        "scenario", metavar="FILE", help="a file or a built-in scenario"
+    )
+    parser.add_argument(
+        "--runs", type=int, default=1, metavar="N", help="default: 1; 0 only predicts"
+    )
     parser.add_argument(
         "--save",
         action="store_true",
         help="keep the first prediction and all runs in tests/golden/real/scenarios",
     )
-    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep logs and events in DIR")
+    parser.add_argument(
+        "--keep", type=Path, metavar="DIR", help="keep logs and events in DIR"
+    )
     return parser.parse_args()
 
 
@@ -59,20 +67,28 @@ def main() -> int:
             save(path, recording)
     differences = print_comparison(prediction, recording["runs"])
     if recording["runs"]:
-        partly = f"; {len(plan.not_played)} not played (see above)" * bool(plan.not_played)
-        print(f"\n{differences or 'No'} value{'s' * (differences > 1)} outside the tolerance{partly}")
+        partly = f"; {len(plan.not_played)} not played (see above)" * bool(
+            plan.not_played
+        )
+        print(
+            f"\n{differences or 'No'} value{'s' * (differences > 1)} outside the tolerance{partly}"
+        )
     return int(differences > 0)
 
 
 def record(plan: Plan, keep: Path | None) -> Table:
     if keep:
         keep.mkdir(parents=True, exist_ok=True)
-        run = player.play(plan, Path(tempfile.mkdtemp(prefix="run-", dir=keep.resolve())))
+        run = player.play(
+            plan, Path(tempfile.mkdtemp(prefix="run-", dir=keep.resolve()))
+        )
     else:
         with tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder:
             run = player.play(plan, Path(folder))
     values = measures.recorded(plan, run)
-    allowed = {name: measures.tolerance(plan, name, real) for name, real in values.items()}
+    allowed = {
+        name: measures.tolerance(plan, name, real) for name, real in values.items()
+    }
     return {
         "kafka": plan.release,
         "librdkafka": confluent_kafka.libversion()[0],
@@ -96,7 +112,11 @@ def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
     differences, width = 0, max(map(len, prediction))
     print(f"\n  {'':{width}}  {'predicted':>9}  recorded")
     for name, value in prediction.items():
-        real = [(it["values"][name], it["tolerances"].get(name, 0)) for it in runs if name in it["values"]]
+        real = [
+            (it["values"][name], it["tolerances"].get(name, 0))
+            for it in runs
+            if name in it["values"]
+        ]
         differs = bool(real) and not any(measures.agrees(value, *it) for it in real)
         differences += differs
         mark = "✗" if differs else " "
@@ -108,8 +128,12 @@ def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
                 row = f"{'yes' if is_predicted else 'no':>9}  in {seen} of {len(real)}"
                 print(f"{own} {name:{width}}  {row}\n      {error}")
         elif value or any(it for it, _ in real):
-            cells = [shown(it) + f" ±{allowed:g}" * bool(allowed) for it, allowed in real]
-            print(f"{mark} {name:{width}}  {shown(value):>9}  {', '.join(cells) or '-'}")
+            cells = [
+                shown(it) + f" ±{allowed:g}" * bool(allowed) for it, allowed in real
+            ]
+            print(
+                f"{mark} {name:{width}}  {shown(value):>9}  {', '.join(cells) or '-'}"
+            )
     for number, run in enumerate(runs, 1):
         for remark in run["remarks"]:
             print(f"Run {number}: {remark}")

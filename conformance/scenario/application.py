@@ -16,7 +16,7 @@ import traceback
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from pathlib import Path
+from functools import partial
 from typing import NoReturn
 
 from scenario import units, workload
@@ -42,18 +42,17 @@ class Application:
     def __init__(self, request: Table) -> None:
         self.request, self.table = request, request["table"]
         self.began: float | None = None
-        self.events = Path(request["files"] + ".events").open("w", buffering=1)
-        self.events_lock = threading.Lock()
+        self.events = append_to(request["files"] + ".events")
         self.ids = itertools.count()
         self.pending: dict[int, Pending] = {}
         self.is_java = bool(request["jar"])
         log = request["files"] + ".log"
         self.client: Client
         if self.is_java:
-            exhausted = lambda: self.emit("pool-exhausted")  # noqa: E731
+            exhausted = partial(self.emit, "pool-exhausted")
             self.client = JavaClient(request["jar"], log, self.delivered, exhausted)
         else:
-            self.client = RdkafkaClient(Path(log).open("w"), self.delivered, self.now)
+            self.client = RdkafkaClient(append_to(log), self.delivered, self.now)
         loads = [it for it in self.table.get("load", []) if "transaction" in it]
         self.transactions = Transactions(self, loads[0]) if loads else None
 
@@ -63,14 +62,24 @@ class Application:
     def emit(self, kind: str, failure: Failure | None = None, **fields: object) -> None:
         if self.began is None:
             return
-        event = {"kind": kind, "producer": self.request["name"], "at_seconds": self.now()}
+        event = {
+            "kind": kind,
+            "producer": self.request["name"],
+            "at_seconds": self.now(),
+        }
         event |= {"error": failure.error, "message": failure.message} if failure else {}
-        with self.events_lock:
-            self.events.write(json.dumps(event | fields) + "\n")
+        self.events(json.dumps(event | fields))
+
+    def crashed(self, crash: threading.ExceptHookArgs) -> None:
+        text = "".join(traceback.format_exception(crash.exc_value))
+        self.emit("application-crashed", text=text)
 
     def warm_up(self) -> None:
         """Runs the code of a cold JVM and of cold brokers, which is slow the first time."""
-        config = {"bootstrap.servers": self.request["warm_up"]["bootstrap"], "acks": "all"}
+        config = {
+            "bootstrap.servers": self.request["warm_up"]["bootstrap"],
+            "acks": "all",
+        }
         is_transactional = "transactional.id" in self.request["config"]
         if is_transactional:
             config["transactional.id"] = f"kdrill-warm-up-{os.getpid()}"
@@ -81,8 +90,12 @@ class Application:
             if is_transactional:
                 self.client.call("begin_transaction")
             for key in range(WARM_UP_RECORDS):
-                self.send(Record(self.request["warm_up"]["topic"], b"%d" % key, bytes(200)))
-            self.client.call("commit_transaction" if is_transactional else "flush", 15000)
+                self.send(
+                    Record(self.request["warm_up"]["topic"], b"%d" % key, bytes(200))
+                )
+            self.client.call(
+                "commit_transaction" if is_transactional else "flush", 15000
+            )
 
     def run(self, began: float) -> None:
         self.began = began
@@ -91,16 +104,7 @@ class Application:
         changes = [tuple(step) for step in self.request["rates"]]
         for table in self.table.get("load", []):
             Load(self, table, workload.Pace(table, changes)).start()
-        self.spawn(self.run_script)
-
-    def spawn(self, work: Callable[..., None], *arguments: object) -> None:
-        def guarded() -> None:
-            try:
-                work(*arguments)
-            except Exception:
-                self.emit("application-crashed", text=traceback.format_exc())
-
-        background(guarded)
+        self.run_script()
 
     def replace_client(self) -> None:
         """Records of the old client get no delivery result."""
@@ -130,11 +134,15 @@ class Application:
         record = pending.record
         if not self.is_java:
             time.sleep(record.callback_seconds)
-        checksum = "/".join(str(zlib.crc32(it or b"")) for it in (record.key, record.value))
-        self.emit("batch-failed" if failure else "acknowledged", failure, checksum=checksum)
+        checksum = "/".join(
+            str(zlib.crc32(it or b"")) for it in (record.key, record.value)
+        )
+        self.emit(
+            "batch-failed" if failure else "acknowledged", failure, checksum=checksum
+        )
         pending.done.set()
         if failure and self.transactions:
-            self.transactions.spoil()
+            self.transactions.spoiled.set()
         if failure and pending.on_failed:
             pending.on_failed(record)
 
@@ -152,12 +160,22 @@ class Application:
     def call(self, name: str, words: list[str]) -> Failure | None:
         """Makes one call of a script."""
         if name == "produce":
-            return self.produce(words[0], dict(word.split("=", 1) for word in words[1:]))
+            return self.produce(
+                words[0], dict(word.split("=", 1) for word in words[1:])
+            )
         if name == "send_offsets_to_transaction":
             places = [word.rpartition("=") for word in words[1:] if "-" in word]
-            rows = [(*place.rpartition("-")[::2], offset) for place, _, offset in places]
-            return self.client.send_offsets(words[0], [(t, int(p), int(o)) for t, p, o in rows])
-        timeout = round(units.seconds(words[0].removeprefix("timeout=")) * 1000) if words else None
+            rows = [
+                (*place.rpartition("-")[::2], offset) for place, _, offset in places
+            ]
+            return self.client.send_offsets(
+                words[0], [(t, int(p), int(o)) for t, p, o in rows]
+            )
+        timeout = (
+            round(units.seconds(words[0].removeprefix("timeout=")) * 1000)
+            if words
+            else None
+        )
         if name == "exit":
             self.exit()
         elif name == "new_producer":
@@ -169,7 +187,9 @@ class Application:
         return None
 
     def produce(self, topic: str, options: dict[str, str]) -> Failure | None:
-        key, value = (options[it].encode() if it in options else None for it in ("key", "value"))
+        key, value = (
+            options[it].encode() if it in options else None for it in ("key", "value")
+        )
         partition = int(options["partition"]) if "partition" in options else None
         result = self.send(Record(topic, key, value, partition))
         if isinstance(result, Failure):
@@ -179,12 +199,19 @@ class Application:
         return None
 
 
+def append_to(path: str) -> Callable[[str], object]:
+    """Writes each line at once, so that a killed process loses none and threads do not mix."""
+    file = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
+    return lambda line: os.write(file, f"{line}\n".encode())
+
+
 def main() -> None:
     application = Application(json.loads(sys.stdin.readline()))
     application.warm_up()
     application.client.call("close", 0)
     print(json.dumps("ready"), flush=True)
-    application.spawn(application.run, json.loads(sys.stdin.readline()))
+    threading.excepthook = application.crashed
+    background(application.run, json.loads(sys.stdin.readline()))
     sys.stdin.read()
     os.killpg(0, signal.SIGKILL)
 

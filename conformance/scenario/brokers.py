@@ -39,7 +39,9 @@ class Brokers(ExitStack):
     def __init__(self, plan: Plan, folder: Path) -> None:
         super().__init__()
         self.plan, self.folder = plan, folder
-        protocols = {it.name: security.listener_protocol(plan, it) for it in plan.producers}
+        protocols = {
+            it.name: security.listener_protocol(plan, it) for it in plan.producers
+        }
         self.network = Network(plan, protocols)
         self.callback(self.network.close)
         self.callback(self.kill_all)
@@ -75,7 +77,11 @@ class Brokers(ExitStack):
     def check_running(self, deadline: float) -> None:
         for number, process in self.processes.items():
             if process.poll() is not None or time.monotonic() > deadline:
-                log = self.properties(number).with_suffix(".log").read_text(errors="replace")
+                log = (
+                    self.properties(number)
+                    .with_suffix(".log")
+                    .read_text(errors="replace")
+                )
                 raise ClusterFailed(f"node {number} did not start:\n{log[-3000:]}")
 
     def knows_all_brokers(self, broker: int) -> bool:
@@ -99,7 +105,9 @@ class Brokers(ExitStack):
         protocols = {it.name: it.protocol for it in [own, *listeners]}
         controllers = [own, *(it for it in listeners if it.is_controller)]
         # Controller listeners can be advertised from 3.9, and only then need to be.
-        advertised = [it for it in listeners if plan.release >= "3.9" or not it.is_controller]
+        advertised = [
+            it for it in listeners if plan.release >= "3.9" or not it.is_controller
+        ]
         settings: dict[str, object] = {**SMALL, **support.local_settings(plan.cluster)}
         for table in plan.tables("broker"):
             if table["id"] == number:
@@ -108,8 +116,12 @@ class Brokers(ExitStack):
         settings |= security.node_settings(plan, protocols, self.folder)
         lists = {
             "process.roles": ["broker"] * is_broker + ["controller"] * is_voter,
-            "controller.quorum.voters": [f"{n}@{HOST}:{it}" for n, it in own.advertised.items()],
-            "controller.listener.names": list(dict.fromkeys(it.name for it in controllers)),
+            "controller.quorum.voters": [
+                f"{n}@{HOST}:{it}" for n, it in own.advertised.items()
+            ],
+            "controller.listener.names": list(
+                dict.fromkeys(it.name for it in controllers)
+            ),
             "listeners": [f"{it.name}://{HOST}:{it.ports[number]}" for it in listeners],
             "advertised.listeners": [
                 f"{it.name}://{HOST}:{it.advertised[number]}" for it in advertised
@@ -118,7 +130,9 @@ class Brokers(ExitStack):
         }
         settings |= {key: ",".join(items) for key, items in lists.items() if items}
         if is_broker:
-            settings["inter.broker.listener.name"] = network.listener_of[str(number)].name
+            settings["inter.broker.listener.name"] = network.listener_of[
+                str(number)
+            ].name
         return settings | {"node.id": number, "log.dirs": self.logs(number)}
 
     def start(self, number: int) -> None:
@@ -170,8 +184,12 @@ class Brokers(ExitStack):
         brokers = brokers or sorted(self.responsive) or self.plan.brokers
         return ",".join(f"{HOST}:{self.network.direct.ports[it]}" for it in brokers)
 
-    def metadata(self, brokers: list[int] | None = None) -> "AdminClient.ClusterMetadata":
-        admin = AdminClient({"bootstrap.servers": self.addresses(brokers), "log_level": 0})
+    def metadata(
+        self, brokers: list[int] | None = None
+    ) -> "AdminClient.ClusterMetadata":
+        admin = AdminClient(
+            {"bootstrap.servers": self.addresses(brokers), "log_level": 0}
+        )
         return admin.list_topics(timeout=3)
 
     def tool(self, words: list[str]) -> str | None:

@@ -11,7 +11,7 @@ import subprocess
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, Protocol, TextIO
+from typing import Any, Protocol
 
 from harness import java, rdkafka
 from harness.rdkafka import LIB
@@ -80,13 +80,15 @@ class JavaClient:
         path = os.pathsep.join([jar, java.class_path()])
         command = ["java", *java.JVM_OPTIONS, *options, "-cp", path, JAVA_APP]
         pipe = subprocess.PIPE
-        self.jvm: Any = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True)
-        self.port = int(self.jvm.stdout.readline())
+        self.jvm = subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True)
+        assert self.jvm.stdout
+        self.output = self.jvm.stdout
+        self.port = int(self.output.readline())
         self.local = threading.local()
         background(self.listen, delivered, exhausted)
 
     def listen(self, delivered: Delivered, exhausted: Callable[[], None]) -> None:
-        for event in map(json.loads, self.jvm.stdout):
+        for event in map(json.loads, self.output):
             if "id" in event:
                 delivered(event["id"], event["failure"] and Failure(**event["failure"]))
             else:
@@ -134,7 +136,12 @@ class JavaClient:
 class RdkafkaClient:
     """Uses the C API, whose errors and messages the Python binding changes."""
 
-    def __init__(self, log: TextIO, delivered: Delivered, now: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        log: Callable[[str], object],
+        delivered: Delivered,
+        now: Callable[[], float],
+    ) -> None:
         self.log, self.delivered, self.now = log, delivered, now
         # Never destroyed, because other threads may still be polling a replaced client.
         self.clients: list[Any] = []
@@ -145,7 +152,7 @@ class RdkafkaClient:
             self.delivered(record_id, failure if code else None)
 
         def logged(_level: int, facility: str, text: str) -> None:
-            print(f"{self.now():.3f} {facility} {text}", file=self.log, flush=True)
+            self.log(f"{self.now():.3f} {facility} {text}")
 
         self.clients.append(rdkafka.Client(config, delivered, logged))
 

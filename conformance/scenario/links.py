@@ -24,7 +24,9 @@ BUFFER_BYTES = 102_400
 class Link:
     """Connections from one host to one port of a node."""
 
-    def __init__(self, port: int, target: int, delay: float, rate: float | None) -> None:
+    def __init__(
+        self, port: int, target: int, delay: float, rate: float | None
+    ) -> None:
         self.port, self.target = port, target
         # One-way seconds and bytes per second, as configured and as faults have set them.
         self.configured = (delay, rate)
@@ -125,7 +127,9 @@ class Link:
         with suppress(OSError):
             sink.shutdown(socket.SHUT_WR)
 
-    def write(self, chunks: "queue.Queue[tuple[float, bytes]]", sink: socket.socket) -> None:
+    def write(
+        self, chunks: "queue.Queue[tuple[float, bytes]]", sink: socket.socket
+    ) -> None:
         for due, data in iter(chunks.get, (0, b"")):
             time.sleep(max(0, due - time.monotonic()))
             with suppress(OSError):

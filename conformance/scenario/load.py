@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from scenario import units, workload
 from scenario.clients import Failure, Record
 from scenario.kdrill import Table
+from scenario.links import background
 
 if TYPE_CHECKING:
     from scenario.application import Application, Pending
@@ -18,12 +19,12 @@ TICK_SECONDS = 0.01
 # A shorter delay is scheduling noise, which a closed load makes up for.
 NOISE_SECONDS = 0.05
 QUEUE_FULL_PAUSE_MS = 10
-# A thread that is this far behind, without having blocked, cannot keep up.
-BEHIND_SECONDS = 1
 
 
 class Load:
-    def __init__(self, application: "Application", table: Table, pace: workload.Pace) -> None:
+    def __init__(
+        self, application: "Application", table: Table, pace: workload.Pace
+    ) -> None:
         self.application, self.table, self.pace = application, table, pace
         self.records = workload.records(table)
         self.lock = threading.Lock()
@@ -36,7 +37,9 @@ class Load:
         self.poll_seconds = units.seconds(poll) if isinstance(poll, str) else 0
         self.calls = 0
         awaits = table.get("await", "none")
-        self.await_every = awaits["every"] if isinstance(awaits, dict) else int(awaits == "each")
+        self.await_every = (
+            awaits["every"] if isinstance(awaits, dict) else int(awaits == "each")
+        )
 
     def start(self) -> None:
         start, threads = self.application.request["start"], self.pace.threads
@@ -44,9 +47,9 @@ class Load:
             self.application.transactions.busy_threads += threads
         for number in range(1, threads + 1):
             first = start + (self.pace.after(start) - start) * number / threads
-            self.application.spawn(self.run, first)
+            background(self.run, first)
         if self.poll_seconds:
-            self.application.spawn(self.poll_forever, self.poll_seconds)
+            background(self.poll_forever, self.poll_seconds)
 
     def poll_forever(self, seconds: float) -> None:
         while True:
@@ -56,11 +59,11 @@ class Load:
     def run(self, due: float) -> None:
         application = self.application
         awaited: list[Pending] = []
-        while record := self.next_record():
-            is_resent = record[1]
+        while taken := self.next_record():
+            record, is_resent = taken
             if not is_resent:
                 self.wait_until(due)
-            pending = self.send(record[0], is_resent)
+            pending = self.send(record, is_resent)
             awaited += [pending] if pending and self.await_every else []
             has_awaited = bool(awaited) and len(awaited) >= self.await_every
             while has_awaited and awaited:
@@ -86,7 +89,9 @@ class Load:
         while (left := due - self.application.now()) > 0:
             if transactions:
                 transactions.advance()
-            time.sleep(min(left, TICK_SECONDS if transactions else 60))
+                transactions.spoiled.wait(min(left, TICK_SECONDS))
+            else:
+                time.sleep(min(left, 60))
 
     def send(self, record: Record, is_resent: bool) -> "Pending | None":
         application, transactions = self.application, self.application.transactions
@@ -107,7 +112,9 @@ class Load:
             if not result.retriable or policy in ("drop", "spill"):
                 if result.retriable and policy == "spill":
                     self.is_backlog_open = False
-                    (self.backlog.appendleft if is_resent else self.backlog.append)(record)
+                    (self.backlog.appendleft if is_resent else self.backlog.append)(
+                        record
+                    )
                 return None
             self.pause_before_retry(policy)
 

@@ -42,7 +42,9 @@ def predicted(plan: Plan, simulation: Simulation) -> Values:
         values["duplicates"] = totals["records_duplicated"]
         values["failed but stored"] = totals["records_failed_present"]
         values["acknowledged but lost"] = totals["records_lost_acknowledged"]
-        markers = Counter(it["result"] for it in events if it["kind"] == "marker-written")
+        markers = Counter(
+            it["result"] for it in events if it["kind"] == "marker-written"
+        )
         values |= {f"{kind} markers": markers[kind] for kind in ("COMMIT", "ABORT")}
         ends: Counter[str] = Counter()
         for name, partition in simulation.report["partitions"].items():
@@ -67,9 +69,15 @@ def recorded(plan: Plan, run: Run) -> Values:
         failed = [it for it in events if it["kind"] == "batch-failed"]
         values["duplicates"] = stored.total() - len(stored)
         values["failed but stored"] = sum(it["checksum"] in stored for it in failed)
-        unsure = {it.name for it in plan.producers if support.settings(it.table).get("acks") == "0"}
+        unsure = {
+            it.name
+            for it in plan.producers
+            if support.settings(it.table).get("acks") == "0"
+        }
         promised = [it for it in acknowledged if it["producer"] not in unsure]
-        values["acknowledged but lost"] = sum(it["checksum"] not in stored for it in promised)
+        values["acknowledged but lost"] = sum(
+            it["checksum"] not in stored for it in promised
+        )
     markers = Counter(marker for log in logs for marker in log["markers"])
     values |= {f"{kind} markers": markers[kind] for kind in ("COMMIT", "ABORT")}
     for topic, partitions in run.logs.items():
@@ -80,7 +88,10 @@ def recorded(plan: Plan, run: Run) -> Values:
 def of_producer(name: str, acknowledged: int, events: list[Table]) -> Values:
     own = [it for it in events if it.get("producer") == name]
     failures = [it for it in own if it["kind"] in PLACES and "error" in it]
-    at = {place: [it for it in failures if PLACES[it["kind"]] == place] for place in PLACES.values()}
+    at = {
+        place: [it for it in failures if PLACES[it["kind"]] == place]
+        for place in PLACES.values()
+    }
     values: Values = {
         "acknowledged": acknowledged,
         "failed": sum(it.get("records", 1) for it in at["callback"]),
@@ -89,7 +100,9 @@ def of_producer(name: str, acknowledged: int, events: list[Table]) -> Values:
         "first failed callback, s": first(at["callback"]),
         "first refused send, s": first(at["send"]),
         "first failed call, s": first(at["call"]),
-        "first wait for memory, s": first([it for it in own if it["kind"] == "pool-exhausted"]),
+        "first wait for memory, s": first(
+            [it for it in own if it["kind"] == "pool-exhausted"]
+        ),
         "errors": sorted(set(map(error_text, failures))),
     }
     return {f"{name}: {key}": value for key, value in values.items()}
@@ -114,12 +127,18 @@ def tolerance(plan: Plan, name: str, real: Value) -> float:
         fault = min((command.at for command in plan.commands), default=0)
         return round(max(SHARE * (real - fault), TIME_SECONDS), 2)
     loads = [load for it in plan.producers for load in it.table.get("load", [])]
-    second_of_load = sum(max(rate for *_, rate in support.rate_steps(it)) for it in loads)
+    second_of_load = sum(
+        max(rate for *_, rate in support.rate_steps(it)) for it in loads
+    )
     counts_records = not name.endswith(("markers", "exits"))
     return round(max(SHARE * real, second_of_load * counts_records), 2)
 
 
 def agrees(prediction: Value, real: Value, allowed: float) -> bool:
-    if isinstance(prediction, int | float) and isinstance(real, int | float) and prediction:
+    if (
+        isinstance(prediction, int | float)
+        and isinstance(real, int | float)
+        and prediction
+    ):
         return abs(prediction - real) <= allowed
     return prediction == real

@@ -34,7 +34,9 @@ class Network:
     def __init__(self, plan: Plan, protocols: dict[str, str]) -> None:
         """`protocols` has the security protocol of the listener that each producer reaches."""
         self.plan = plan
-        self.voters: list[int] = plan.cluster.get("controllers") or [max(plan.brokers) + 1]
+        self.voters: list[int] = plan.cluster.get("controllers") or [
+            max(plan.brokers) + 1
+        ]
         hosts = len(plan.producers) + 2 * len(plan.brokers) + 2
         self.spare_ports = free_ports(2 * hosts * len(plan.brokers))
         self.links: dict[tuple[str, str, str], Link] = {}
@@ -100,7 +102,11 @@ class Network:
         limit = rate if rate < plans.LOOPBACK_BYTES_PER_SECOND else None
         faults = [it.words for it in self.plan.commands if it.words[0] == "link"]
         is_faulty = any(self.joins(words[2:4], source, target) for words in faults)
-        return (delay, limit) if source != target and (delay or limit or is_faulty) else None
+        return (
+            (delay, limit)
+            if source != target and (delay or limit or is_faulty)
+            else None
+        )
 
     def apply(self, verb: str, ends: list[str], argument: str | None) -> None:
         """Carries out a `link` command. As in kdrill, `reset` affects clients only."""
@@ -108,7 +114,9 @@ class Network:
         value = read(argument) if read and argument and argument != "none" else None
         clients = {producer.name for producer in self.plan.producers}
         for (source, target, _), link in self.links.items():
-            if self.joins(ends, source, target) and (verb != "reset" or source in clients):
+            if self.joins(ends, source, target) and (
+                verb != "reset" or source in clients
+            ):
                 link.apply(verb, value)
 
     def set_up(self, node: int, is_up: bool) -> None:

@@ -113,7 +113,9 @@ def add_producers(plan: Plan, table: Table) -> None:
         return
     for load in table.get("load", []):
         if any(rate >= support.RATE_MAX for *_, rate in support.rate_steps(load)):
-            plan.not_played.append(f"{support.RATE_MAX:,} records/s or more from `{name}`")
+            plan.not_played.append(
+                f"{support.RATE_MAX:,} records/s or more from `{name}`"
+            )
         if isinstance(load.get("value"), dict) and "sample" in load["value"]:
             load["value"]["sample"] = str(find_sample(plan, load["value"]["sample"]))
     release = None
@@ -123,7 +125,7 @@ def add_producers(plan: Plan, table: Table) -> None:
         plan.not_played.append(f"librdkafka {table['version']}; {RDKAFKA_VERSION} runs")
     protocol = config.get("security.protocol", "PLAINTEXT").upper()
     mechanism = config.get("sasl.mechanism", config.get("sasl.mechanisms", "PLAIN"))
-    user = table.get("principal", name if "SASL" in protocol else ANONYMOUS)
+    user = table.get("principal") or (name if "SASL" in protocol else ANONYMOUS)
     if "SASL" not in protocol and (user != ANONYMOUS or plan.has_authorizer):
         # Only a login tells this client from the brokers, which are anonymous super users.
         protocol, mechanism = f"SASL_{protocol}", "PLAIN"

@@ -1,6 +1,5 @@
 """Plays a scenario once: sets the cluster up, runs the applications and applies the timeline."""
 
-import json
 import os
 import signal
 import sys
@@ -66,10 +65,14 @@ def progress(text: str) -> None:
 def set_up(plan: Plan) -> Iterator[list[str]]:
     config = support.settings(plan.cluster)
     for table in plan.tables("topic"):
-        yield create(table["name"], plan.replicas[table["name"]], support.settings(table))
+        yield create(
+            table["name"], plan.replicas[table["name"]], support.settings(table)
+        )
     yield create(WARM_UP_TOPIC, ring(plan, len(plan.brokers), 3), {})
     factor = int(config.get("transaction.state.log.replication.factor", 3))
-    if any(it.is_transactional for it in plan.producers) and factor <= len(plan.brokers):
+    if any(it.is_transactional for it in plan.producers) and factor <= len(
+        plan.brokers
+    ):
         # Created here because a coordinator would place its replicas at random.
         min_isr = config.get("transaction.state.log.min.isr", "2")
         settings = {"cleanup.policy": "compact", "min.insync.replicas": min_isr}
@@ -92,14 +95,18 @@ def set_up(plan: Plan) -> Iterator[list[str]]:
 
 def create(topic: str, replicas: list[list[int]], config: dict[str, str]) -> list[str]:
     assignment = ",".join(":".join(map(str, brokers)) for brokers in replicas)
-    settings = [word for pair in config.items() for word in ("--config", "=".join(pair))]
+    settings = [
+        word for pair in config.items() for word in ("--config", "=".join(pair))
+    ]
     flags = ["--topic", topic, "--replica-assignment", assignment, *settings]
     return ["kafka-topics", "--create", *flags]
 
 
 def ring(plan: Plan, partitions: int, factor: int) -> list[list[int]]:
     count = len(plan.brokers)
-    return [(plan.brokers * 2)[n % count :][: min(factor, count)] for n in range(partitions)]
+    return [
+        (plan.brokers * 2)[n % count :][: min(factor, count)] for n in range(partitions)
+    ]
 
 
 def state_partitions(plan: Plan) -> int:
@@ -177,7 +184,9 @@ class Player:
             case ["link", verb, a, b, *value]:
                 self.brokers.network.apply(verb, [a, b], next(iter(value), None))
             case ["producer", verb, _] if verb != "clone":
-                self.signal_producers(command, SIGNALS["crash" if verb == "restart" else verb])
+                self.signal_producers(
+                    command, SIGNALS["crash" if verb == "restart" else verb]
+                )
             case ["credentials", verb, user]:
                 for words in security.set_credentials(self.plan, user, verb == "renew"):
                     self.operator.submit(self.run_tool, command, words)
@@ -195,12 +204,19 @@ class Player:
 
     def signal_producers(self, command: Command, number: signal.Signals) -> None:
         for process in self.processes:
-            is_named = command in self.commands_for(process.producer, *command.words[:2])
-            is_running = process.start < command.at and process.program.process.poll() is None
+            is_named = command in self.commands_for(
+                process.producer, *command.words[:2]
+            )
+            is_running = (
+                process.start < command.at and process.program.process.poll() is None
+            )
             if is_named and is_running:
                 process.signal(number)
                 if number == signal.SIGKILL:
-                    event = {"kind": "application-exited", "producer": process.producer.name}
+                    event = {
+                        "kind": "application-exited",
+                        "producer": process.producer.name,
+                    }
                     self.run.events.append({**event, "at_seconds": command.at})
 
     def run_tool(self, command: Command, words: list[str]) -> None:
@@ -222,10 +238,10 @@ class Player:
         for path in self.brokers.folder.glob("*.events"):
             self.run.events += kdrill.read_lines(path)
         for broker, seconds in self.brokers.start_seconds:
-            self.run.remarks.append(f"broker {broker} opened its port after {seconds:.1f} s")
+            self.run.remarks.append(
+                f"broker {broker} opened its port after {seconds:.1f} s"
+            )
         for event in self.run.events:
             if event["kind"] == "application-crashed":
-                raise ClusterFailed(json.dumps(event))
-            if event["kind"] == "remark":
-                self.run.remarks.append(f"{event['producer']}: {event['text']}")
+                raise ClusterFailed(f"{event['producer']}: {event['text']}")
         return self.run

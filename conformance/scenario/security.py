@@ -23,7 +23,9 @@ def listener_protocol(plan: Plan, producer: Producer) -> str:
     config = support.settings(plan.cluster)
     pairs = re.findall(r"(\w+):(\w+)", config.get("listener.security.protocol.map", ""))
     protocols = {name.upper(): protocol.upper() for name, protocol in pairs}
-    controllers = config.get("controller.listener.names", "CONTROLLER").upper().split(",")
+    controllers = (
+        config.get("controller.listener.names", "CONTROLLER").upper().split(",")
+    )
     names = re.findall(r"(\w+)://", config.get("listeners", "").upper())
     offered = [protocols.get(it, it) for it in names if it not in controllers]
     wanted = support.settings(producer.table).get("security.protocol", "PLAINTEXT")
@@ -36,11 +38,15 @@ def key_store(folder: Path) -> Path:
     if not path.exists():
         flags = ["-keyalg", "EC", "-dname", "CN=kafka", "-ext", "SAN=ip:127.0.0.1"]
         store = ["-keystore", str(path), "-storepass", PASSWORD]
-        subprocess.run(["keytool", "-genkeypair", *flags, *store], check=True, capture_output=True)
+        subprocess.run(
+            ["keytool", "-genkeypair", *flags, *store], check=True, capture_output=True
+        )
     return path
 
 
-def node_settings(plan: Plan, protocols: dict[str, str], folder: Path) -> dict[str, object]:
+def node_settings(
+    plan: Plan, protocols: dict[str, str], folder: Path
+) -> dict[str, object]:
     """`protocols` is by listener name."""
     settings: dict[str, object] = {}
     users = {it.user for it in plan.producers if it.user}
@@ -72,7 +78,9 @@ def client_settings(producer: Producer, folder: Path) -> dict[str, str]:
     if producer.user:
         settings["sasl.mechanism"] = producer.mechanism
         login = f'username="{producer.user}" password="{PASSWORD}"'
-        java = {"sasl.jaas.config": f"{MODULES[producer.mechanism[:5]]} required {login};"}
+        java = {
+            "sasl.jaas.config": f"{MODULES[producer.mechanism[:5]]} required {login};"
+        }
         native = {"sasl.username": producer.user, "sasl.password": PASSWORD}
         settings |= java if producer.release else native
     return settings
@@ -89,10 +97,11 @@ def set_credentials(plan: Plan, user: str, is_valid: bool) -> Iterator[list[str]
 
 
 def add_acls(plan: Plan) -> Iterator[list[str]]:
-    """As in kdrill, everything is allowed if no ACL of the scenario allows anything."""
+    """As in kdrill, everything is allowed if a scenario has an authorizer but no ACLs."""
     acls = plan.tables("acl")
-    allows = any(acl.get("permission", "allow") == "allow" for acl in acls)
-    if plan.has_authorizer and not allows:
+    adds = any("--allow-principal" in it.words for it in plan.commands)
+    by_default = support.settings(plan.cluster).get("allow.everyone.if.no.acl.found")
+    if plan.has_authorizer and not (acls or adds or by_default == "true"):
         everybody = {"principal": "*", "operations": ["All"], "cluster": True}
         acls.append(everybody | dict.fromkeys(RESOURCES, "*"))
     for acl in acls:
@@ -100,5 +109,12 @@ def add_acls(plan: Plan) -> Iterator[list[str]]:
         words = [f"--{acl.get('permission', 'allow')}-principal", principal]
         words += ["--resource-pattern-type", acl.get("pattern", "literal")]
         words += [word for it in acl["operations"] for word in ("--operation", it)]
-        words += [word for it in RESOURCES if it in acl for word in (f"--{it}", acl[it])]
-        yield ["kafka-acls", "--add", *words, *["--cluster"] * acl.get("cluster", False)]
+        words += [
+            word for it in RESOURCES if it in acl for word in (f"--{it}", acl[it])
+        ]
+        yield [
+            "kafka-acls",
+            "--add",
+            *words,
+            *["--cluster"] * acl.get("cluster", False),
+        ]

@@ -82,11 +82,12 @@ def unsupported_settings(table: Table) -> Iterator[str]:
 def rate_steps(load: Table) -> list[tuple[float, float, float]]:
     """Each step's start and ramp in seconds, and its records per second."""
     rate = RATE_MAX if load["rate"] == "max" else load["rate"]
+    steps: list[Table] = rate if isinstance(rate, list) else [{"rate": rate}]
     return [
         (
             units.seconds(step.get("from", "0s")),
             units.seconds(step.get("ramp", "0s")),
             units.amount(step["rate"]),
         )
-        for step in (rate if isinstance(rate, list) else [{"rate": rate}])
+        for step in steps
     ]

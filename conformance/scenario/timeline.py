@@ -51,7 +51,9 @@ def parse(at: float, line: str, racks: dict[int, str | None]) -> list[Command] |
         case ["broker", "config", target, setting]:
             each = [["--broker", str(it)] for it in brokers(target, racks)]
             scopes = [["--broker-defaults"]] if target == "*" else each
-            return [Command(at, [*alter, *it, "--add-config", setting]) for it in scopes]
+            return [
+                Command(at, [*alter, *it, "--add-config", setting]) for it in scopes
+            ]
         case [noun, verb, *arguments] if verb in VERBS.get(noun, {}):
             return faults(at, noun, verb, arguments, racks)
     return None
@@ -80,7 +82,9 @@ def without_addresses(arguments: list[str]) -> list[str]:
     kept, words = [], iter(arguments)
     for word in words:
         flag, has_value, _ = word.partition("=")
-        if len(flag) <= len("--") or not any(it.startswith(flag) for it in ADDRESS_FLAGS):
+        if len(flag) <= len("--") or not any(
+            it.startswith(flag) for it in ADDRESS_FLAGS
+        ):
             kept.append(word)
         elif not has_value:
             next(words, None)

@@ -33,21 +33,19 @@ class Transactions:
         self.ends, self.on_fenced = load["transaction"], load.get("on-fenced", "exit")
         # Held for every transactional call and every send.
         self.lock = threading.RLock()
-        self.phase, self.is_spoiled = Phase.NEW, False
+        self.phase = Phase.NEW
+        # Set if a record has failed, so that the transaction can only be aborted.
+        self.spoiled = threading.Event()
         self.records, self.since = 0, 0.0
         # Threads that have records left to send.
         self.busy_threads = 0
-
-    def spoil(self) -> None:
-        """A record has failed, so the transaction can only be aborted."""
-        self.is_spoiled = True
 
     def count(self, refusal: Failure | None) -> None:
         """Counts one send. librdkafka's full queue is no error of the transaction."""
         if refusal is None:
             self.records += 1
         elif self.application.is_java or not refusal.retriable:
-            self.spoil()
+            self.spoiled.set()
 
     def finish(self) -> None:
         with self.lock:
@@ -63,14 +61,16 @@ class Transactions:
                 elif self.phase is Phase.BROKEN:
                     self.give_up_client()
                 elif self.phase is Phase.READY and self.busy_threads:
-                    self.is_spoiled, self.records = False, 0
-                    self.since = self.application.now()
+                    self.spoiled.clear()
+                    self.records, self.since = 0, self.application.now()
                     self.enter(Phase.OPEN, "begin_transaction")
-                elif self.phase is Phase.OPEN and self.is_spoiled:
+                elif self.phase is Phase.OPEN and self.spoiled.is_set():
                     self.enter(Phase.READY, "abort_transaction")
                 elif self.phase is Phase.OPEN and self.is_due():
-                    self.is_spoiled = not self.call("commit_transaction")
-                    self.phase = Phase.OPEN if self.is_spoiled else Phase.READY
+                    if self.call("commit_transaction"):
+                        self.phase = Phase.READY
+                    else:
+                        self.spoiled.set()
                 else:
                     return
 
@@ -93,7 +93,9 @@ class Transactions:
             failure = application.client.call(name)
             if failure is None:
                 return True
-            application.emit("transaction-call-failed", failure, operation=OPERATIONS[name])
+            application.emit(
+                "transaction-call-failed", failure, operation=OPERATIONS[name]
+            )
             if application.is_java:
                 # Only a call that ran out of `max.block.ms` can be resumed.
                 is_resumable = application.now() - began >= limit * 0.99

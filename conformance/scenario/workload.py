@@ -15,19 +15,25 @@ RAMP_STEP_SECONDS = 0.01
 def records(load: Table) -> Iterator[Record]:
     callback = units.seconds(load.get("callback-time", "0s"))
     blocks = load.get("on-refused") == "block"
-    pairs = zip(keys(load.get("key", "none")), values(load.get("value", {})), strict=False)
+    pairs = zip(
+        keys(load.get("key", "none")), values(load.get("value", {})), strict=False
+    )
     for key, value in itertools.islice(pairs, load.get("records")):
         yield Record(load["topic"], key, value, load.get("partition"), callback, blocks)
 
 
 def keys(spec: str | list[str | Table] | Table) -> Iterator[bytes | None]:
-    table = {"weighted": spec} if isinstance(spec, list) else spec
-    if isinstance(table, str):
+    if isinstance(spec, str):
         yield from itertools.repeat(None)
         return
-    numbers = range(1, table.get("uniform", table.get("cycle", table.get("count", 1))) + 1)
+    table: Table = {"weighted": spec} if isinstance(spec, list) else spec
+    numbers = range(
+        1, table.get("uniform", table.get("cycle", table.get("count", 1))) + 1
+    )
     template = table.get("format", "key-{n}")
-    weighted = [(template.replace("{n}", str(n)), n ** -table.get("zipf", 0)) for n in numbers]
+    weighted = [
+        (template.replace("{n}", str(n)), n ** -table.get("zipf", 0)) for n in numbers
+    ]
     if "weighted" in table:
         rows = [{"key": it} if isinstance(it, str) else it for it in table["weighted"]]
         weighted = [(row["key"], row.get("weight", 1)) for row in rows]
@@ -46,7 +52,8 @@ def values(spec: str | Table) -> Iterator[bytes | None]:
         return
     if "sample" in spec:
         yield from itertools.cycle(Path(spec["sample"]).read_bytes().splitlines())
-    low, high = (int(units.amount(spec.get(it, spec.get("bytes", 1024)))) for it in ("min", "max"))
+    fixed = spec.get("bytes", 1024)
+    low, high = (int(units.amount(spec.get(it) or fixed)) for it in ("min", "max"))
     while True:
         yield random.randbytes(random.randint(low, high))
 
