@@ -1,6 +1,7 @@
 //! Picks one client's or broker's settings from a configuration file, and reports what it ignored.
 
 mod binder;
+mod connect;
 mod layout;
 mod names;
 mod placeholders;
@@ -18,6 +19,7 @@ use crate::kafka::version::KafkaVersion;
 use super::document::{self, Entry, Syntax};
 use super::unsupported::{self, Client};
 use super::{abridged, pattern};
+pub(crate) use connect::Tolerance;
 use layout::Layout;
 use python_clients::PythonClient;
 use sections::Section;
@@ -95,6 +97,8 @@ pub(crate) struct Imported {
     /// In ascending precedence.
     pub(crate) settings: Vec<Setting>,
     pub(crate) topic: Option<String>,
+    /// `None` unless this is the producer of a Kafka Connect task.
+    pub(crate) tolerance: Option<Tolerance>,
     /// The names of all clients that the file configures.
     pub(crate) sections: Vec<String>,
     pub(crate) notes: Vec<String>,
@@ -148,6 +152,7 @@ pub(crate) fn read(
         python,
         settings: Vec::new(),
         topic: None,
+        tolerance: None,
         sections: sections.iter().map(|it| it.name.clone()).collect(),
         notes,
         mismatch: None,
@@ -401,6 +406,9 @@ impl Imported {
             it.group == section.bindings[0].entry.group
                 && !pattern!(r"^spring\.(profiles|config\.activate)").is_match(&it.key)
         });
+        if section.layout == Layout::Connect && selection.role == Component::Producer {
+            self.take_tolerance(&mut ignored, &variables);
+        }
         if !ignored.is_empty() {
             self.notes.push(format!(
                 "ignored, not settings of this {}: {}",

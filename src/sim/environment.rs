@@ -64,6 +64,16 @@ pub(crate) struct LoadWork {
     pub(crate) callback_time: SimSpan,
     /// Records after which it closes its client and creates another.
     pub(crate) records_per_client: Option<u32>,
+    pub(crate) on_failed: Option<FailedSend>,
+}
+
+/// Reactions to a failed send that the released `OnFailed` has no variant for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FailedSend {
+    /// The process ends without `flush()` or `close()`.
+    Exit,
+    /// The record is given up, and a source commits past it.
+    Skip,
 }
 
 impl Environment {

@@ -96,6 +96,8 @@ enum NextClient {
     AfterClose,
     /// Its constructor threw an exception.
     Unconstructible,
+    /// None, because the application exited at a failed send.
+    NoneAfterFailedSend,
 }
 
 /// Whether a producer waits for an answer.
@@ -320,6 +322,10 @@ impl Producer {
                 self.replace_process(ctx);
             }
             Wish::Exit => self.end_process(ctx, ProcessState::Exited),
+            Wish::ExitOnFailure => {
+                self.next_client = NextClient::NoneAfterFailedSend;
+                self.end_process(ctx, ProcessState::Exited);
+            }
             Wish::NewClient => self.replace_client(ctx),
             Wish::None if is_closed && self.next_client == NextClient::AfterClose => {
                 self.replace_client(ctx);

@@ -233,6 +233,55 @@ fn commands_cannot_split_the_process() {
     assert_kept(&run_text(&text));
 }
 
+const REJECTION: (f64, &str) = (5.0, "inject INVALID_RECORD --partition out-0");
+
+#[test]
+fn a_source_that_exits_at_a_failed_send_resumes_before_it() {
+    let timeline = [REJECTION, (12.0, "producer restart etl")];
+    let expect = [
+        // About 500 records are copied before the failure.
+        (RECEIVED, "at = \"11s\", between = [480, 520]"),
+        (RECEIVED, "above = 999"),
+        NO_LAG,
+    ];
+    for client in CLIENTS {
+        for (producer, load) in [
+            ("", ""),
+            ("", "source.config.enable.auto.commit = false"),
+            (TRANSACTIONAL, ""),
+        ] {
+            let producer = format!("{client}\n{producer}");
+            let load = format!("on-failed = \"exit\"\n{load}");
+            let text = pipeline(&producer, &load, &timeline, &expect);
+            let mut session = open_text(&text, Memory::ForwardsOnly);
+            let _ = session.advance_to(seconds(11.0), u64::MAX);
+            let why = why_warnings(&session);
+            assert!(why.contains("etl exited at its first failed send"), "{why}");
+            assert!(
+                why.contains("InvalidRecord") || why.contains("INVALID_RECORD"),
+                "{why}"
+            );
+            let _ = session.advance_to(session.end(), u64::MAX);
+            session.finish();
+            assert_kept(&session);
+            assert!(!why_warnings(&session).contains("first failed send"));
+        }
+    }
+}
+
+#[test]
+fn a_source_that_counts_failed_sends_commits_past_them() {
+    let expect = [
+        (RECEIVED, "between = [990, 999]"),
+        (REPROCESSED, "equals = 0"),
+        NO_LAG,
+    ];
+    for client in CLIENTS {
+        let text = pipeline(client, "on-failed = \"count\"", &[REJECTION], &expect);
+        assert_kept(&run_text(&text));
+    }
+}
+
 #[test]
 fn contradictions_are_rejected() {
     let auto_commit = "source.config.enable.auto.commit = true";
@@ -243,6 +292,12 @@ fn contradictions_are_rejected() {
             "`source` cannot be combined with `records`",
         ),
         ("", "on-refused = \"drop\"", "cannot drop or spill"),
+        ("", "on-failed = \"spill\"", "cannot spill failed records"),
+        (
+            TRANSACTIONAL,
+            "on-failed = \"count\"",
+            "cannot skip a failed record",
+        ),
         (
             "script = [{ do = \"flush\" }]",
             "",

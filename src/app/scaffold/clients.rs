@@ -15,6 +15,7 @@ use crate::os::{input, print_error};
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
 use crate::sim::config::THREADS_MAX;
+use crate::sim::environment::FailedSend;
 use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 
@@ -35,6 +36,11 @@ pub(super) struct Producer {
 impl Producer {
     pub(super) fn transactional_id(&self) -> Option<&str> {
         self.file.as_ref()?.client.transactional_id()
+    }
+
+    fn on_failed(&self) -> Option<FailedSend> {
+        let file = self.file.as_ref()?;
+        Some(file.imported.tolerance?.on_failed(&file.client))
     }
 }
 
@@ -394,6 +400,12 @@ impl Loads<'_> {
                 r#"{ every = "100ms" }"#,
                 "or { records = 500 }",
             );
+        }
+        match producer.filter(|it| it.on_failed() == Some(FailedSend::Exit)) {
+            Some(Producer { path: None, .. }) => out.set("on-failed", quoted("exit")),
+            // `config-file` implies it.
+            Some(_) => out.line("# on-failed = \"exit\""),
+            None => {}
         }
     }
 }

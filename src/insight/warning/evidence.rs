@@ -33,6 +33,8 @@ pub(super) struct ProducerEvidence {
     seconds: VecDeque<Counts>,
     /// Counts so far.
     pub(super) counts: Counts,
+    /// The latest refusal or failed delivery.
+    last_failure: Option<Stamped>,
 }
 
 /// Counts since the start of the run, and gauges, at one moment.
@@ -72,6 +74,16 @@ impl Evidence {
         self.producers.get(producer.index())
     }
 
+    /// The send at which the process exited, while it is down for that reason.
+    pub(crate) fn fatal_send(
+        &self,
+        producer: ProducerIndex,
+        simulation: &Simulation,
+    ) -> Option<&Stamped> {
+        let failure = self.of(producer)?.last_failure.as_ref();
+        failure.filter(|_| simulation.has_exited_on_failure(producer))
+    }
+
     pub(super) fn of_group(&self, group: GroupIndex) -> Option<&GroupEvidence> {
         self.groups.get(group.index())
     }
@@ -87,6 +99,13 @@ impl Evidence {
     /// Takes a fact; the order between entities does not matter.
     pub(crate) fn observe(&mut self, stamped: &Stamped) {
         self.rebalances.observe(stamped);
+        if let Fact::RecordRefused { producer, .. }
+        | Fact::BatchFailed { producer, .. }
+        | Fact::UnassignedFailed { producer, .. } = stamped.fact
+            && let Some(evidence) = self.producers.get_mut(producer.index())
+        {
+            evidence.last_failure = Some(stamped.clone());
+        }
         match stamped.fact {
             Fact::BatchRetried { producer, .. } => {
                 self.count(producer, |counts| counts.batches_retried += 1);

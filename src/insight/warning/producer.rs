@@ -2,7 +2,7 @@
 
 use super::evidence::SECONDS;
 use super::{Checkup, Verdict};
-use crate::insight::events::message::count;
+use crate::insight::events::message::{count, sentence};
 use crate::sim::config::ClientConfig;
 use crate::sim::ids::ProducerIndex;
 
@@ -108,4 +108,18 @@ fn batches(number: u64) -> String {
     } else {
         format!("{number} batches")
     }
+}
+
+/// A process is down because of `on-failed = "exit"`.
+pub(super) fn exited_on_failed_send(
+    producer: ProducerIndex,
+    checkup: &Checkup<'_>,
+) -> Option<Verdict> {
+    let failure = checkup.evidence.fatal_send(producer, checkup.simulation)?;
+    let (_, _, name) = checkup.producer(producer)?;
+    let failure = sentence(&failure.fact, checkup.config());
+    Some(Verdict::Raised(format!(
+        "producer {name} exited at its first failed send: {}",
+        failure.trim_end_matches('.')
+    )))
 }

@@ -364,4 +364,12 @@ warnings! {
         cause: "a connection carries one window per round trip: the smaller of \
             replica.socket.receive.buffer.bytes and socket.send.buffer.bytes",
     }
+    ExitedOnFailedSend {
+        check: Producer(producer::exited_on_failed_send),
+        summary: "producers exited at a failed send",
+        trigger: "A producer is down because a send failed in a load with `on-failed = \"exit\"`, \
+            the default for Kafka Connect.",
+        fix: "Remove the cause of the error, then restart the producer. Kafka Connect skips \
+            failed records with `errors.tolerance=all`.",
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::{Case, Cause, Effect, Link};
 use crate::compact::Sort;
-use crate::insight::events::message::count;
+use crate::insight::events::message::{count, sentence};
 use crate::insight::metrics::metric::{Metric, OwnFigure};
 use crate::insight::metrics::series::Series;
 use crate::insight::names;
@@ -350,6 +350,15 @@ impl Case<'_> {
 
     pub(super) fn process_stopped(self, producer: ProducerIndex) -> (Link, Cause) {
         let name = names::producer(self.config(), producer);
+        if let Some(failure) = self.insight.evidence.fatal_send(producer, self.simulation) {
+            let text =
+                format!("producer {name} exited at its first failed send (on-failed = \"exit\")");
+            let error = sentence(&failure.fact, self.config());
+            let root = Link::since(failure.at, error.trim_end_matches('.').to_owned());
+            let finding = self.first_finding(Subject::Producer(producer));
+            let cause = finding.unwrap_or(Cause::Root(root));
+            return (Link::since(failure.at, text), cause);
+        }
         let state = match self.simulation.producer(producer).state {
             ProcessState::NotStarted => "has not started yet",
             ProcessState::Running => "runs",

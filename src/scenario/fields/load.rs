@@ -122,10 +122,11 @@ pub(crate) static LOAD: TableSpec = TableSpec {
         ),
         default(
             "on-failed",
-            Kind::Word(&["count", "resend", "spill"]),
+            Kind::Word(&["count", "resend", "spill", "exit"]),
             "count",
             "what to do when the delivery callback reports an error: count the record as \
-             failed, resend it, or spill it to a local queue",
+             failed, resend it, spill it to a local queue, or exit the process; a `source` \
+             defaults to \"resend\", and a Kafka Connect `config-file` to \"exit\"",
         ),
         optional(
             "callback-time",

@@ -6,7 +6,9 @@ use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{Config, ProducerConfig};
-use crate::sim::environment::{BrokerHost, Capacity, ClientHost, ClientIndex, LoadWork};
+use crate::sim::environment::{
+    BrokerHost, Capacity, ClientHost, ClientIndex, FailedSend, LoadWork,
+};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::Step;
 use crate::sim::time::SimSpan;
@@ -83,6 +85,7 @@ pub(super) fn producer(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     config: &ProducerConfig,
+    on_failed: Option<FailedSend>,
 ) -> ClientHost {
     let mut host = client(world, fields);
     // The instances of one application share its credentials.
@@ -98,6 +101,7 @@ pub(super) fn producer(
         let work = LoadWork {
             callback_time: table.duration("callback-time").unwrap_or(SimSpan::ZERO),
             records_per_client: table.whole("records-per-client"),
+            on_failed: super::load::failed_send(world, &table, &config.client, on_failed),
         };
         if *callback_times
             .entry(load.topic)

@@ -7,6 +7,7 @@ use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, ClientConfig, LoadConfig, LoadTransaction, OnFailed, OnFenced,
     OnRefused, Pacing, Rate, RateStep, Throttle, TransactionEnd,
 };
+use crate::sim::environment::FailedSend;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -52,7 +53,8 @@ pub(super) fn load(
         polling,
         on_refused,
         on_failed: match fields.text("on-failed") {
-            Some("resend") => OnFailed::Resend,
+            // A source resends by returning to its committed offsets.
+            Some("resend") if !fields.has("source") => OnFailed::Resend,
             Some("spill") => OnFailed::Spill,
             _ => OnFailed::Count,
         },
@@ -60,6 +62,28 @@ pub(super) fn load(
         records_max: fields.whole("records"),
         at_end: at_end(world, fields),
         transaction: transaction(world, fields, client),
+    }
+}
+
+/// The part of `on-failed` that `LoadConfig` cannot hold. `imported` is the framework's default.
+pub(super) fn failed_send(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    client: &ClientConfig,
+    imported: Option<FailedSend>,
+) -> Option<FailedSend> {
+    match fields.text("on-failed").filter(|_| fields.has("on-failed")) {
+        None => imported,
+        Some("exit") => Some(FailedSend::Exit),
+        Some("count") if fields.has("source") => {
+            if client.transactional_id().is_some() {
+                let problem = Problem::new("a transactional `source` cannot skip a failed record");
+                let label = "the failure aborts its transaction; expected \"resend\" or \"exit\"";
+                world.problem(problem.at(fields.place_of("on-failed"), label));
+            }
+            Some(FailedSend::Skip)
+        }
+        Some(_) => None,
     }
 }
 
@@ -108,15 +132,10 @@ fn replay(world: &mut World<'_>, fields: &Fields<'_>, topic: TopicIndex) -> Opti
         let problem = Problem::unknown("`replay` topic");
         world.problem(problem.at(place, "expected an existing topic"));
     }
-    let others = [
-        "key",
-        "value",
-        "partition",
-        "pacing",
-        "arrival",
-        "on-failed",
-    ];
-    for other in others.into_iter().filter(|other| fields.has(other)) {
+    let others = ["key", "value", "partition", "pacing", "arrival"].into_iter();
+    let resends = matches!(fields.text("on-failed"), Some("resend" | "spill"));
+    let others = others.filter(|other| fields.has(other));
+    for other in others.chain(resends.then_some("on-failed")) {
         let problem = Problem::new(format!("`replay` cannot be combined with `{other}`"));
         let label = "keys, values and order come from the source topic";
         world.problem(problem.at(fields.place_of(other), label));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
-use crate::import::config::Selection;
+use crate::import::config::{Selection, Tolerance};
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::JavaProducerSettings;
@@ -84,7 +84,8 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
 /// Lowers the producers of one table: they differ in nothing but their name.
 pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerConfig> {
     let fields = plan.fields;
-    let (client, given, dialect) = client(world, &fields);
+    let (client, given, dialect, tolerance) = client(world, &fields);
+    let on_failed = tolerance.map(|it| it.on_failed(&client));
     check_state_log(world, &fields, &client);
     check_loads(world, &fields, &client);
     let loads: Vec<_> = fields
@@ -133,7 +134,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
             .collect(),
         curves: Arc::new([]),
     };
-    let host = environment::producer(world, &fields, &first);
+    let host = environment::producer(world, &fields, &first, on_failed);
     for index in plan.first..plan.first + plan.names.len() {
         environment::add_client(
             world,
@@ -176,7 +177,10 @@ fn monitor(world: &mut World<'_>, fields: &Fields<'_>, dialect: Dialect) -> Opti
 type Given = Vec<(String, String)>;
 
 /// The client with its effective configuration and what was given for it.
-fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, Dialect) {
+fn client(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+) -> (ClientConfig, Given, Dialect, Option<Tolerance>) {
     let mut settings = Settings::default();
     let mut inline = Settings::default();
     inline.put_table(fields);
@@ -188,6 +192,7 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, D
     };
     let imported = config_file::import(world, fields, &selection, &mut settings);
     settings.put_table(fields);
+    let tolerance = imported.as_ref().and_then(|it| it.tolerance);
     if imported
         .as_ref()
         .map(|it| it.component)
@@ -196,7 +201,12 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, D
     {
         let (client, given) = rdkafka::client(world, fields, &settings);
         let dialect = Dialect::Librdkafka(client.delivery_reports);
-        return (ClientConfig::Rdkafka(Box::new(client)), given, dialect);
+        return (
+            ClientConfig::Rdkafka(Box::new(client)),
+            given,
+            dialect,
+            tolerance,
+        );
     }
     rdkafka::no_delivery_report(world, fields);
     let detected = imported.and_then(|it| {
@@ -205,7 +215,12 @@ fn client(world: &mut World<'_>, fields: &Fields<'_>) -> (ClientConfig, Given, D
     });
     let version = detected.unwrap_or_else(|| dialect::java_version(world, fields));
     let (client, given) = java(world, fields, version, settings);
-    (ClientConfig::Java(Arc::new(client)), given, Dialect::Java)
+    (
+        ClientConfig::Java(Arc::new(client)),
+        given,
+        Dialect::Java,
+        tolerance,
+    )
 }
 
 /// A Java client's effective configuration, or what it says against it.

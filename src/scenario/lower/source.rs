@@ -13,7 +13,7 @@ use super::World;
 use super::settings::Settings;
 
 /// Keys of a load that a source excludes, and why.
-const EXCLUDED: [(&[&str], &str); 3] = [
+const EXCLUDED: [(&[&str], &str); 2] = [
     (
         &["replay", "key", "value", "partition", "partition-weights"],
         "keys and values come from the source topic",
@@ -21,10 +21,6 @@ const EXCLUDED: [(&[&str], &str); 3] = [
     (
         &["records", "at-end", "threads", "pacing", "arrival", "await"],
         "one thread sends the records of each poll(), until the run ends",
-    ),
-    (
-        &["on-failed"],
-        "after a failure, the source returns to its committed offsets",
     ),
 ];
 
@@ -68,6 +64,11 @@ pub(super) fn topic(
         let problem = Problem::new("a `source` cannot drop or spill records");
         let label = "expected \"retry\", \"block\" or { pause = … }";
         world.problem(problem.at(load.place_of("on-refused"), label));
+    }
+    if load.text("on-failed") == Some("spill") {
+        let problem = Problem::new("a `source` cannot spill failed records");
+        let label = "expected \"resend\", \"count\" or \"exit\"";
+        world.problem(problem.at(load.place_of("on-failed"), label));
     }
     let (name, place) = (source.text("topic")?, source.place_of("topic"));
     let exists = |it: &crate::sim::config::TopicConfig| it.name == name && it.existing.is_some();

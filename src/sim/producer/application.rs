@@ -24,6 +24,7 @@ use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
 use crate::sim::config::{Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig};
+use crate::sim::environment::FailedSend;
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::producer::api::Route;
@@ -48,6 +49,8 @@ pub struct Application {
     pub(super) threads: Vec<Thread>,
     /// When throttles look next; never without one.
     throttle_at: SimTime,
+    /// When a failed send ends the process. A tight loop can meet that failure ahead of time.
+    exit_at: SimTime,
     /// The thread that does nothing but poll, if there is one.
     pub(super) poller: Poller,
     pub(super) counts: AppCounts,
@@ -116,6 +119,8 @@ pub enum Wish {
     None,
     /// The process ends.
     Exit,
+    /// The process ends because a send failed.
+    ExitOnFailure,
     /// Another client instead of this one.
     NewClient,
 }
@@ -134,6 +139,7 @@ pub struct Load {
     pub(in crate::sim::producer) config: LoadConfig,
     pub(in crate::sim::producer) pace: Pace,
     churn: Option<work::Churn>,
+    on_failed: Option<FailedSend>,
     /// The present interval, while it is known.
     step: Option<Step>,
     /// Records that were read from the topic that this load copies, and the one in hand.
@@ -185,6 +191,7 @@ impl Application {
             } else {
                 SimTime::NEVER
             },
+            exit_at: SimTime::NEVER,
             poller: Poller::new(producer, start),
             counts: AppCounts::default(),
             wish: Wish::None,
@@ -241,13 +248,17 @@ impl Application {
 
     /// When something happens here by itself.
     pub fn next_at(&self) -> SimTime {
-        let others = self.throttle_at.min(self.poller.at);
+        let others = self.throttle_at.min(self.poller.at).min(self.exit_at);
         let threads = self.threads.iter();
         threads.fold(others, |first, thread| first.min(thread.next_at))
     }
 
     /// Does what is due at `ctx.now`, and as much more as nobody else can notice before `limit`.
     pub fn run<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C, limit: SimTime) {
+        if self.exit_at <= ctx.now {
+            self.wish = Wish::ExitOnFailure;
+            return;
+        }
         if self.throttle_at <= ctx.now {
             self.look_at_throttles(ctx, client);
             return;
@@ -359,6 +370,7 @@ impl Load {
             compression_time: SimSpan::ZERO,
             record_bytes: None,
             churn: None,
+            on_failed: None,
             config: config.clone(),
         }
     }

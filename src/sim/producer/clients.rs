@@ -62,6 +62,10 @@ impl Producer {
         matches!(self.next_client, NextClient::Unconstructible)
     }
 
+    pub(crate) fn has_exited_on_failure(&self) -> bool {
+        self.next_client == NextClient::NoneAfterFailedSend
+    }
+
     fn thread_time(&self, config: &Config) -> ThreadTime {
         let loads = &config.producers[self.me.index()].loads;
         let times = self

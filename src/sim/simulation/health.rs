@@ -77,6 +77,11 @@ impl Simulation {
         self.producers[producer.index()].has_failed_to_construct()
     }
 
+    /// Whether the process is down because of `on-failed = "exit"`.
+    pub(crate) fn has_exited_on_failure(&self, producer: ProducerIndex) -> bool {
+        self.producers[producer.index()].has_exited_on_failure()
+    }
+
     pub(crate) fn thread_shares(&self, producer: ProducerIndex) -> ThreadShares {
         let (callbacks, compression) = self.producers[producer.index()].thread_shares(self.now);
         ThreadShares {

@@ -135,3 +135,32 @@ fn a_stored_scenario_that_names_the_topic_object_still_opens() {
         assert_eq!(loaded.config.producers[0].client.acks(), Some(Acks::Leader));
     }
 }
+
+#[test]
+fn a_connect_task_stops_at_a_failed_send_unless_it_tolerates_errors() {
+    let sandbox = Sandbox::of("import");
+    // Each record exceeds `max.request.size`.
+    let exits = |new: &str, set: &str| {
+        let load = "--rate 10 --value-bytes 2000000";
+        sandbox.run(
+            &format!("new --properties c.properties {load} {new} -o c.toml"),
+            0,
+        );
+        let short = "--set scenario.duration=2s --set timeline=[]";
+        let run = format!("run c.toml --headless --format json {short} {set}");
+        let report = sandbox.run(&run, 0).json();
+        std::fs::remove_file(sandbox.path("c.toml")).unwrap();
+        report["warnings"]
+            .to_string()
+            .contains("exited-on-failed-send")
+    };
+    let connector = "connector.class=FileStreamSource\n";
+    for new in ["", "--inline"] {
+        sandbox.write("c.properties", connector);
+        assert!(exits(new, ""));
+        assert!(!exits(new, "--set producer.app.load.1.on-failed=count"));
+        sandbox.write("c.properties", format!("{connector}errors.tolerance=all"));
+        assert!(!exits(&format!("{new} --version 3.2"), ""));
+        assert!(exits(&format!("{new} --version 3.1"), ""));
+    }
+}

@@ -203,6 +203,9 @@ impl Application {
         // A full queue of librdkafka is no error of the transaction.
         if !(C::WAITS_BEFORE_A_RETRY && C::may_come_right(exception)) {
             self.spoil_transaction(ctx);
+            if self.source.is_some() {
+                self.note_failed_send(ctx.now, self.loads[0].config.topic);
+            }
         }
         let thread = &mut self.threads[place];
         let Some(call) = thread.call.take() else {
@@ -250,6 +253,7 @@ impl Application {
             OnRefused::Drop => {
                 let topic = thread.in_hand.take().map(|record| record.topic);
                 if let Some(topic) = topic {
+                    self.note_failed_send(ctx.now, topic);
                     self.give_up_record(ctx, topic);
                 }
                 self.call_returned(ctx, place, None);

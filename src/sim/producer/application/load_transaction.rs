@@ -295,7 +295,7 @@ impl Application {
     /// A record failed, or was not taken: its transaction can only be aborted.
     pub(super) fn spoil_transaction(&mut self, ctx: &Context<'_>) {
         let Some(of_loads) = &mut self.transactions else {
-            return self.fail_source();
+            return self.fail_source_record();
         };
         if let Phase::Open { state, .. } = &mut of_loads.phase
             && *state == Open::Whole

@@ -1,7 +1,9 @@
 //! What a client tells its application's threads, and what that means to those that wait.
 
 use crate::sim::config::OnFailed;
+use crate::sim::environment::FailedSend;
 use crate::sim::fact::{BlockedOn, Fact, Limit};
+use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Route;
 use crate::sim::producer::application::Application;
 use crate::sim::producer::application::call::BACKLOG_MAX;
@@ -10,6 +12,7 @@ use crate::sim::producer::dialect::Dialect;
 use crate::sim::producer::java::buffer_pool::Waiter;
 use crate::sim::producer::java::client::Client;
 use crate::sim::runtime::context::Context;
+use crate::sim::time::SimTime;
 
 impl Application {
     /// A thread was given the memory that it waited for.
@@ -81,8 +84,17 @@ impl Application {
         }
     }
 
+    /// A record for `topic` has failed for good, which ends the process if its load says so.
+    pub(super) fn note_failed_send(&mut self, now: SimTime, topic: TopicIndex) {
+        let mut loads = self.loads.iter();
+        if loads.any(|it| it.config.topic == topic && it.on_failed == Some(FailedSend::Exit)) {
+            self.exit_at = self.exit_at.min(now);
+        }
+    }
+
     /// Records failed in their batch: the first thread of their load may send them again.
     pub fn on_failed(&mut self, ctx: &mut Context<'_>, record: &InHand, records: u32) {
+        self.note_failed_send(ctx.now, record.topic);
         self.spoil_transaction(ctx);
         let of_topic = |thread: &Thread| {
             thread

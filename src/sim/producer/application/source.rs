@@ -2,6 +2,7 @@
 //! commits them with their offsets, and reports back to the consumer.
 
 use crate::sim::config::Call;
+use crate::sim::environment::FailedSend;
 use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::producer::api::Outcome;
@@ -153,6 +154,13 @@ impl Application {
             _ => Open::Spoiled,
         };
         self.enter_open(ctx, state);
+    }
+
+    /// A record failed outside a transaction.
+    pub(super) fn fail_source_record(&mut self) {
+        if self.source.is_some() && self.loads[0].on_failed != Some(FailedSend::Skip) {
+            self.fail_source();
+        }
     }
 
     /// A send failed or the client was replaced, so unconfirmed records must be read again.

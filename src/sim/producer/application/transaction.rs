@@ -60,6 +60,7 @@ impl Application {
         self.counts.refused += 1;
         self.spoil_transaction(ctx);
         if let Some(record) = self.threads[place].in_hand {
+            self.note_failed_send(ctx.now, record.topic);
             self.note_record(ctx, client, place, (&record, taken));
         }
         let thread = &mut self.threads[place];

@@ -26,6 +26,7 @@ pub(super) struct Churn {
 impl Application {
     pub(crate) fn with_work(mut self, work: &SortedMap<usize, LoadWork>) -> Self {
         for (&load, work) in work {
+            self.loads[load].on_failed = work.on_failed;
             self.loads[load].churn = work.records_per_client.map(|records_per_client| Churn {
                 records_per_client,
                 records: 0,
