@@ -15,6 +15,7 @@
 //! producer, its replicas are spread in a ring, and a new coordinator has it loaded at once;
 //! writes of coordinators cost no time at the disk.
 
+mod client_errors;
 mod markers;
 mod metadata;
 mod offsets;

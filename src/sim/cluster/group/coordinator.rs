@@ -488,6 +488,11 @@ impl Cluster {
         partitions: &[PartitionIndex],
     ) {
         let group = &self.groups[group.index()];
+        // Consumers ask for stable offsets from 2.5 (KIP-447).
+        let requires_stable = ctx.calls.get(id).is_some_and(|call| {
+            let consumer = &ctx.config.consumers[call.wire.consumer.index()];
+            consumer.settings.version.at_least(2, 5)
+        });
         let is_unstable = |partition: &PartitionIndex| {
             let mut pending = group.pending_offsets.values();
             pending.any(|pending| pending.offsets.iter().any(|(known, _)| known == partition))
@@ -495,8 +500,7 @@ impl Cluster {
         let offsets = partitions
             .iter()
             .map(|partition| {
-                // Kafka's consumers ask for stable offsets only (KIP-447).
-                let offset = if is_unstable(partition) {
+                let offset = if requires_stable && is_unstable(partition) {
                     Err(ErrorCode::UnstableOffsetCommit)
                 } else {
                     Ok(group.committed.get(partition).copied())

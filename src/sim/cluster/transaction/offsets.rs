@@ -76,7 +76,11 @@ impl Cluster {
             ..
         }) = transaction.map(|transact| &transact.ask)
         {
-            if let Some(error) = self.groups[group.index()].validate_source(producer) {
+            // Before 2.5 the request has no member id and generation (KIP-447).
+            let java = ctx.config.producers[producer.index()].client.java();
+            if java.is_none_or(|it| it.version.at_least(2, 5))
+                && let Some(error) = self.groups[group.index()].validate_source(producer)
+            {
                 return self.reply(ctx, (at, id), TxnAnswer::Error(error));
             }
             let offsets = offsets.iter();

@@ -9,6 +9,7 @@ use crate::kafka::transaction::{
     ProducerIdAndEpoch, TransactionResult, TransactionState, TransactionVersion,
 };
 use crate::sim::cluster::Cluster;
+use crate::sim::cluster::transaction::client_errors;
 use crate::sim::cluster::transaction::metadata::{Decision, Participant, TransactionMetadata};
 use crate::sim::cluster::transaction::state_log::{Adder, Then};
 use crate::sim::cluster::transaction::{IdPlace, Loaded};
@@ -79,6 +80,10 @@ impl Cluster {
         if !ctx.requests.is_live(id) {
             return;
         }
+        let answer = match answer {
+            TxnAnswer::Error(error) => TxnAnswer::Error(client_errors::downgraded(ctx, id, error)),
+            answer => answer,
+        };
         if let Some(transact) = &mut ctx.requests.get_mut(id).transaction {
             transact.answer = answer;
         }

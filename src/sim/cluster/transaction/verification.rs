@@ -9,8 +9,8 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
-use crate::kafka::version::KafkaVersion;
 use crate::sim::cluster::Cluster;
+use crate::sim::cluster::transaction::client_errors;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::{AddPartitionsRequest, PeerRequest};
 use crate::sim::cluster::transaction::state_log::Adder;
@@ -179,7 +179,7 @@ impl Cluster {
         let verification = verifications.remove(place);
         if verification.parts.is_empty() {
             let error = answers.first().copied().flatten();
-            let error = error.map(|error| as_told(error, ask.version, ctx.config.kafka));
+            let error = error.map(client_errors::for_offsets);
             return self.offsets_verified(ctx, (at, ask.request), error);
         }
         self.produce_verified(ctx, at, &verification, answers);
@@ -195,9 +195,10 @@ impl Cluster {
         let id = verification.request;
         let version = verification.ask.version;
         for (&(place, guard), answer) in verification.parts.iter().zip(answers) {
+            let error = answer.map(|error| client_errors::downgraded(ctx, id, error));
             let part = &mut ctx.requests.get_mut(id).parts[place as usize];
-            if let Some(error) = answer {
-                part.error = Some(as_told(*error, version, ctx.config.kafka));
+            if let Some(error) = error {
+                part.error = Some(client_errors::for_produce(error, version));
             } else {
                 let partition = &mut self.partitions[part.partition.index()];
                 partition.end_verification(part.producer_id, guard);
@@ -229,24 +230,5 @@ impl Cluster {
             }
             known.at != at
         });
-    }
-}
-
-/// A coordinator's error as the producer is told (`AddPartitionsToTxnManager`,
-/// `ReplicaManager.handleProduceAppend`).
-fn as_told(error: ErrorCode, version: TransactionVersion, kafka: KafkaVersion) -> ErrorCode {
-    match error {
-        ErrorCode::TransactionAbortable if !kafka.reports_transaction_abortable() => {
-            ErrorCode::InvalidTxnState
-        }
-        ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
-        ErrorCode::CoordinatorLoadInProgress
-        | ErrorCode::CoordinatorNotAvailable
-        | ErrorCode::NotCoordinator
-        | ErrorCode::NetworkException => ErrorCode::NotEnoughReplicas,
-        ErrorCode::ConcurrentTransactions if version == TransactionVersion::One => {
-            ErrorCode::NotEnoughReplicas
-        }
-        error => error,
     }
 }
