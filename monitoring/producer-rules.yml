@@ -1,6 +1,9 @@
 # Alerts for Kafka producers: `kdrill alerts builtin` tests them.
-# They read only what real processes export: the JMX exporter on Java clients, librdkafka's
-# statistics and kafka_exporter. The thresholds are starting points.
+# They read the JMX exporter on Java clients, librdkafka's statistics and kafka_exporter. The
+# thresholds are starting points.
+#
+# librdkafka has no standard exporter. The `librdkafka_*` names are kdrill's own, so those rules
+# and the dashboard's query need an exporter that publishes the statistics under these names.
 #
 # From version 1.0, the JMX exporter removes `_total` from a client's metric unless its type is set
 # to counter, so the rules accept both names. Their ranges need a scrape interval of at most 1m.

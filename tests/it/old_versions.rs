@@ -4,7 +4,7 @@ use kdrill::kafka::transaction::TransactionVersion;
 use kdrill::kafka::version::KafkaVersion;
 
 use crate::sandbox::Sandbox;
-use crate::support::{assert_kept, run_text};
+use crate::support::{assert_kept, rejection, run_text};
 
 #[test]
 fn an_older_version_runs_as_the_oldest_with_a_note() {
@@ -95,5 +95,24 @@ fn enabling_unclean_election_takes_effect_by_itself_from_3_9() {
         assert_kept(&session);
         let leader = session.simulation().partition_views()[0].leader;
         assert_eq!(leader.is_some(), elections, "{kafka}");
+    }
+}
+
+#[test]
+fn the_minimum_segment_size_rose_in_4_0_for_brokers_and_in_4_1_for_topics() {
+    let scenario = |kafka: &str, broker: u32, topic: u32| {
+        format!(
+            "scenario = {{ title = 't', duration = '1s', kafka = '{kafka}' }}
+            cluster.brokers = 1
+            cluster.config.log.segment.bytes = {broker}
+            topic = [{{ name = 't', config.segment.bytes = {topic} }}]
+            producer = [{{ name = 'p', load = [{{ topic = 't', rate = 10 }}] }}]"
+        )
+    };
+    let mib = 1 << 20;
+    run_text(&scenario("3.9", 14, 2_000));
+    run_text(&scenario("4.0", mib, 14));
+    for text in [scenario("4.0", 14, mib), scenario("4.1", mib, 14)] {
+        assert!(rejection(&text).contains("at least 1048576"));
     }
 }

@@ -102,10 +102,12 @@ impl MetricId {
     /// Its Prometheus labels under kdrill's own names.
     pub(crate) fn labels(self, config: &Config) -> Vec<(&'static str, String)> {
         let (mut labels, definition) = (self.subject.labels(config), self.definition());
-        if let (Origin::KafkaExporter(_), [(name @ "group", _), ..]) =
-            (definition.origin, labels.as_mut_slice())
-        {
-            *name = "consumergroup";
+        match (definition.origin, labels.as_mut_slice()) {
+            (Origin::KafkaExporter(_), [(name @ "group", _), ..]) => *name = "consumergroup",
+            (Origin::KafkaExporter(_), [("broker", id)]) => {
+                labels = vec![("address", format!("broker-{id}:9092")), ("id", id.clone())];
+            }
+            _ => {}
         }
         let fixed = definition.labels.iter();
         labels.extend(fixed.map(|&(name, value)| (name, value.to_owned())));

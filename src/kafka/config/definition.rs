@@ -29,6 +29,8 @@ pub struct ConfigKey {
     pub modelling: Modelling,
     default: DefaultValue,
     earlier: Option<(Line, DefaultValue)>,
+    /// The validator before a release line.
+    earlier_valid: Option<(Line, Valid)>,
 }
 
 /// What a value is parsed as (`ConfigDef.Type`).
@@ -173,6 +175,7 @@ impl ConfigKey {
             modelling: Modelling::Modelled,
             default: DefaultValue::Text(default),
             earlier: None,
+            earlier_valid: None,
         }
     }
 
@@ -216,6 +219,20 @@ impl ConfigKey {
     pub(super) const fn before(mut self, major: u16, minor: u16, default: DefaultValue) -> Self {
         self.earlier = Some(((major, minor), default));
         self
+    }
+
+    /// The same key, with another validator before this line.
+    pub(super) const fn valid_before(mut self, major: u16, minor: u16, valid: Valid) -> Self {
+        self.earlier_valid = Some(((major, minor), valid));
+        self
+    }
+
+    /// The same key, with the validator of this version.
+    pub(super) fn in_version(self, version: KafkaVersion) -> Self {
+        match self.earlier_valid {
+            Some(((major, minor), valid)) if !version.at_least(major, minor) => self.valid(valid),
+            _ => self,
+        }
     }
 
     /// The same key, checked but without effect.

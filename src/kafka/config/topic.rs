@@ -77,7 +77,8 @@ const KEYS: &[ConfigKey] = &[
         "1073741824",
         "Size at which a log segment rolls.",
     )
-    .valid(Valid::AtLeast(1_048_576)),
+    .valid(Valid::AtLeast(1_048_576))
+    .valid_before(4, 1, Valid::AtLeast(14)),
     key(
         "segment.ms",
         Long,

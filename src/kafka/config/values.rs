@@ -37,7 +37,7 @@ impl<'a> Values<'a> {
         };
         let mut problems = Vec::new();
         for key in table.filter(|key| key.is_known_to(version)) {
-            match values.read_one(key, version) {
+            match values.read_one(&key.in_version(version), version) {
                 Ok(value) => {
                     values.read.insert(key.name, value);
                 }

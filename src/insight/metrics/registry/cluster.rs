@@ -7,6 +7,7 @@ use super::{
 use crate::insight::metrics::reading::{Reading, Spread, of_topic};
 use crate::sim::ids::TopicIndex;
 use crate::sim::simulation::monitoring::LeaderState;
+use crate::sim::simulation::monitoring::Voter;
 use crate::sim::view::{BrokerView, GroupView, PartitionView};
 
 table! {
@@ -81,6 +82,12 @@ table! {
             "1 while starting, 3 while running, 6 during a controlled shutdown."
             => gauge("server_KafkaServer_BrokerState", |run, it| {
                 run.simulation.broker_state_code(it.index).map(f64::from)
+            });
+        "broker_info" Count
+            "1 while the broker is unfenced, and so listed in metadata."
+            => super::exported("kafka_broker_info", |run, it| {
+                let unfenced = &run.simulation.controller_image(Voter::Active)?.unfenced;
+                unfenced[it.index.index()].then_some(1.0)
             });
         "kdrill-own-leader-count" Count
             "`LeaderCount` as the broker itself reports it, including `__transaction_state`."

@@ -343,6 +343,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "false",
         "Allow two-phase commit with an external coordinator.",
     )
+    .since(4, 1)
     .ignored(),
     // Groups.
     count(
@@ -428,6 +429,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Size at which a log segment rolls.",
     )
     .valid(Valid::AtLeast(1_048_576))
+    .valid_before(4, 0, Valid::AtLeast(14))
     .high(),
     key(
         "log.roll.hours",

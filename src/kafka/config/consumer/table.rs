@@ -57,5 +57,5 @@ pub(super) const CONSUMER: &[ConfigKey] = &[
     key("group.remote.assignor", String, "", "Server-side assignor for the consumer protocol.").null().medium().since(3, 7).ignored(),
     key("metadata.recovery.strategy", String, "rebootstrap", "Recovery strategy when no known broker is reachable.").valid(Valid::OneOfIgnoringCase(&["NONE","REBOOTSTRAP"])).since(3, 8).ignored(),
     key("metadata.recovery.rebootstrap.trigger.ms", Long, "300000", "Time without metadata before the client rebootstraps.").valid(AT_LEAST_0).since(4, 0).ignored(),
-    key("config.providers", List, "", "Configuration provider names.").valid(Valid::DistinctItems).since(4, 1).ignored(),
+    key("config.providers", List, "", "Configuration provider names.").valid(Valid::DistinctItems).since(4, 2).ignored(),
 ];

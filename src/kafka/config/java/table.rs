@@ -336,7 +336,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "full",
         "Batch memory allocation strategy (internal).",
     )
-    .valid(Valid::OneOf(&["full", "incremental"]))
+    .valid(Valid::OneOfIgnoringCase(&["FULL", "INCREMENTAL"]))
     .medium()
     .since(4, 4)
     .ignored(),
