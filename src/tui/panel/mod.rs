@@ -8,6 +8,7 @@ mod consumers;
 pub mod difference;
 pub mod events;
 pub mod expectations;
+mod fidelity;
 pub mod fill;
 pub mod footer;
 pub mod header;

@@ -1,0 +1,172 @@
+//! The rows of `docs/fidelity.toml`, from which the cards and the tables of `docs/fidelity.md` are
+//! made.
+
+use std::sync::LazyLock;
+
+use serde::Deserialize;
+
+/// The tests below ensure that the file parses.
+pub(super) static FIDELITY: LazyLock<Fidelity> =
+    LazyLock::new(|| toml::from_str(TEXT).unwrap_or_default());
+
+const TEXT: &str = include_str!("../../../docs/fidelity.toml");
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Fidelity {
+    #[serde(rename = "table")]
+    pub(super) tables: Vec<Table>,
+    #[serde(rename = "card")]
+    pub(super) cards: Vec<Card>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Table {
+    pub(super) heading: String,
+    #[serde(rename = "row")]
+    pub(super) rows: Vec<Row>,
+}
+
+/// One mechanism. Its texts are Markdown.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Row {
+    pub(super) mechanism: String,
+    level: Option<Level>,
+    #[cfg_attr(not(test), expect(dead_code, reason = "only the page has notes"))]
+    notes: Option<String>,
+    pub(super) difference: Option<String>,
+    #[serde(default)]
+    pub(super) panes: Vec<PaneName>,
+}
+
+/// A row cannot state the first two levels: they follow from whether it has a difference.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, strum::Display)]
+#[strum(serialize_all = "lowercase")]
+pub(super) enum Level {
+    #[serde(skip)]
+    Exact,
+    #[serde(skip)]
+    Approximated,
+    #[serde(rename = "absent")]
+    Absent,
+    #[serde(rename = "kdrill only")]
+    #[strum(serialize = "kdrill only")]
+    KdrillOnly,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Card {
+    pub(super) pane: PaneName,
+    /// How the pane's own figures are computed, in plain text.
+    pub(super) figures: String,
+}
+
+/// Everything that a pane can show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, strum::VariantArray)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum PaneName {
+    Fill,
+    Wait,
+    Queue,
+    Room,
+    Load,
+    Markers,
+    Consumers,
+    Cluster,
+    Warnings,
+    Events,
+    Expectations,
+    Playbook,
+    Ledger,
+}
+
+impl Row {
+    pub(super) fn level(&self) -> Level {
+        match self.difference {
+            Some(_) => Level::Approximated,
+            None => self.level.unwrap_or(Level::Exact),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    use strum::VariantArray;
+
+    use super::*;
+
+    const HEADER: &str = "| Mechanism | Fidelity | Notes | Difference |";
+
+    fn markdown(table: &Table) -> String {
+        let cell =
+            |text: &Option<String>| text.as_ref().map_or(String::new(), |it| format!(" {it}"));
+        let rows = table.rows.iter().map(|row| {
+            let (notes, difference) = (cell(&row.notes), cell(&row.difference));
+            format!(
+                "| {} | {} |{notes} |{difference} |\n",
+                row.mechanism,
+                row.level()
+            )
+        });
+        format!("{HEADER}\n|---|---|---|---|\n{}", rows.collect::<String>())
+    }
+
+    #[test]
+    fn the_fidelity_page_is_current() {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/fidelity.md");
+        let stored = fs::read_to_string(&path).unwrap();
+        let fidelity: Fidelity = toml::from_str(TEXT).unwrap();
+        let (mut tables, mut heading) = (fidelity.tables.iter(), "");
+        let (mut lines, mut generated) = (stored.lines().peekable(), String::new());
+        while let Some(line) = lines.next() {
+            if line.starts_with('#') {
+                heading = line.trim_start_matches(['#', ' ']);
+            }
+            if line == HEADER {
+                let table = tables.next().expect("a [[table]] for each in the page");
+                assert_eq!(table.heading, heading);
+                generated.push_str(&markdown(table));
+                while lines.next_if(|it| it.starts_with('|')).is_some() {}
+            } else {
+                generated.extend([line, "\n"]);
+            }
+        }
+        assert!(tables.next().is_none(), "the page lacks a `{HEADER}`");
+        if std::env::var_os("KDRILL_UPDATE").is_some() {
+            return fs::write(&path, &generated).unwrap();
+        }
+        assert!(
+            stored == generated,
+            "docs/fidelity.md is out of date: run `KDRILL_UPDATE=1 cargo test is_current`"
+        );
+    }
+
+    #[test]
+    fn only_a_difference_decides_between_exact_and_approximated() {
+        let level = |keys| toml::from_str::<Row>(&format!("mechanism = 'm'\n{keys}")).ok();
+        let level = |keys| level(keys).map(|row| row.level());
+        assert_eq!(level("notes = 'n'"), Some(Level::Exact));
+        assert_eq!(level("difference = 'd'"), Some(Level::Approximated));
+        assert_eq!(level("level = 'exact'\ndifference = 'd'"), None);
+        assert_eq!(level("level = 'approximated'"), None);
+        for row in FIDELITY.tables.iter().flat_map(|it| &it.rows) {
+            assert!(
+                row.level.is_none() || row.difference.is_none(),
+                "{}",
+                row.mechanism
+            );
+        }
+    }
+
+    #[test]
+    fn each_pane_has_one_card() {
+        let panes: Vec<_> = FIDELITY.cards.iter().map(|it| it.pane).collect();
+        assert_eq!(panes, PaneName::VARIANTS);
+    }
+}
