@@ -112,6 +112,8 @@ enum Effect {
     SourceRewound(GroupIndex),
     /// A transaction is open in a partition, and holds readers up.
     OpenTransaction(PartitionIndex),
+    /// A partition lacks a transaction's marker.
+    MarkerSkipped(PartitionIndex),
     /// An application process is stopped, or gone.
     ProcessStopped(ProducerIndex),
     /// A problem with a socket, host, address, login, thread, disk or heap.
@@ -200,6 +202,11 @@ impl<'a> Case<'a> {
             }
             (Subject::Producer(producer), _) => self.of_producer(producer),
             (Subject::Broker(broker), _) => self.of_broker(broker),
+            (Subject::Topic(topic), Some(WarningKind::MarkerSkipped)) => {
+                let partitions = self.harmful_skips().map(|it| it.partition);
+                let of_topic = partitions.filter(|it| it.name().topic == topic);
+                of_topic.map(Effect::MarkerSkipped).collect()
+            }
             (Subject::Topic(topic), _) => {
                 let mut effects = self.of_partitions();
                 effects.retain(|effect| match effect {
@@ -295,6 +302,7 @@ impl<'a> Case<'a> {
             Effect::SourceDuplicates(group) => self.source_duplicates(group),
             Effect::SourceRewound(group) => self.source_rewound(group),
             Effect::OpenTransaction(partition) => self.open_transaction(partition),
+            Effect::MarkerSkipped(partition) => self.marker_skipped(partition),
             Effect::ProcessStopped(producer) => self.process_stopped(producer),
             Effect::Finding(finding, subject) => self.finding(finding, subject),
         }

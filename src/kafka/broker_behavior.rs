@@ -19,6 +19,12 @@ impl KafkaVersion {
         self.at_least(3, 8)
     }
 
+    /// Whether a coordinator takes a partition without a leader for a deleted one, and skips its
+    /// marker. `KRaftMetadataCache.getPartitionLeaderEndpoint` distinguishes the two up to 4.2.
+    pub(crate) fn skips_markers_without_leader(self) -> bool {
+        self.at_least(4, 3)
+    }
+
     /// Whether the controller regularly looks for partitions that allow an unclean election.
     pub(crate) fn elects_uncleanly_on_a_timer(self) -> bool {
         self.at_least(3, 9)

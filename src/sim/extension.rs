@@ -10,9 +10,11 @@ pub(crate) mod groups;
 use std::sync::Arc;
 
 use crate::compact::SortedMap;
+use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
 use crate::sim::environment::Environment;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
+use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
 
 pub use crate::sim::operation::Operation;
@@ -67,4 +69,26 @@ pub enum Occurrence {
     AlertResolved(String),
     /// It cannot be evaluated or finds no series, as the second field says.
     RuleProblem(String, String),
+    /// A coordinator completed a transaction without a partition that had no leader.
+    MarkerSkipped(SkippedMarker),
+}
+
+/// A transaction marker that was not sent, because its partition had no leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SkippedMarker {
+    pub(crate) at: SimTime,
+    pub(crate) transactional_id: Arc<str>,
+    pub(crate) producer_id: i64,
+    pub(crate) partition: PartitionIndex,
+    pub(crate) result: TransactionResult,
+}
+
+impl SkippedMarker {
+    /// Whether the state of the transaction's records in the log differs from the decision.
+    pub(crate) fn is_harmful(&self, fate: Fate) -> bool {
+        fate != match self.result {
+            TransactionResult::Commit => Fate::Committed,
+            TransactionResult::Abort => Fate::Aborted,
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! `kafka-transactions.sh` at the prompt, beside a transaction that hangs.
 
-use crate::support::{embedded, run_to, seconds, written};
+use crate::support::{embedded, run_to, seconds, why_warnings, written};
 use kdrill::session::Session;
 
 /// A minute after a late record opened a transaction at offset 120.
@@ -161,4 +161,37 @@ fn while_replicas_are_missing_the_tool_asks_again_until_it_has_its_epoch() {
     let (state, epoch) = state_of(&mut session, "payouts-1");
     assert_eq!(state, "Empty");
     assert_ne!(epoch, before);
+}
+
+#[test]
+fn a_transaction_whose_marker_was_skipped_is_explained_found_and_aborted() {
+    let text = include_str!("../fixtures/observed/commit-offline-java.toml");
+    let mut session = run_to(written(text), seconds(45.0));
+    let why = why_warnings(&session);
+    assert!(
+        why.contains("skipped the COMMIT marker of transaction zg-3 on zg-1"),
+        "{why}"
+    );
+    let found = says(
+        &mut session,
+        "find-hanging --topic zg --max-transaction-timeout 0",
+    );
+    let partitions = found.lines().skip(1).map(|row| row.split('\t').nth(1));
+    assert_eq!(Vec::from_iter(partitions.flatten().map(str::trim)), ["1"]);
+    assert_eq!(
+        says(
+            &mut session,
+            "abort --topic zg --partition 1 --start-offset 0"
+        ),
+        ""
+    );
+    go_on(&mut session);
+    assert_eq!(session.simulation().hanging_transactions(), 0);
+    let mut warnings = session.insight().warnings().active();
+    let warning = warnings.find(|it| it.name == "marker-skipped").unwrap();
+    assert!(
+        warning.text.contains("hid its committed records"),
+        "{}",
+        warning.text
+    );
 }

@@ -22,6 +22,7 @@ pub(super) enum Exemption {
     LateEndTxn,
     LostMarker,
     TruncatedLog,
+    SkippedMarker,
 }
 
 impl Exemption {
@@ -71,6 +72,12 @@ impl Exemption {
             Self::TruncatedLog => (
                 "checks",
                 "Consumed offsets differ from a log that was truncated or shortened by retention.",
+            ),
+            Self::SkippedMarker => (
+                "checks",
+                "From Kafka 4.3: a partition had no leader when a transaction ended, and got no \
+                 marker. There, that producer id's records stay open or take the outcome of its \
+                 next marker.",
             ),
         }
     }

@@ -64,6 +64,10 @@ pub(super) fn miscopied(
         sources.iter().any(|it| has_late_end(run, it.producer)),
         broken,
     );
+    let both = partitions(input).chain(partitions(output));
+    let affected = both.map(|view| transactions::affected_by_skips(run, view));
+    let is_explained = written.abs_diff(read) <= affected.sum();
+    let broken = coverage.waive(Exemption::SkippedMarker, is_explained, broken);
     let broken = coverage.waive(Exemption::LostMarker, run.watch.is_state_lost, broken);
     coverage.waive(Exemption::TruncatedLog, is_shortened, broken)
 }

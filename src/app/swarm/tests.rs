@@ -248,6 +248,32 @@ fn an_epoch_bump_exempts_only_duplicates_across_epochs() {
 }
 
 #[test]
+fn a_skipped_marker_exempts_only_its_partition_and_producer_id() {
+    let text = include_str!("../../../tests/fixtures/observed/commit-offline-java.toml");
+    let source = Source::Text {
+        name: "skipped".to_owned(),
+        text: text.to_owned(),
+    };
+    let scenario = scenario::open(source, &Overrides::default()).unwrap();
+    let skipped = drive::observe(scenario.setup(), 1);
+    let fires = |run: &Observed, invariant| result(run, invariant, Exemption::SkippedMarker);
+    assert_eq!(check::check(&skipped, Ending::Healed).0, []);
+    assert_eq!(fires(&skipped, Invariant::Atomicity), (false, 2));
+
+    // The transaction's other partition loses its marker.
+    let run = &mut skipped.clone();
+    log(run).retain(|batch| !matches!(batch.stamp.content, Content::Marker(..)));
+    assert_eq!(fires(run, Invariant::Atomicity), (true, 2));
+
+    // The skipped marker was another producer's.
+    let run = &mut skipped.clone();
+    let watch = run.watch.partitions.values_mut().last().unwrap();
+    watch.skipped_markers = watch.skipped_markers.iter().map(|id| id + 1).collect();
+    assert_eq!(fires(run, Invariant::Atomicity), (true, 0));
+    assert_eq!(fires(run, Invariant::TransactionsEnd), (true, 0));
+}
+
+#[test]
 fn the_help_names_every_exemption() {
     let help = exemptions_help();
     assert!(Exemption::iter().all(|exemption| help.contains(&format!("\n  {exemption} "))));

@@ -189,7 +189,16 @@ pub(super) fn check(run: &Observed, coverage: &mut Coverage) -> Vec<Broken> {
         let found = outcomes(run, view.index);
         broken.extend(owned_by_one(run, view, &found));
         broken.extend(committed_once(run, view, &found));
-        let partial = atomic(run, view).or_else(|| commit_epoch(run, view, &found));
+        let partial_except = |exempt: &SortedSet<i64>| {
+            atomic(run, view, exempt).or_else(|| commit_epoch(run, view, &found, exempt))
+        };
+        let skipped = &run.watch.partition(view.index).skipped_markers;
+        let partial = partial_except(skipped);
+        let is_exempt = !skipped.is_empty() && partial.is_none();
+        coverage.count(
+            Exemption::SkippedMarker,
+            is_exempt && partial_except(&SortedSet::new()).is_some(),
+        );
         broken.extend(coverage.waive(Exemption::LostMarker, may_lack_markers(run, view), partial));
         let is_truncated = run.watch.partition(view.index).is_truncated;
         let dirty_read = read_too_early(run, view, &found);
@@ -244,6 +253,7 @@ pub(super) fn unfinished(
             let name = simulation.partition_name(view.index);
             format!("{name}: the last stable offset {stable} is below the high watermark {end}")
         });
+        let open = coverage.waive(Exemption::SkippedMarker, is_open_by_skip(run, view), open);
         texts.extend(coverage.waive(Exemption::LostMarker, may_lack_markers(run, view), open));
     }
     texts
@@ -252,14 +262,34 @@ pub(super) fn unfinished(
         .collect()
 }
 
+/// Whether a log has open transactions, and only those of producer ids with a skipped marker.
+fn is_open_by_skip(run: &Observed, view: &PartitionView) -> bool {
+    let skipped = &run.watch.partition(view.index).skipped_markers;
+    let mut open = outcomes(run, view.index);
+    open.retain(|(_, outcome)| *outcome == Outcome::Open);
+    !open.is_empty() && (open.iter()).all(|(it, _)| skipped.contains(&it.stamp.producer_id))
+}
+
+/// The records of a partition that a skipped marker can hide or reveal: those of its producer id,
+/// and all behind the last stable offset.
+pub(super) fn affected_by_skips(run: &Observed, view: &PartitionView) -> usize {
+    let skipped = &run.watch.partition(view.index).skipped_markers;
+    let is_blocked = is_open_by_skip(run, view);
+    let affected = run.data_batches(view.index).filter(|batch| {
+        skipped.contains(&batch.stamp.producer_id)
+            || (is_blocked && batch.base_offset >= view.last_stable_offset)
+    });
+    affected.map(|batch| batch.records as usize).sum()
+}
+
 /// Whether the log may have lost a marker, or a coordinator its decision.
 fn may_lack_markers(run: &Observed, view: &PartitionView) -> bool {
     run.watch.is_state_lost || (run.is_shortened(view) && !is_durable(run, view))
 }
 
 /// A log's markers match the decisions, in order. A marker may repeat, because a new coordinator
-/// resends it.
-fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
+/// resends it. The producer ids in `exempt` are not checked.
+fn atomic(run: &Observed, view: &PartitionView, exempt: &SortedSet<i64>) -> Option<Broken> {
     let mut markers: SortedMap<i64, Vec<(i16, TransactionResult)>> = SortedMap::new();
     for batch in &run.logs[&view.index] {
         if let Content::Marker(result, _) = batch.stamp.content {
@@ -277,17 +307,19 @@ fn atomic(run: &Observed, view: &PartitionView) -> Option<Broken> {
     }
     let ids: SortedSet<i64> = markers.keys().chain(decided.keys()).copied().collect();
     let nothing = Vec::new();
-    ids.into_iter().find_map(|id| {
-        let markers = markers.get(&id).unwrap_or(&nothing);
-        let decided = decided.get(&id).unwrap_or(&nothing);
-        (!repeats(markers, decided)).then(|| {
-            let text = format!(
-                "{}: producer id {id} has decisions {decided:?} but markers {markers:?}",
-                run.simulation.partition_name(view.index),
-            );
-            violation(Invariant::Atomicity, text)
+    ids.into_iter()
+        .filter(|id| !exempt.contains(id))
+        .find_map(|id| {
+            let markers = markers.get(&id).unwrap_or(&nothing);
+            let decided = decided.get(&id).unwrap_or(&nothing);
+            (!repeats(markers, decided)).then(|| {
+                let text = format!(
+                    "{}: producer id {id} has decisions {decided:?} but markers {markers:?}",
+                    run.simulation.partition_name(view.index),
+                );
+                violation(Invariant::Atomicity, text)
+            })
         })
-    })
 }
 
 /// Whether `long` is `short` with each element once or more often in a row.
@@ -312,6 +344,7 @@ fn commit_epoch(
     run: &Observed,
     view: &PartitionView,
     found: &[(LogBatch, Outcome)],
+    exempt: &SortedSet<i64>,
 ) -> Option<Broken> {
     let markers: SortedMap<u64, i16> = run.logs[&view.index]
         .iter()
@@ -323,15 +356,17 @@ fn commit_epoch(
         };
         let of_marker = *markers.get(&offset)?;
         let is_its_own = [batch.stamp.epoch, batch.stamp.epoch.saturating_add(1)];
-        (!is_its_own.contains(&of_marker)).then(|| {
-            let text = format!(
-                "{}: COMMIT at offset {offset} (epoch {of_marker}) ends offset {} (epoch {})",
-                run.simulation.partition_name(view.index),
-                batch.base_offset,
-                batch.stamp.epoch
-            );
-            violation(Invariant::Atomicity, text)
-        })
+        (!is_its_own.contains(&of_marker) && !exempt.contains(&batch.stamp.producer_id)).then(
+            || {
+                let text = format!(
+                    "{}: COMMIT at offset {offset} (epoch {of_marker}) ends offset {} (epoch {})",
+                    run.simulation.partition_name(view.index),
+                    batch.base_offset,
+                    batch.stamp.epoch
+                );
+                violation(Invariant::Atomicity, text)
+            },
+        )
     })
 }
 

@@ -10,7 +10,8 @@ use crate::insight::interval::IntervalSet;
 use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, ProducerFault};
-use crate::sim::event_batch::EventBatch;
+use crate::sim::event_batch::{Emitted, EventBatch};
+use crate::sim::extension::Occurrence;
 use crate::sim::fact::{BrokerState, Fact, Flow, Limit, Stamped};
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::view::PartitionView;
@@ -29,6 +30,8 @@ pub(super) struct PartitionWatch {
     pub(super) injected_unknown_producer: u32,
     /// Whether records ever left the log.
     pub(super) is_truncated: bool,
+    /// The producer ids whose marker a coordinator skipped.
+    pub(super) skipped_markers: SortedSet<i64>,
     /// The initial log start offset.
     pub(super) start_offset: u64,
     /// The leader's offsets at the previous observation.
@@ -97,6 +100,14 @@ impl Watch {
             self.observe_fact(stamped, simulation);
             self.transactions.observe_fact(stamped);
         }
+        for event in &batch.events {
+            if let Emitted::Occurrence(occurred) = event
+                && let Occurrence::MarkerSkipped(skipped) = &occurred.occurrence
+                && let Some(watch) = self.partitions.get_mut(&skipped.partition)
+            {
+                watch.skipped_markers.insert(skipped.producer_id);
+            }
+        }
         for flow in &batch.flows {
             match flow {
                 Flow::Consumed(consumed) => {
@@ -134,6 +145,7 @@ impl Watch {
                 injected_errors: 0,
                 injected_unknown_producer: 0,
                 is_truncated: false,
+                skipped_markers: SortedSet::new(),
                 start_offset: view.log_start_offset,
                 seen: None,
                 consumed: vec![IntervalSet::default(); simulation.config().groups.len()],

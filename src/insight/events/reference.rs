@@ -60,6 +60,11 @@ fn occurrence(kind: OccurrenceKind) -> [&'static str; 3] {
             "A configuration key was accepted but is not simulated.",
         ],
         OccurrenceKind::FaultEnded => ["note", "none", "The `--for` of a fault is over."],
+        OccurrenceKind::MarkerSkipped => [
+            "warn",
+            "topic",
+            "A coordinator sent no marker to a partition without a leader (from Kafka 4.3).",
+        ],
         OccurrenceKind::StaticMemberRejoined => [
             "note",
             "consumer",

@@ -4,7 +4,7 @@ use crate::insight::names;
 use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
 use crate::sim::event_batch::{Emitted, Precedence};
-use crate::sim::extension::Occurrence;
+use crate::sim::extension::{Occurrence, SkippedMarker};
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -26,6 +26,7 @@ pub(crate) enum OccurrenceKind {
     AlertResolved,
     ConfigNotSimulated,
     FaultEnded,
+    MarkerSkipped,
     RuleProblem,
     StaticMemberRejoined,
 }
@@ -55,6 +56,7 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::AlertFiring(..)) => OccurrenceKind::AlertFiring.into(),
             Self::Occurrence(Occurrence::AlertResolved(_)) => OccurrenceKind::AlertResolved.into(),
             Self::Occurrence(Occurrence::RuleProblem(..)) => OccurrenceKind::RuleProblem.into(),
+            Self::Occurrence(Occurrence::MarkerSkipped(_)) => OccurrenceKind::MarkerSkipped.into(),
         }
     }
 
@@ -68,9 +70,11 @@ impl Event<'_> {
                 | Occurrence::StaticMemberRejoined(_)
                 | Occurrence::AlertResolved(_),
             ) => Severity::Notice,
-            Self::Occurrence(Occurrence::OperationRefused(..) | Occurrence::RuleProblem(..)) => {
-                Severity::Warning
-            }
+            Self::Occurrence(
+                Occurrence::OperationRefused(..)
+                | Occurrence::RuleProblem(..)
+                | Occurrence::MarkerSkipped(_),
+            ) => Severity::Warning,
             Self::Occurrence(Occurrence::AlertFiring(..)) => Severity::Error,
             Self::Occurrence(Occurrence::Symptom(symptom)) => symptom.kind.definition().0,
         }
@@ -115,7 +119,19 @@ impl Event<'_> {
             Self::Occurrence(Occurrence::RuleProblem(name, problem)) => {
                 escaped(&format!("rule {name} {problem}"))
             }
+            Self::Occurrence(Occurrence::MarkerSkipped(skipped)) => skipped.text(config),
         }
+    }
+}
+
+impl SkippedMarker {
+    pub(crate) fn text(&self, config: &Config) -> String {
+        format!(
+            "the coordinator skipped the {} marker of transaction {} on {}, which had no leader",
+            self.result.name(),
+            names::shown(&self.transactional_id),
+            names::partition(config, self.partition),
+        )
     }
 }
 

@@ -372,4 +372,13 @@ warnings! {
         fix: "Remove the cause of the error, then restart the producer. Kafka Connect skips \
             failed records with `errors.tolerance=all`.",
     }
+    MarkerSkipped {
+        check: Topic(transactions::marker_skipped),
+        summary: "topics lack a transaction marker",
+        trigger: "A transaction ended while a partition had no leader, so Kafka 4.3 or later wrote \
+            no marker there. Its records are still open, or a later marker reversed their outcome.",
+        fix: "Once the partition has a leader, run `kafka-transactions.sh find-hanging` and \
+            `abort`, before the producer ends another transaction there. Send committed records \
+            again after that.",
+    }
 }

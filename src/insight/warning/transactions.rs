@@ -3,9 +3,10 @@
 use super::{Checkup, Verdict};
 use crate::insight::names;
 use crate::kafka::settings::IsolationLevel;
-use crate::kafka::transaction::ProducerIdAndEpoch;
-use crate::sim::ids::{GroupIndex, PartitionIndex};
+use crate::kafka::transaction::{ProducerIdAndEpoch, TransactionResult};
+use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::SimSpan;
+use crate::sim::transactions::producer_states::Fate;
 use crate::sim::view::{EntryKind, PartitionView, ProcessState, TransactionView};
 use crate::text::number::moment;
 
@@ -106,4 +107,40 @@ fn owner(id: &TransactionView, checkup: &Checkup<'_>) -> String {
         Some(ProcessState::Running) | None => format!(" by {name}"),
         Some(_) => format!(" by {name}, which has exited"),
     }
+}
+
+/// A skipped marker left records open, or a later marker gave them the opposite outcome.
+pub(super) fn marker_skipped(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
+    let all = checkup.simulation.skipped_markers();
+    let harmful =
+        all.filter(|(it, fate)| it.partition.name().topic == topic && it.is_harmful(*fate));
+    // One that is still open can be repaired, so it comes first.
+    let (skipped, fate) = harmful.min_by_key(|(it, fate)| (*fate != Fate::Open, it.at))?;
+    let consequence = match fate {
+        Fate::Open => {
+            let cost = match skipped.result {
+                TransactionResult::Commit => ", which discards these committed records",
+                TransactionResult::Abort => "",
+            };
+            format!(
+                "its records there stay open and block read_committed consumers, and the next \
+                 marker of producer id {} decides their outcome; to end it now, use \
+                 kafka-transactions.sh find-hanging and abort{cost}",
+                skipped.producer_id
+            )
+        }
+        Fate::Committed => {
+            "a later COMMIT marker made its aborted records visible to read_committed consumers"
+                .to_owned()
+        }
+        Fate::Aborted => {
+            "a later ABORT marker hid its committed records from read_committed consumers"
+                .to_owned()
+        }
+    };
+    Some(Verdict::Raised(format!(
+        "at {} {}; {consequence}",
+        moment(skipped.at),
+        skipped.text(checkup.config()),
+    )))
 }

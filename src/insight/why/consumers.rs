@@ -9,6 +9,7 @@ use crate::insight::names;
 use crate::insight::warning::Subject;
 use crate::kafka::settings::IsolationLevel;
 use crate::sim::config::Peer;
+use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::{Fact, LinkState};
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -17,7 +18,7 @@ use crate::sim::view::{EntryKind, GroupPartitionView, GroupState, ProcessState, 
 /// Records behind from which a group's lag is worth a question.
 const LAG_MIN: u64 = 100;
 
-impl Case<'_> {
+impl<'a> Case<'a> {
     pub(super) fn of_transactions(self) -> Vec<Effect> {
         let producers = self.insight.producers().iter();
         let mut effects: Vec<Effect> = producers
@@ -145,6 +146,13 @@ impl Case<'_> {
                 "{held}: no coordinator tracks the open transaction of producer id \
                  {producer_id}, epoch {epoch}"
             );
+            let mut skips = self.harmful_skips();
+            if skips.any(|it| it.partition == partition && it.producer_id == producer_id) {
+                return (
+                    Link::now(text),
+                    Cause::Effect(Effect::MarkerSkipped(partition)),
+                );
+            }
             let root = "the transaction is hanging; abort it with kafka-transactions.sh".to_owned();
             return (Link::now(text), Cause::Root(Link::now(root)));
         };
@@ -155,6 +163,29 @@ impl Case<'_> {
             text,
         };
         (link, self.owner_of(id))
+    }
+
+    /// Skipped markers whose records do not have the outcome that was decided.
+    pub(super) fn harmful_skips(self) -> impl Iterator<Item = &'a SkippedMarker> {
+        let all = self.simulation.skipped_markers();
+        all.filter_map(|(skipped, fate)| skipped.is_harmful(fate).then_some(skipped))
+    }
+
+    pub(super) fn marker_skipped(self, partition: PartitionIndex) -> (Link, Cause) {
+        let root = "from 4.3, Kafka treats a partition without a leader as deleted when it sends \
+                    markers; kafka-transactions.sh can abort a transaction that is left open";
+        let root = Link::now(root.to_owned());
+        match self
+            .harmful_skips()
+            .filter(|it| it.partition == partition)
+            .last()
+        {
+            Some(it) => (
+                Link::since(it.at, it.text(self.config())),
+                Cause::Root(root),
+            ),
+            None => (root, Cause::Unknown),
+        }
     }
 
     /// What keeps the owner of an open transaction from its end.

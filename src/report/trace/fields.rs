@@ -35,6 +35,11 @@ pub(super) fn of<'a>(event: Event<'_>, config: &'a Config) -> Line<'a> {
         ) => line
             .with("rule", rule.as_str())
             .with("message", message.as_str()),
+        Event::Occurrence(Occurrence::MarkerSkipped(skipped)) => line
+            .partition(skipped.partition)
+            .with("transactional_id", &*skipped.transactional_id)
+            .with("producer_id", skipped.producer_id)
+            .with("result", skipped.result.name()),
         Event::Occurrence(Occurrence::AlertResolved(rule)) => line.with("rule", rule.as_str()),
     }
 }

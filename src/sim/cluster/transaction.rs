@@ -21,6 +21,7 @@ mod metadata;
 mod offsets;
 mod peers;
 mod requests;
+mod skipped;
 mod state_log;
 mod terminate;
 mod timeouts;
@@ -39,6 +40,7 @@ use crate::sim::cluster::transaction::markers::{Completion, MarkerQueue, MarkerW
 use crate::sim::cluster::transaction::state_log::StateAppend;
 use crate::sim::cluster::transaction::verification::Verification;
 use crate::sim::config::{Config, HistoryDetail};
+use crate::sim::extension::SkippedMarker;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::Partition;
 use crate::sim::protocol::PeerCallId;
@@ -66,6 +68,8 @@ pub(super) struct Transactions {
     queues: SortedMap<(BrokerIndex, BrokerIndex), MarkerQueue>,
     /// Markers that wait for their replicas.
     marker_waits: Vec<MarkerWait>,
+    /// Skipped markers that left a transaction open, by the offset of its last batch.
+    unmarked: SortedMap<(PartitionIndex, u64), SkippedMarker>,
     /// Produce requests that wait for a coordinator's word.
     verifications: Vec<Verification>,
     peers: Peers,

@@ -13,6 +13,7 @@ use crate::sim::command::{
     AbortTransaction, ElectionType, GroupScope, ResetOffsets, TransactionsInquiry,
 };
 use crate::sim::config::LoadConfig;
+use crate::sim::extension::SkippedMarker;
 use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
@@ -106,6 +107,11 @@ impl Simulation {
     /// Every transactional id that coordinators know, in the order of their names.
     pub fn transactions(&self) -> Vec<TransactionView> {
         self.cluster.transaction_views()
+    }
+
+    /// Each skipped marker whose records are still in the log, with their present state there.
+    pub(crate) fn skipped_markers(&self) -> impl Iterator<Item = (&SkippedMarker, Fate)> {
+        self.cluster.skipped_markers()
     }
 
     /// What `kafka-transactions.sh` shows now, or prints as it fails.

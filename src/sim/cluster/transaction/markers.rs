@@ -131,7 +131,6 @@ impl Cluster {
                 }
                 _ => true,
             });
-        let is_done = completion.left.is_empty();
         let waiting = completion.left.iter();
         let waiting = waiting.filter(|(_, stage)| **stage == MarkerStage::Waiting);
         let waiting: Vec<Participant> = waiting.map(|(participant, _)| *participant).collect();
@@ -145,17 +144,25 @@ impl Cluster {
         if !self.brokers[at.index()].is_serving() {
             return Self::complete_later(ctx, at, place);
         }
-        if is_done {
-            return self.complete(ctx, at, place);
-        }
+        let skips = ctx.config.kafka.skips_markers_without_leader();
         let mut has_leaderless = false;
         for participant in waiting {
-            match self.leader_of(ctx, at, participant) {
-                Some(leader) => self.order_marker(ctx, (at, leader), place, participant),
-                None => has_leaderless = true,
+            match (self.leader_of(ctx, at, participant), participant) {
+                (Some(leader), _) => self.order_marker(ctx, (at, leader), place, participant),
+                (None, Participant::Partition(index)) if skips => {
+                    self.skip_marker(ctx, (at, place), index);
+                    let completions = self.transactions.completions.iter_mut();
+                    for completion in completions.filter(|known| known.place == place) {
+                        completion.left.remove(&participant);
+                    }
+                }
+                (None, _) => has_leaderless = true,
             }
         }
-        if has_leaderless {
+        let is_done = |known: &Completion| known.place == place && known.left.is_empty();
+        if self.transactions.completions.iter().any(is_done) {
+            self.complete(ctx, at, place);
+        } else if has_leaderless {
             Self::complete_later(ctx, at, place);
         }
     }
