@@ -27,9 +27,8 @@ def keys(spec: str | list[str | Table] | Table) -> Iterator[bytes | None]:
         yield from itertools.repeat(None)
         return
     table: Table = {"weighted": spec} if isinstance(spec, list) else spec
-    numbers = range(
-        1, table.get("uniform", table.get("cycle", table.get("count", 1))) + 1
-    )
+    count = table.get("uniform") or table.get("cycle") or table.get("count", 1)
+    numbers = range(1, count + 1)
     template = table.get("format", "key-{n}")
     weighted = [
         (template.replace("{n}", str(n)), n ** -table.get("zipf", 0)) for n in numbers
