@@ -48,8 +48,9 @@ impl RdkafkaVersion {
         self >= Self::OLDEST && !self.at_least(Self::NEWEST.major, Self::NEWEST.minor + 1)
     }
 
-    /// Whether a broker thread wakes at a message's deadline (since 2.16); before, one that waits
-    /// to reconnect notices `message.timeout.ms` only when the wait is over.
+    /// Whether messages time out at their deadline while all brokers are down. Since 2.16 a
+    /// rebootstrap takes the partitions from their brokers' threads, which notice
+    /// `message.timeout.ms` only after their reconnect backoff.
     pub fn expires_while_disconnected(self) -> bool {
         self.at_least(2, 16)
     }

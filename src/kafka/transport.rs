@@ -28,6 +28,8 @@ pub(crate) struct ClientTransport {
     pub(crate) tls: Option<Tls>,
     pub(crate) sasl: Option<Mechanism>,
     pub(crate) is_java: bool,
+    /// librdkafka's `api.version.request.timeout.ms`.
+    pub(crate) api_versions_timeout_ms: u32,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,6 +114,7 @@ impl ClientTransport {
             tls: protocol.ends_with("SSL").then_some(tls),
             sasl: protocol.starts_with("SASL").then(mechanism),
             is_java,
+            api_versions_timeout_ms: integer("api.version.request.timeout.ms") as u32,
         }
     }
 

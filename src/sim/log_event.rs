@@ -270,8 +270,8 @@ pub(crate) enum RdkafkaEvent {
         from: u32,
         to: u32,
     },
-    /// With the state of the transaction.
-    Abortable(&'static str, Arc<Exception>),
+    /// With the state of the transaction, and whether the error requires an epoch bump.
+    Abortable(&'static str, Arc<Exception>, bool),
     Fatal(Arc<Exception>),
 }
 

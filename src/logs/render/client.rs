@@ -255,8 +255,10 @@ impl Writer<'_> {
                 let (name, id) = (names::topic(self.config, topic), self.topic_id(topic));
                 self.write(t::RD_PARTITION_COUNT, &[&name, &id, &from, &to]);
             }
-            RdkafkaEvent::Abortable(state, ref it) => {
-                self.write(t::RD_ABORTABLE, &[&"main", &state, &it.text, &it.name()]);
+            RdkafkaEvent::Abortable(state, ref it, bumps) => {
+                let note = if bumps { ", requires epoch bump" } else { "" };
+                let code = format!("{}{note}", it.name());
+                self.write(t::RD_ABORTABLE, &[&"main", &state, &it.text, &code]);
             }
             RdkafkaEvent::Fatal(ref it) => {
                 if it.remedy == Remedy::NewClient {

@@ -4,19 +4,21 @@
 //! [`Rdkafka`] holds the parts. `produce` has the application's side, `partitioning` the choice of
 //! a partition, `serve` the threads (one for each broker, and the main one), `build` what goes into
 //! a batch, `responses` and `retry` what comes back, `expiry` every timeout, `connect` connections
-//! and their backoff, `metadata` what is asked for and learned, `idempotence` producer ids,
-//! `transaction` transactions, `reports` the queue that `poll()` serves, `end` how it all ends.
+//! and their backoff, `brokers` the broker list, `metadata` what is requested, `topics` what is
+//! learned, `idempotence` producer ids, `transaction` transactions, `reports` the queue that
+//! `poll()` serves, `end` how it all ends.
 //!
 //! Simplifications, and why they are safe:
 //! - Threads spend time only on compression and callbacks. Each acts when something changed, or
 //!   when its sleep of whole milliseconds is over.
-//! - A broker of `bootstrap.servers` and the same broker from metadata share one connection, as in
-//!   the client, which recognises the address.
+//! - A broker of `bootstrap.servers` and the same broker from metadata share one connection. The
+//!   client closes the first and opens the second. It also connects before it needs to.
 //! - A message that came back and is sent again together with others makes one batch on the wire
 //!   and several stretches in the log.
 
 mod alarms;
 mod batch;
+mod brokers;
 mod build;
 mod connect;
 mod end;
@@ -35,6 +37,7 @@ mod responses;
 mod retry;
 mod serve;
 mod statistics;
+mod topics;
 mod toppar;
 mod transaction;
 mod view;
@@ -54,7 +57,7 @@ use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::Route;
 use crate::sim::producer::api::{Closing, Counts};
 use crate::sim::producer::compressor::Compressor;
-use crate::sim::producer::connections::Connections;
+use crate::sim::producer::connections::{Connections, Slot};
 use crate::sim::producer::thread_time::ThreadTime;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
@@ -63,12 +66,13 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use alarms::Alarms;
 use batch::Batches;
+use brokers::Bootstrap;
 use idempotence::ProducerIds;
 use metadata::Metadata;
 use partitioning::Topic;
 use reports::Reports;
 use serve::BrokerThread;
-use statistics::Statistics;
+use statistics::{BrokerStatistics, Statistics};
 use toppar::Toppar;
 use transaction::Transactions;
 
@@ -94,11 +98,15 @@ pub struct Rdkafka {
     topics: Sparse<Topic>,
     batches: Batches,
     compressor: Compressor,
-    /// By broker.
+    /// By broker, and then that of `TxnCoordinator` if the client is transactional.
     threads: Vec<BrokerThread>,
+    broker_count: u16,
+    /// Whether a broker thread left work for the main thread.
+    is_main_due: bool,
     alarms: Alarms,
     connections: Connections,
     metadata: Metadata,
+    bootstrap: Bootstrap,
     producer_ids: ProducerIds,
     /// Of a client with `transactional.id`.
     transactions: Option<Box<Transactions>>,
@@ -118,7 +126,8 @@ pub struct Rdkafka {
     counts: Counts,
     /// By partition: the number of this client's first message, after those of earlier clients.
     first_ordinals: SortedMap<PartitionIndex, u64>,
-    last_errors: SortedMap<BrokerIndex, log_events::LastError>,
+    /// By thread.
+    last_errors: SortedMap<usize, log_events::LastError>,
 }
 
 /// The two counters of the queue: what is queued, in flight, or reported and not yet served.
@@ -170,6 +179,7 @@ impl Rdkafka {
         (transport, time): (ClientTransport, ThreadTime),
     ) -> Self {
         let brokers = config.brokers.len();
+        let threads = brokers + usize::from(settings.transactional_id.is_some());
         let rank = Rank::producer(config, me);
         let codec = Codec {
             compression: settings.compression,
@@ -185,16 +195,19 @@ impl Rdkafka {
             topics: Sparse::default(),
             batches: Batches::default(),
             compressor: Compressor::new(config, me, codec),
-            threads: vec![BrokerThread::new(now, settings); brokers],
+            threads: vec![BrokerThread::new(now, settings); threads],
+            broker_count: brokers as u16,
+            is_main_due: false,
             alarms: Alarms::default(),
             connections: Connections::new((me, rank), brokers, transport),
-            metadata: Metadata::new(now),
+            metadata: Metadata::new(now, settings.metadata.refresh_interval_ms),
+            bootstrap: Bootstrap::NEW,
             producer_ids: ProducerIds::new(settings, now),
             transactions: Transactions::new(settings),
             queue: QueueCount::default(),
             reports: Reports::default(),
             time,
-            statistics: Statistics::new(brokers, settings.statistics_interval_ms, now),
+            statistics: Statistics::new(threads, settings.statistics_interval_ms, now),
             draws: Draws {
                 partition: stream(Purpose::Sticky),
                 retry_backoff: stream(Purpose::RetryBackoff),
@@ -236,9 +249,34 @@ impl Rdkafka {
             .map(|place| &self.toppars[place as usize])
     }
 
-    /// Whether any message waits for a broker's thread.
-    fn has_queued(&self, broker: BrokerIndex) -> bool {
-        let mut places = self.threads[broker.index()].active.iter();
+    /// Whether a connection is that of `TxnCoordinator`.
+    const fn is_coordinator(&self, slot: Slot) -> bool {
+        slot < self.broker_count
+    }
+
+    /// The index of a connection's thread, and of its statistics.
+    fn thread_index(&self, slot: Slot) -> usize {
+        let broker = slot.checked_sub(self.broker_count);
+        broker.unwrap_or(self.broker_count).into()
+    }
+
+    fn thread(&self, slot: Slot) -> &BrokerThread {
+        &self.threads[self.thread_index(slot)]
+    }
+
+    fn thread_mut(&mut self, slot: Slot) -> &mut BrokerThread {
+        let index = self.thread_index(slot);
+        &mut self.threads[index]
+    }
+
+    fn statistics_of(&mut self, slot: Slot) -> &mut BrokerStatistics {
+        let index = self.thread_index(slot);
+        &mut self.statistics.brokers[index]
+    }
+
+    /// Whether any message waits for a connection.
+    fn has_queued(&self, slot: Slot) -> bool {
+        let mut places = self.thread(slot).active.iter();
         places.any(|place| self.toppars[place as usize].queued.messages > 0)
     }
 
@@ -273,11 +311,28 @@ impl Rdkafka {
         self.wake_by(now);
     }
 
-    fn wake_all_threads(&mut self, now: SimTime) {
-        for broker in 0..self.threads.len() as u16 {
-            self.alarms.set(BrokerIndex(broker), now);
+    /// Wakes a connection's thread. That of `TxnCoordinator` runs whenever the main thread does.
+    fn wake_slot(&mut self, slot: Slot, now: SimTime) {
+        match slot.checked_sub(self.broker_count) {
+            Some(broker) => self.wake_thread(BrokerIndex(broker), now),
+            None => self.wake_by(now),
         }
-        self.wake_by(now);
+    }
+
+    /// An operation or a change of state wakes a thread, which then also looks for old messages.
+    fn interrupt_slot(&mut self, slot: Slot, now: SimTime) {
+        self.thread_mut(slot).is_scan_due = true;
+        self.wake_slot(slot, now);
+    }
+
+    fn interrupt_thread(&mut self, broker: BrokerIndex, now: SimTime) {
+        self.interrupt_slot(self.connections.slot_of(broker), now);
+    }
+
+    fn wake_all_threads(&mut self, now: SimTime) {
+        for broker in self.brokers() {
+            self.interrupt_thread(broker, now);
+        }
     }
 
     /// How long a message waits for others: hardly at all while everything is flushed.
@@ -290,6 +345,11 @@ impl Rdkafka {
         };
         SimSpan::from_micros(micros)
     }
+}
+
+/// The first time after `now` of a periodic timer that was due at `due`.
+fn next_tick(due: SimTime, interval: SimSpan, now: SimTime) -> SimTime {
+    due + interval.times(now.since(due).as_nanos() / interval.as_nanos() + 1)
 }
 
 /// An error with its text, to hand to the application.

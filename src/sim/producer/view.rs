@@ -40,6 +40,13 @@ impl Producer {
             connections: client
                 .map(|client| with_client!(client, client => client.connections()))
                 .map(|connections| connections.views(network, now))
+                .map(|views| {
+                    if rdkafka.is_some() {
+                        one_per_broker(views)
+                    } else {
+                        views
+                    }
+                })
                 .unwrap_or_default(),
             producer_id: client
                 .and_then(|client| with_client!(client, client => client.producer_id())),
@@ -272,6 +279,19 @@ impl Connections {
             })
             .collect()
     }
+}
+
+/// librdkafka's bootstrap slots hold its connections to transaction coordinators. One of them is
+/// shown only if its broker has no other connection.
+fn one_per_broker(mut views: Vec<ConnectionView>) -> Vec<ConnectionView> {
+    while let Some(Node::Bootstrap(broker)) = views.first().map(|it| it.node) {
+        let mut coordinator = views.remove(0);
+        coordinator.node = Node::Broker(broker);
+        if views.iter().all(|it| it.node != coordinator.node) {
+            views.push(coordinator);
+        }
+    }
+    views
 }
 
 impl Application {

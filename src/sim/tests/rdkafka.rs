@@ -230,13 +230,14 @@ fn a_topic_that_does_not_exist_fails_its_messages_when_it_had_time_to_appear() {
     for broker in &mut config.brokers {
         broker.settings.auto_create_topics = false;
     }
-    config.producers[0]
-        .script
-        .push(step(40_000, Call::Poll(SimSpan::ZERO)));
-    config.producers[0].script.push(record(41_000));
+    // The topic is missing from 30 s until the next scan, and then gets another 30 s.
+    let poll = step(40_000, Call::Poll(SimSpan::ZERO));
+    let later = [record(30_500), poll, record(41_000)];
+    config.producers[0].script.extend(later);
     let run = Run::until(config, 45_000);
     assert_eq!(failures(&run, RdkafkaError::UnknownTopicOrPart).len(), 1);
     assert_eq!(refusals(&run, RdkafkaError::UnknownTopic), 1);
+    assert_eq!(queue(&run).unassigned, 1);
 }
 
 #[test]

@@ -1,18 +1,20 @@
-//! Connections: made when messages or the main thread want them, and the wait between attempts.
+//! One connection: when it is made, its handshake, its failure and the wait between attempts.
 //!
 //! Source: `rd_kafka_broker_thread_main`, `rd_kafka_broker_update_reconnect_backoff`,
-//! `rd_kafka_broker_fail`, `rd_kafka_connect_any`, `rd_kafka_rebootstrap`.
+//! `rd_kafka_broker_connect_up`, `rd_kafka_broker_fail`.
 
-use crate::kafka::settings::RecoveryStrategy;
+use crate::kafka::transport::HandshakeStep;
 use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::environment::ClientIndex;
-use crate::sim::fact::{Disconnect, Fact};
+use crate::sim::fact::{Disconnect, Fact, Node};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::{self, RdkafkaEvent};
+use crate::sim::log_event;
 use crate::sim::operation::Address;
-use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::producer::api::Closing;
+use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::retry::Lost;
-use crate::sim::producer::rdkafka::serve::{Health, Outgoing, Want};
+use crate::sim::producer::rdkafka::serve::{Outgoing, Want};
+use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Progress;
 use crate::sim::runtime::context::Context;
@@ -25,15 +27,15 @@ impl Rdkafka {
         now + SimSpan::from_millis(self.settings.connections.socket_timeout_ms)
     }
 
-    /// Opens a request of the main thread, and hands it to a broker's thread.
+    /// Opens a request of the main thread on a connection that is up. Metadata requests overtake
+    /// the others.
     pub(super) fn queue_request(
         &mut self,
         ctx: &mut Context<'_>,
-        broker: BrokerIndex,
+        slot: Slot,
         api: ApiKey,
         bytes: u32,
     ) -> RequestId {
-        let slot = self.connections.slot_of(broker);
         let request = self.connections.open_request(ctx, slot, api);
         let out = Outgoing {
             request,
@@ -42,110 +44,89 @@ impl Rdkafka {
             queued: ctx.now,
             deadline: self.socket_deadline(ctx.now),
         };
-        self.threads[broker.index()].outbufs.push_back(out);
-        self.wake_thread(broker, ctx.now);
+        let outbufs = &mut self.thread_mut(slot).outbufs;
+        let at = outbufs.partition_point(|it| api != ApiKey::Metadata || it.api == api);
+        outbufs.insert(at, out);
+        self.interrupt_slot(slot, ctx.now);
         request
     }
 
-    fn state_of(&self, broker: BrokerIndex) -> ConnectionState {
-        let slot = self.connections.slot_of(broker);
-        self.connections.get(slot).state
-    }
-
-    fn brokers(&self) -> impl Iterator<Item = BrokerIndex> + use<> {
-        (0..self.threads.len() as u16).map(BrokerIndex)
-    }
-
-    /// A broker whose connection stands, at random; if there is none, one is approached.
-    pub(super) fn usable_broker(&mut self, now: SimTime) -> Option<BrokerIndex> {
-        let up: Vec<BrokerIndex> = self
-            .brokers()
-            .filter(|&broker| self.state_of(broker) == ConnectionState::Ready)
-            .collect();
-        if up.is_empty() {
-            self.connect_any(now);
-            return None;
-        }
-        let place = self.draws.broker.below(up.len() as u64) as usize;
-        up.get(place).copied()
-    }
-
-    /// Wants a connection to some broker, if none is under way or wanted.
-    fn connect_any(&mut self, now: SimTime) {
-        let is_under_way = |broker: BrokerIndex| {
-            let is_wanted = self.threads[broker.index()].want == Want::Yes;
-            is_wanted || self.state_of(broker) != ConnectionState::Disconnected
-        };
-        if self.brokers().any(is_under_way) {
-            return;
-        }
-        // Those that never failed first: sparse connections do not try everybody at once.
-        let of_health = |health: Health| -> Vec<BrokerIndex> {
-            let is_so = |broker: &BrokerIndex| self.threads[broker.index()].health == health;
-            self.brokers().filter(is_so).collect()
-        };
-        let mut candidates = of_health(Health::Fine);
-        if candidates.is_empty() {
-            candidates = of_health(Health::Down);
-        }
-        let place = self.draws.broker.below(candidates.len() as u64) as usize;
-        if let Some(&broker) = candidates.get(place) {
-            self.threads[broker.index()].want = Want::Yes;
+    pub(super) fn want_connection(&mut self, broker: BrokerIndex, now: SimTime) {
+        let is_down = self.state_of(broker) == ConnectionState::Disconnected;
+        let thread = &mut self.threads[broker.index()];
+        if is_down && std::mem::replace(&mut thread.want, Want::Yes) == Want::No {
             self.wake_thread(broker, now);
         }
     }
 
-    /// A thread without connection makes one, if anything wants it and its wait is over.
-    pub(super) fn keep_connected(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        let slot = self.connections.slot_of(broker);
-        if self.connections.get(slot).state != ConnectionState::Disconnected {
-            return;
-        }
-        let thread = &self.threads[broker.index()];
-        let is_wanted =
-            thread.want == Want::Yes || !thread.outbufs.is_empty() || self.has_queued(broker);
-        if !is_wanted {
-            return;
-        }
-        match thread.reconnect_at.filter(|&at| at > ctx.now) {
-            Some(at) => self.alarms.set_by(broker, at),
-            None => self.connect(ctx, broker),
+    /// The step of the handshake that a connection waits for.
+    fn handshake_step(&self, slot: Slot) -> Option<HandshakeStep> {
+        let done = self.thread(slot).handshake_steps.checked_sub(1)?;
+        self.connections.transport.handshake().nth(done.into())
+    }
+
+    /// Whether a connection can carry Kafka requests, as it can from `ApiVersions` on.
+    fn speaks_kafka(&self, slot: Slot) -> bool {
+        match self.connections.get(slot).state {
+            ConnectionState::Disconnected | ConnectionState::Connecting => false,
+            _ => self.handshake_step(slot) != Some(HandshakeStep::Tls),
         }
     }
 
-    fn connect(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        self.update_backoff(ctx.now, broker);
-        let slot = self.connections.slot_of(broker);
+    /// Whether a connection is wanted and has not got as far as `ApiVersions`.
+    pub(super) fn is_connecting(&self, broker: BrokerIndex) -> bool {
+        self.threads[broker.index()].want == Want::Yes
+            && !self.speaks_kafka(self.connections.slot_of(broker))
+    }
+
+    /// Connects if a connection is needed and the backoff is over; otherwise returns its end.
+    pub(super) fn keep_connected(&mut self, ctx: &mut Context<'_>, slot: Slot) -> SimTime {
+        if self.connections.get(slot).state != ConnectionState::Disconnected {
+            return SimTime::NEVER;
+        }
+        let is_needed = self.is_coordinator(slot) || self.has_queued(slot);
+        if is_needed && self.fatal.is_none() {
+            self.thread_mut(slot).want = Want::Yes;
+        }
+        let thread = self.thread(slot);
+        match (thread.want, thread.reconnect_at) {
+            (Want::No, _) => {}
+            (Want::Yes, Some(at)) if at > ctx.now => return at,
+            (Want::Yes, _) => self.connect(ctx, slot),
+        }
+        SimTime::NEVER
+    }
+
+    fn connect(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        self.update_backoff(ctx.now, slot);
         let setup_ms = self.settings.connections.setup_timeout_ms;
-        let advertised = Address::Advertised(broker);
-        let is_bootstrap = self.metadata.is_bootstrapping;
-        self.threads[broker.index()].is_bootstrap_only = is_bootstrap
-            && ctx
-                .address_fault(ClientIndex::Producer(self.me), advertised)
-                .is_some();
-        self.connections.connect(
-            ctx,
-            slot,
-            if is_bootstrap {
-                Address::Bootstrap
-            } else {
-                advertised
-            },
-        );
+        let advertised = Address::Advertised(self.connections.broker_of(slot));
+        let is_bootstrap = self.bootstrap.is_active && !self.is_coordinator(slot);
+        let fault = ctx.address_fault(ClientIndex::Producer(self.me), advertised);
+        let thread = self.thread_mut(slot);
+        thread.is_bootstrap_only = is_bootstrap && fault.is_some();
+        thread.handshake_steps = 0;
+        let address = if is_bootstrap {
+            Address::Bootstrap
+        } else {
+            advertised
+        };
+        self.connections.connect(ctx, slot, address);
         self.connections.get_mut(slot).setup_deadline_ms =
             ctx.now.as_millis().saturating_add(setup_ms);
-        let statistics = &mut self.statistics.brokers[broker.index()];
+        let statistics = self.statistics_of(slot);
         statistics.connects += 1;
         statistics.state_since = ctx.now;
     }
 
     /// The wait before the next attempt grows: when one starts, and again when it fails.
-    fn update_backoff(&mut self, now: SimTime, broker: BrokerIndex) {
+    fn update_backoff(&mut self, now: SimTime, slot: Slot) {
         let (first_ms, max_ms) = (
             self.settings.connections.reconnect_backoff_ms,
             self.settings.connections.reconnect_backoff_max_ms,
         );
-        let thread = &mut self.threads[broker.index()];
+        let index = self.thread_index(slot);
+        let thread = &mut self.threads[index];
         let is_long_ago = thread
             .reconnect_at
             .is_none_or(|at| at + SimSpan::from_millis(max_ms) < now);
@@ -160,28 +141,36 @@ impl Rdkafka {
     }
 
     /// TCP stands: the handshake follows.
-    pub(super) fn accepted(&mut self, ctx: &mut Context<'_>, slot: u16) {
+    pub(super) fn accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         if self.connections.get(slot).state == ConnectionState::Connecting {
-            self.shake_hands(ctx, self.connections.broker_of(slot));
+            self.shake_hands(ctx, slot);
         }
     }
 
     /// Re-authenticates if the connection's session is about to expire, and says whether it does.
-    pub(super) fn renews_session(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) -> bool {
-        let slot = self.connections.slot_of(broker);
+    pub(super) fn renews_session(&mut self, ctx: &mut Context<'_>, slot: Slot) -> bool {
         let handshake = &mut self.connections.get_mut(slot).handshake;
         let renews = handshake.begin_renewal(ctx.now);
         if renews {
-            self.shake_hands(ctx, broker);
+            self.shake_hands(ctx, slot);
         }
         renews
     }
 
     /// A failure goes to the error callback only; messages wait until they time out.
-    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        let slot = self.connections.slot_of(broker);
+    pub(super) fn shake_hands(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         match self.connections.shake_hands(ctx, slot) {
             Progress::Exchange(delay) => {
+                let steps = &mut self.thread_mut(slot).handshake_steps;
+                *steps = steps.saturating_add(1);
+                let api_versions_ms = self.connections.transport.api_versions_timeout_ms;
+                let deadline = match self.handshake_step(slot) {
+                    Some(HandshakeStep::Tls) => SimTime::NEVER,
+                    Some(HandshakeStep::ApiVersions) => {
+                        ctx.now + SimSpan::from_millis(api_versions_ms.into())
+                    }
+                    _ => self.socket_deadline(ctx.now),
+                };
                 let out = Outgoing {
                     request: self
                         .connections
@@ -189,12 +178,12 @@ impl Rdkafka {
                     api: ApiKey::ApiVersions,
                     bytes: api_versions_request_bytes(self.client_id.len() as u32),
                     queued: ctx.now + delay,
-                    deadline: self.socket_deadline(ctx.now),
+                    deadline,
                 };
                 self.transmit(ctx, slot, out);
             }
             Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
-            Progress::Ready => self.connected(ctx, broker),
+            Progress::Ready => self.connected(ctx, slot),
             Progress::Failed(error) => {
                 self.log_failure(ctx, slot, log_event::Lost::Rejected(error));
                 self.drop_connection(ctx, slot, Disconnect::Reset);
@@ -202,74 +191,82 @@ impl Rdkafka {
         }
     }
 
-    /// Metadata has arrived: from now on brokers are reached by their advertised addresses.
-    pub(super) fn end_bootstrap(&mut self, ctx: &mut Context<'_>) {
-        self.metadata.is_bootstrapping = false;
-        for broker in self.brokers() {
-            let is_bootstrap_only =
-                std::mem::take(&mut self.threads[broker.index()].is_bootstrap_only);
-            if is_bootstrap_only && self.state_of(broker) != ConnectionState::Disconnected {
-                self.lose_connection(ctx, self.connections.slot_of(broker), Disconnect::Local);
-            }
-        }
-    }
-
     /// The handshake is complete: the connection may be used.
-    fn connected(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        let slot = self.connections.slot_of(broker);
-        self.statistics.brokers[broker.index()].state_since = ctx.now;
-        let thread = &mut self.threads[broker.index()];
-        (thread.health, thread.want, thread.timed_out) = (Health::Fine, Want::No, 0);
+    fn connected(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+        let broker = self.connections.broker_of(slot);
+        self.statistics_of(slot).state_since = ctx.now;
+        self.thread_mut(slot).want = Want::No;
         let fact = Fact::Connected {
             producer: self.me,
-            node: self.connections.node_of(slot),
+            node: Node::Broker(broker),
         };
         ctx.fact(self.rank, fact);
-        self.wake_thread(broker, ctx.now);
-        self.coordinator_may_be_up(broker, ctx.now);
+        self.interrupt_slot(slot, ctx.now);
+        if self.is_coordinator(slot) {
+            return self.coordinator_is_up(ctx.now);
+        }
+        self.clear_down_reports();
+        self.bootstrap.reported_at = None;
+        self.refresh_uncached(ctx, broker);
     }
 
     /// A connection is gone, or could not be made: what was on it comes back.
-    pub(super) fn lose_connection(&mut self, ctx: &mut Context<'_>, slot: u16, why: Disconnect) {
+    pub(super) fn lose_connection(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         self.log_disconnect(ctx, slot, why);
         self.drop_connection(ctx, slot, why);
     }
 
-    fn drop_connection(&mut self, ctx: &mut Context<'_>, slot: u16, why: Disconnect) {
+    fn drop_connection(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         let broker = self.connections.broker_of(slot);
-        let connection = self.connections.get_mut(slot);
-        let stood = connection.state == ConnectionState::Ready;
-        let in_flight = std::mem::take(&mut connection.in_flight);
-        let is_own_doing = !matches!(why, Disconnect::Reset | Disconnect::Refused);
-        if is_own_doing {
+        let spoke_kafka = self.speaks_kafka(slot);
+        if !matches!(why, Disconnect::Reset | Disconnect::Refused) {
             self.connections.close(ctx, slot);
         }
         let connection = self.connections.get_mut(slot);
+        let was_up = connection.state == ConnectionState::Ready;
         connection.state = ConnectionState::Disconnected;
         connection.writable_at = SimTime::ZERO;
-        if !stood {
-            self.update_backoff(ctx.now, broker);
+        if !was_up {
+            self.update_backoff(ctx.now, slot);
         }
         let fact = Fact::Disconnected {
             producer: self.me,
-            node: self.connections.node_of(slot),
+            node: Node::Broker(broker),
             why,
         };
         ctx.fact(self.rank, fact);
-        let statistics = &mut self.statistics.brokers[broker.index()];
+        let statistics = self.statistics_of(slot);
         statistics.disconnects += 1;
         statistics.state_since = ctx.now;
-        let thread = &mut self.threads[broker.index()];
-        thread.timed_out = 0;
-        if !matches!(why, Disconnect::Idle | Disconnect::Local) {
-            thread.health = Health::Down;
-        }
-        thread.want = Want::No;
-        let outbufs = std::mem::take(&mut thread.outbufs);
-        let (sent, waiting) = match why {
+        let is_destroyed = why == Disconnect::Local
+            && (!self.is_coordinator(slot) || self.closing == Closing::Done);
+        let lost = match why {
+            _ if is_destroyed => (Lost::Decommissioned, Lost::Decommissioned),
             Disconnect::RequestTimeout => (Lost::TimedOut, Lost::TimedOutQueue),
             _ => (Lost::Transport, Lost::NeverSent),
         };
+        self.give_up_all(ctx, slot, lost);
+        if spoke_kafka && !is_destroyed {
+            // Keeps `connect_any` from selecting the broker that is just failing.
+            self.thread_mut(slot).want = Want::Yes;
+            self.refresh(ctx, self.used_topics());
+        }
+        let thread = self.thread_mut(slot);
+        (thread.want, thread.timed_out) = (Want::No, 0);
+        thread.scan_at = ctx.now + SCAN_INTERVAL;
+        self.interrupt_slot(slot, ctx.now);
+        self.is_main_due = true;
+        self.coordinator_may_be_down(slot, ctx.now);
+        let is_planned = matches!(why, Disconnect::Idle | Disconnect::Local)
+            || (was_up && why == Disconnect::RequestTimeout);
+        if !is_planned && !self.is_coordinator(slot) {
+            self.report_down(ctx, broker);
+        }
+    }
+
+    fn give_up_all(&mut self, ctx: &mut Context<'_>, slot: Slot, (sent, waiting): (Lost, Lost)) {
+        let in_flight = std::mem::take(&mut self.connections.get_mut(slot).in_flight);
+        let outbufs = std::mem::take(&mut self.thread_mut(slot).outbufs);
         for request in in_flight {
             self.give_up(ctx, (request.request, request.api), sent);
         }
@@ -277,35 +274,6 @@ impl Rdkafka {
             // It never reached the world, which holds it no more.
             ctx.requests.release(out.request);
             self.give_up(ctx, (out.request, out.api), waiting);
-        }
-        self.wake_thread(broker, ctx.now);
-        self.coordinator_may_be_down(broker, ctx.now);
-        if !matches!(why, Disconnect::Idle | Disconnect::Local) {
-            self.suspect_leaders(ctx.now);
-            self.start_over_if_all_are_down(ctx);
-        }
-    }
-
-    /// All connections failed: the client goes back to `bootstrap.servers`.
-    fn start_over_if_all_are_down(&mut self, ctx: &mut Context<'_>) {
-        let is_down = |thread: &super::serve::BrokerThread| thread.health == Health::Down;
-        if !self.threads.iter().all(is_down) {
-            return;
-        }
-        self.log(ctx, RdkafkaEvent::AllBrokersDown);
-        for thread in &mut self.threads {
-            thread.health = Health::Fine;
-        }
-        if self.settings.metadata.recovery == RecoveryStrategy::Rebootstrap {
-            self.metadata.is_bootstrapping = true;
-            // The bootstrap brokers are new objects, whose backoff starts over.
-            let first_ms = self.settings.connections.reconnect_backoff_ms;
-            let latest = ctx.now + SimSpan::from_millis(2 * first_ms);
-            for thread in &mut self.threads {
-                thread.backoff_ms = first_ms;
-                thread.reconnect_at = thread.reconnect_at.map(|at| at.min(latest));
-            }
-            ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
         }
     }
 }

@@ -50,9 +50,7 @@ impl Rdkafka {
             }
         }
         for place in 0..self.toppars.len() as u32 {
-            let toppar = &mut self.toppars[place as usize];
-            let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
-            self.fail(ctx, place, &gone, &exception(RdkafkaError::PurgeQueue));
+            self.fail_queued(ctx, place, RdkafkaError::PurgeQueue);
         }
     }
 

@@ -119,13 +119,18 @@ impl Rdkafka {
                 self.want_transactional_id(ctx)
             }
             State::Wanted { at } if at <= ctx.now && self.fatal.is_none() => {
-                let Some(broker) = self.usable_broker(ctx.now) else {
+                let Some(broker) = self.any_broker_up(ctx.now) else {
                     let at = ctx.now + RETRY_INTERVAL;
                     self.producer_ids.state = State::Wanted { at };
                     return at;
                 };
                 let bytes = init_producer_id_request_bytes(self.client_id.len() as u32, None);
-                self.queue_request(ctx, broker, ApiKey::InitProducerId, bytes);
+                self.queue_request(
+                    ctx,
+                    self.connections.slot_of(broker),
+                    ApiKey::InitProducerId,
+                    bytes,
+                );
                 self.producer_ids.set(State::Asked, ctx.now);
                 SimTime::NEVER
             }
@@ -161,6 +166,13 @@ impl Rdkafka {
         let at = ctx.now + RETRY_INTERVAL;
         self.producer_ids.state = State::Wanted { at };
         at
+    }
+
+    /// A wanted producer id is requested without waiting for the timer.
+    pub(super) fn hasten_producer_id(&mut self, now: SimTime) {
+        if let State::Wanted { at } = &mut self.producer_ids.state {
+            *at = now;
+        }
     }
 
     /// Whether an epoch ends and nothing that carries it is in flight.
@@ -307,8 +319,9 @@ impl Rdkafka {
                 self.note_error(batch);
                 self.fail_batch(ctx, batch, &exception(error));
                 if self.settings.idempotence == RdkafkaIdempotence::Gapless {
-                    let gapless = RdkafkaError::GaplessGuarantee;
-                    self.fail_fatally(ctx, gapless, gapless.text().to_owned());
+                    let meaning = "unable to satisfy gap-less guarantee";
+                    let text = self.refusal(ctx, batch, (error, meaning));
+                    self.fail_fatally(ctx, RdkafkaError::GaplessGuarantee, text);
                 } else {
                     self.drain_and_bump(place);
                 }
@@ -317,7 +330,7 @@ impl Rdkafka {
         true
     }
 
-    fn note_error(&mut self, batch: &Batch) {
+    pub(super) fn note_error(&mut self, batch: &Batch) {
         let sequences = &mut self.toppars[batch.toppar as usize].sequences;
         sequences.next_err = next_sequence(batch.base_sequence, batch.len() as i32);
     }
@@ -330,7 +343,6 @@ impl Rdkafka {
         error: RdkafkaError,
         code: ErrorCode,
     ) {
-        self.note_error(batch);
         let again = Again {
             counts: Counts::No,
             persisted: Persisted::No,
@@ -340,7 +352,7 @@ impl Rdkafka {
         };
         self.send_again(ctx, batch, again);
         if self.transactions.is_some() {
-            let text = format!("{}: skipped sequence numbers", error.text());
+            let text = "skipped sequence numbers".to_owned();
             return self.fail_transaction(ctx, (error, text), Bump::AfterAbort);
         }
         self.drain_and_bump(batch.toppar);
@@ -362,22 +374,24 @@ impl Rdkafka {
             return false;
         }
         let error = RdkafkaError::of_broker(code);
-        let is_fenced = matches!(
-            code,
-            ErrorCode::InvalidProducerEpoch | ErrorCode::ProducerFenced
-        );
-        let meaning = if is_fenced {
-            "transactional producer fenced by newer producer instance"
-        } else {
-            "current transaction must be aborted"
-        };
-        let text = self.refusal(ctx, batch, (error, meaning));
         self.note_error(batch);
         self.fail_batch(ctx, batch, &exception(error));
-        if is_fenced {
-            self.fail_fatally(ctx, RdkafkaError::Fenced, text);
-        } else {
-            self.fail_transaction(ctx, (error, text), Bump::AfterAbort);
+        match code {
+            ErrorCode::InvalidProducerEpoch => {
+                let meaning = "transactional producer fenced by newer producer instance";
+                let text = self.refusal(ctx, batch, (error, meaning));
+                self.fail_fatally(ctx, RdkafkaError::Fenced, text);
+            }
+            ErrorCode::UnknownProducerId => {
+                let text = "unknown producer id".to_owned();
+                self.fail_transaction(ctx, (error, text), Bump::AfterAbort);
+            }
+            // Without a bump the batch leaves a gap, which fails the partition's next transaction.
+            _ => {
+                let meaning = "current transaction must be aborted";
+                let text = self.refusal(ctx, batch, (error, meaning));
+                self.fail_transaction(ctx, (error, text), Bump::No);
+            }
         }
         true
     }

@@ -222,7 +222,7 @@ impl Dialect for Rdkafka {
     }
 
     fn on_writable(&mut self, ctx: &mut Context<'_>, slot: u16) {
-        self.wake_thread(self.connections.broker_of(slot), ctx.now);
+        self.wake_slot(slot, ctx.now);
         self.run(ctx);
     }
 

@@ -39,7 +39,7 @@ impl Rdkafka {
     fn log_thread(&self, ctx: &mut Context<'_>, slot: Slot, event: ThreadEvent) {
         let (broker, connection) = (self.connections.broker_of(slot), self.connections.get(slot));
         // A bootstrap connection that is up stands for the one to the advertised address.
-        let node = if connection.syn.0 == Address::Bootstrap && self.metadata.is_bootstrapping {
+        let node = if connection.syn.0 == Address::Bootstrap && self.bootstrap.is_active {
             Node::Bootstrap(broker)
         } else {
             Node::Broker(broker)
@@ -69,7 +69,7 @@ impl Rdkafka {
     }
 
     pub(super) fn log_failure(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Lost) {
-        let broker = self.connections.broker_of(slot);
+        let thread = self.thread_index(slot);
         let state = match (&why, self.connections.get(slot).state) {
             (Lost::Rejected(it), _) if it.class == RdkafkaError::Authentication.into() => {
                 "AUTH_REQ"
@@ -79,8 +79,8 @@ impl Rdkafka {
             (_, ConnectionState::CheckingApiVersions) => "APIVERSION_QUERY",
             _ => "CONNECT",
         };
-        let since = self.statistics.brokers[broker.index()].state_since;
-        let last = self.last_errors.entry(broker).or_insert_with(|| LastError {
+        let since = self.statistics.brokers[thread].state_since;
+        let last = self.last_errors.entry(thread).or_insert_with(|| LastError {
             why: why.clone(),
             count: 0,
             quiet_until: SimTime::ZERO,

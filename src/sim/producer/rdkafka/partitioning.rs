@@ -9,6 +9,7 @@ use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Route;
 use crate::sim::producer::rdkafka::Rdkafka;
+use crate::sim::producer::rdkafka::metadata::Cache;
 use crate::sim::producer::rdkafka::toppar::Message;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::NotedValue;
@@ -19,18 +20,26 @@ use crate::sim::workload::HashedKey;
 pub struct Topic {
     /// What metadata said of it.
     pub knowledge: Knowledge,
+    /// When that last changed.
+    pub since: SimTime,
+    /// Its entry in the metadata cache.
+    pub cache: Cache,
+    /// Whether a Produce request failed over a leader, and no response has named all leaders since.
+    pub is_leader_unavailable: bool,
     /// When it was first produced to.
     pub first_used: Option<SimTime>,
     /// When metadata last told of it.
     pub told: Option<SimTime>,
     /// Places of its partitions, once known.
     pub toppars: Vec<u32>,
+    /// Places of all partitions that it ever had, by number.
+    pub places: Vec<u32>,
     /// Messages that wait for metadata, oldest first.
     pub unassigned: VecDeque<Unassigned>,
     /// How many left that queue, so that its places have numbers that stay.
     pub unassigned_gone: u64,
-    /// How often a topic of its name was deleted, as far as the client has heard.
-    pub deletions: u32,
+    /// Its topic id: how often a topic of its name had been deleted before it was created.
+    pub id: Option<u32>,
     /// The partition of messages whose key does not decide.
     sticky: Sticky,
 }
@@ -38,7 +47,7 @@ pub struct Topic {
 /// What metadata said of a topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Knowledge {
-    /// Nothing yet.
+    /// Nothing yet, or its cache entry has expired. Messages wait without a partition.
     #[default]
     Unknown,
     /// The cluster has it.
@@ -78,11 +87,10 @@ struct Sticky {
 }
 
 impl Topic {
-    /// It was deleted: nothing is known of it any more. Gives the places of its partitions.
-    pub fn forget(&mut self, deletions: u32) -> Vec<u32> {
-        (self.deletions, self.knowledge) = (deletions, Knowledge::Unknown);
-        self.sticky = Sticky::default();
-        std::mem::take(&mut self.toppars)
+    pub(super) fn set_knowledge(&mut self, knowledge: Knowledge, now: SimTime) {
+        if self.knowledge != knowledge {
+            (self.knowledge, self.since) = (knowledge, now);
+        }
     }
 }
 

@@ -60,8 +60,8 @@ impl Rdkafka {
         }
         let topic = &mut self.topics[call.topic.index()];
         if topic.first_used.is_none() {
-            topic.first_used = Some(ctx.now);
-            self.ask_for_metadata(ctx.now);
+            (topic.first_used, topic.since) = (Some(ctx.now), ctx.now);
+            self.restart_leader_query(ctx.now);
         }
         match self.topics[call.topic.index()].knowledge {
             Knowledge::Unknown => {}
@@ -135,8 +135,8 @@ impl Rdkafka {
         }
     }
 
-    /// A topic is known: its messages find their partitions, in order. No thread has one of them
-    /// yet, so that nothing sticks.
+    /// A topic is known: its messages find their partitions, in order. Nothing sticks to a new
+    /// partition, which no thread has yet.
     pub(super) fn assign(&mut self, ctx: &mut Context<'_>, topic: TopicIndex) {
         let unassigned = std::mem::take(&mut self.topics[topic.index()].unassigned);
         let first = self.topics[topic.index()].unassigned_gone;

@@ -8,13 +8,14 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::DeliveryReports;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, UnassignedEnd};
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::Route;
 use crate::sim::producer::dialect::Receipt;
 use crate::sim::producer::rdkafka::toppar::Message;
-use crate::sim::producer::rdkafka::{Rdkafka, Woken};
+use crate::sim::producer::rdkafka::{Rdkafka, Woken, exception};
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
 use crate::sim::trace::TraceStep;
@@ -306,6 +307,21 @@ impl Rdkafka {
             self.report(ctx, report);
             operation = Operation::Same;
         }
+    }
+
+    /// Fails all queued messages of a partition, and returns their number.
+    pub(super) fn fail_queued(
+        &mut self,
+        ctx: &mut Context<'_>,
+        place: u32,
+        error: RdkafkaError,
+    ) -> u64 {
+        let toppar = &mut self.toppars[place as usize];
+        let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
+        if !gone.is_empty() {
+            self.fail(ctx, place, &gone, &exception(error));
+        }
+        gone.len() as u64
     }
 
     /// Messages that never had a partition fail.

@@ -6,7 +6,6 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::sim::fact::Acknowledged;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
-use crate::sim::producer::rdkafka::partitioning::Knowledge;
 use crate::sim::producer::rdkafka::reports::{Operation, Outcome, Report};
 use crate::sim::producer::rdkafka::retry::again;
 use crate::sim::producer::rdkafka::toppar::Message;
@@ -25,15 +24,15 @@ impl Rdkafka {
             let request = ctx.requests.get(id);
             (request.channel, request.api, request.throttle_ms)
         };
-        let broker = self.connections.broker_of(channel.slot);
-        self.wake_thread(broker, ctx.now);
+        self.wake_slot(channel.slot, ctx.now);
+        let thread = self.thread_index(channel.slot);
         let connection = self.connections.get_mut(channel.slot);
         connection.used_ms = ctx.now.as_millis();
         let known = connection
             .in_flight
             .iter()
             .position(|sent| sent.request == id);
-        let statistics = &mut self.statistics.brokers[broker.index()];
+        let statistics = &mut self.statistics.brokers[thread];
         let Some(sent) = known.and_then(|at| connection.in_flight.remove(at)) else {
             statistics.rx_unmatched += 1;
             ctx.requests.release(id);
@@ -44,7 +43,7 @@ impl Rdkafka {
             statistics.throttle.add(u64::from(throttle_ms));
         }
         match api {
-            ApiKey::ApiVersions => self.shake_hands(ctx, broker),
+            ApiKey::ApiVersions => self.shake_hands(ctx, channel.slot),
             ApiKey::Metadata => self.learn(ctx, id),
             ApiKey::InitProducerId => self.producer_id_came(ctx, id),
             ApiKey::Produce => self.complete_produce(ctx, id),
@@ -64,6 +63,9 @@ impl Rdkafka {
                 None => self.succeed(ctx, id, &batch, &parts),
                 Some(_) if parts.len() > 1 => self.answer_each(ctx, id, &batch, &parts),
                 Some(error) => self.refuse(ctx, &batch, error),
+            }
+            if let Some(hint) = parts.iter().find_map(|part| part.current_leader) {
+                self.follow_leader_hint(ctx, batch.toppar, hint);
             }
             self.batches.close(first.batch, batch);
         }
@@ -175,18 +177,15 @@ impl Rdkafka {
 
     /// A batch was refused.
     fn refuse(&mut self, ctx: &mut Context<'_>, batch: &Batch, error: ErrorCode) {
-        if error == ErrorCode::TopicAuthorizationFailed {
-            let topic = self.partition_at(batch.toppar).name().topic;
-            self.topics[topic.index()].knowledge = Knowledge::Unauthorized;
-        }
-        if self.settings.idempotence.is_on() && self.refuse_idempotent(ctx, batch, error) {
-            return;
-        }
+        let is_handled =
+            self.settings.idempotence.is_on() && self.refuse_idempotent(ctx, batch, error);
         match again(error) {
+            _ if is_handled => {}
             Some(again) => self.send_again(ctx, batch, again),
-            None => {
-                self.fail_batch(ctx, batch, &exception(RdkafkaError::of_broker(error)));
-            }
+            None => self.fail_batch(ctx, batch, &exception(RdkafkaError::of_broker(error))),
+        }
+        if error == ErrorCode::TopicAuthorizationFailed {
+            self.deny_topic(ctx, self.toppars[batch.toppar as usize].topic);
         }
     }
 }

@@ -10,7 +10,6 @@ use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::PartitionIndex;
 use crate::sim::producer::rdkafka::batch::{Batch, Run};
 use crate::sim::producer::rdkafka::toppar::{Message, Persisted, Returned};
-use crate::sim::producer::rdkafka::transaction::State;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::context::Context;
@@ -31,6 +30,8 @@ pub enum Lost {
     TimedOut,
     /// Its time was over before it was sent.
     TimedOutQueue,
+    /// Its broker left the client's list.
+    Decommissioned,
 }
 
 /// How messages are sent again.
@@ -76,7 +77,7 @@ impl Lost {
                 RdkafkaError::Transport,
                 ErrorCode::NetworkException,
             ),
-            Self::NeverSent => (
+            Self::NeverSent | Self::Decommissioned => (
                 Counts::No,
                 Persisted::No,
                 Leader::Suspect,
@@ -158,7 +159,9 @@ impl Rdkafka {
                     self.batches.close(id, batch);
                 }
             }
-            ApiKey::Metadata => self.metadata_failed(ctx.now),
+            ApiKey::Metadata => {
+                self.metadata_failed(ctx.requests.get(request).broker, lost, ctx.now);
+            }
             ApiKey::InitProducerId => self.producer_id_failed(ctx.now),
             ApiKey::Transactional => self.transactional_lost(ctx, request, lost),
             ApiKey::ApiVersions => {}
@@ -176,12 +179,14 @@ impl Rdkafka {
         self.wakes_at = SimTime::ZERO;
     }
 
-    /// All messages of a batch go back into their queue, or fail.
+    /// All messages of a batch go back into their queue, or fail. That also holds in a failed
+    /// transaction, whose abort then waits until they time out.
     pub(super) fn send_again(&mut self, ctx: &mut Context<'_>, batch: &Batch, again: Again) {
-        if self.transaction_state().is_some_and(State::gives_up) {
-            return self.fail_with_transaction(ctx, batch);
+        if self.is_removed(batch.toppar) {
+            return self.fail_batch(ctx, batch, &exception(RdkafkaError::Destroy));
         }
         if self.settings.idempotence.is_on() {
+            self.note_error(batch);
             self.drain(ctx, batch.toppar);
         } else if self.settings.max_in_flight == 1 {
             // The next request may be built and unsent: it must not overtake this one.
@@ -200,7 +205,43 @@ impl Rdkafka {
             self.return_run(ctx, batch.toppar, (&run, &messages, last), (again, jitter));
         }
         if again.leader == Leader::Suspect {
-            self.suspect_leaders(ctx.now);
+            self.suspect_leader(batch.toppar, ctx.now);
+        }
+    }
+
+    /// Requests of a partition that are not on the wire: their messages go back, with a backoff.
+    pub(super) fn pull_back(&mut self, ctx: &mut Context<'_>, place: u32) {
+        let Some(broker) = self.toppars[place as usize].thread else {
+            return;
+        };
+        let outbufs = std::mem::take(&mut self.threads[broker.index()].outbufs);
+        for out in outbufs {
+            let part = ctx.requests.get(out.request).parts.first().copied();
+            let partition = self.toppars[place as usize].partition;
+            let Some(part) = part.filter(|part| part.partition == partition) else {
+                self.threads[broker.index()].outbufs.push_back(out);
+                continue;
+            };
+            let batch = self.batches.take(part.batch);
+            self.land(&batch);
+            let again = Again {
+                counts: Counts::No,
+                persisted: Persisted::No,
+                leader: Leader::Same,
+                error: RdkafkaError::MsgTimedOut,
+                code: ErrorCode::NotLeaderOrFollower,
+            };
+            let jitter = self.jitter_percent();
+            let last = batch
+                .runs
+                .last()
+                .map_or(0, |run| run.first + u64::from(run.count) - 1);
+            for (run, messages) in batch.parts() {
+                self.return_run(ctx, place, (run, messages, last), (again, jitter));
+            }
+            self.batches.close(part.batch, batch);
+            ctx.requests.release(out.request);
+            ctx.requests.release(out.request);
         }
     }
 
@@ -252,6 +293,9 @@ impl Rdkafka {
             .collect();
         self.activate(place);
         self.toppars[place as usize].put_back(&returned);
+        if self.toppars[place as usize].thread.is_none() {
+            self.metadata.leaderless_expiry = ctx.now;
+        }
         let partition = self.partition_at(place);
         let fact = Fact::BatchRetried {
             producer: self.me,

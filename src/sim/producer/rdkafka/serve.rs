@@ -11,6 +11,7 @@ use smallvec::SmallVec;
 use crate::kafka::settings::RdkafkaProducerSettings;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;
+use crate::sim::producer::connections::Slot;
 use crate::sim::producer::rdkafka::toppar::{Drain, First, Signal, WakeRule};
 use crate::sim::producer::rdkafka::{Rdkafka, SCAN_INTERVAL};
 use crate::sim::protocol::request::{ApiKey, RequestId};
@@ -42,7 +43,7 @@ pub struct BrokerThread {
     start: u32,
     /// Requests that are not on the wire yet.
     pub outbufs: VecDeque<Outgoing>,
-    /// Whether a connection is wanted although no message waits.
+    /// Whether it tries to connect. Only an attempt ends that, even if the need has passed.
     pub want: Want,
     /// Whether its last connection failed.
     pub health: Health,
@@ -57,6 +58,10 @@ pub struct BrokerThread {
     /// Whether its connection reached the broker by a bootstrap address, though the advertised one
     /// is broken. Such a connection carries no messages.
     pub is_bootstrap_only: bool,
+    /// Whether it looks for old messages when it next wakes.
+    pub(super) is_scan_due: bool,
+    /// Round trips that its connection has begun for handshakes.
+    pub(super) handshake_steps: u8,
 }
 
 /// A request that waits for its socket.
@@ -74,22 +79,24 @@ pub struct Outgoing {
     pub deadline: SimTime,
 }
 
-/// Whether the main thread wants a connection.
+/// Whether a thread tries to connect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Want {
-    /// No: messages alone decide.
+    /// It is up, or in state `INIT`.
     No,
-    /// For metadata or a producer id.
+    /// It waits for the end of its backoff, or is connecting.
     Yes,
 }
 
 /// What became of a broker's last connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Health {
-    /// It was never tried, or stands.
+    /// It has not failed since any broker last came up.
     Fine,
-    /// It could not be made, or ended.
+    /// It could not be made, or ended unexpectedly.
     Down,
+    /// The latest metadata does not list the broker.
+    Decommissioned,
 }
 
 /// What a visit to a partition found.
@@ -119,6 +126,8 @@ impl BrokerThread {
             timed_out: 0,
             compressing: (SimTime::ZERO, SimSpan::ZERO),
             is_bootstrap_only: false,
+            is_scan_due: false,
+            handshake_steps: 0,
         }
     }
 }
@@ -143,33 +152,48 @@ impl Rdkafka {
             wakes_at = wakes_at.min(self.alarms.of(broker));
             from = broker.0 + 1;
         }
-        if self.is_drained() {
-            // A thread ended the epoch: the main thread bumps it before anything else happens.
+        if std::mem::take(&mut self.is_main_due) || self.is_drained() {
+            // Something failed or the epoch ended: the main thread acts before anything else.
             wakes_at = ctx.now;
         }
         self.wakes_at = wakes_at;
         self.finish_closing(ctx);
     }
 
+    /// Runs the main thread's timers, and returns the next one.
+    fn run_main(&mut self, ctx: &mut Context<'_>) -> SimTime {
+        self.statistics.run(ctx.now);
+        self.serve_bootstrap(ctx);
+        let mut next = self.statistics.emit_at.min(self.serve_metadata(ctx));
+        next = next.min(self.serve_producer_id(ctx));
+        next = next.min(self.serve_transaction(ctx));
+        next = next.min(self.serve_coordinator(ctx));
+        next.min(self.bootstrap.next_timer())
+    }
+
     /// One thread wakes, does all there is to do, and sleeps.
     fn serve(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
         self.statistics.brokers[broker.index()].wakeups += 1;
         self.alarms.set(broker, SimTime::NEVER);
-        self.time_out_requests(ctx, broker);
+        let slot = self.connections.slot_of(broker);
+        self.time_out_requests(ctx, slot);
+        if std::mem::take(&mut self.threads[broker.index()].is_scan_due) {
+            self.expire_messages(ctx, broker);
+        }
         let mut sleep = SimTime::NEVER;
         for _ in 0..PASSES_MAX {
             let (built, next) = self.pass(ctx, broker);
             sleep = next;
-            self.write(ctx, broker);
+            self.write(ctx, slot);
             if built == 0 || self.space(ctx.now, broker) == 0 {
                 break;
             }
         }
-        self.keep_connected(ctx, broker);
-        let sleep = sleep.min(self.next_scan(broker));
+        let reconnect_at = self.keep_connected(ctx, slot);
+        self.alarms.set_by(broker, reconnect_at);
+        let sleep = sleep.min(self.next_scan(slot));
         self.sleep(broker, ctx.now, sleep);
         // What is held back by the socket goes on when that takes more.
-        let slot = self.connections.slot_of(broker);
         let writable_at = self.connections.get(slot).writable_at;
         if writable_at > ctx.now {
             self.alarms.set_by(broker, writable_at);
@@ -216,7 +240,6 @@ impl Rdkafka {
     }
 
     fn visit(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, place: u32) -> Visit {
-        let expiry = self.expire(ctx, place);
         if self.toppars[place as usize].queued.messages == 0 {
             let wake = self.wake_rule_when_empty(ctx.now);
             let toppar = &mut self.toppars[place as usize];
@@ -236,7 +259,7 @@ impl Rdkafka {
             0
         };
         if space == 0 {
-            return Visit::NotBefore(expiry);
+            return Visit::Held;
         }
         self.toppars[place as usize].take_over();
         let ready = self.look(place, ctx.now);
@@ -247,8 +270,8 @@ impl Rdkafka {
         let is_up = self.connections.get(slot).state == ConnectionState::Ready
             && !self.threads[broker.index()].is_bootstrap_only;
         match ready {
-            Some(at) => return Visit::NotBefore(at.min(expiry)),
-            None if space == 0 || !is_up => return Visit::NotBefore(expiry),
+            Some(at) => return Visit::NotBefore(at),
+            None if space == 0 || !is_up => return Visit::Held,
             None => {}
         }
         let mut built = false;
@@ -261,7 +284,7 @@ impl Rdkafka {
         let rest = self.look(place, ctx.now);
         match (built, rest) {
             (true, _) => Visit::Built,
-            (false, Some(at)) => Visit::NotBefore(at.min(expiry)),
+            (false, Some(at)) => Visit::NotBefore(at),
             (false, None) => Visit::Held,
         }
     }
@@ -329,8 +352,7 @@ impl Rdkafka {
     }
 
     /// Writes what the socket takes.
-    fn write(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex) {
-        let slot = self.connections.slot_of(broker);
+    pub(super) fn write(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         loop {
             let connection = self.connections.get(slot);
             let is_ready = connection.state == ConnectionState::Ready;
@@ -342,15 +364,15 @@ impl Rdkafka {
             {
                 return;
             }
-            if self.renews_session(ctx, broker) {
+            if self.renews_session(ctx, slot) {
                 return;
             }
-            let Some(out) = self.threads[broker.index()].outbufs.pop_front() else {
+            let Some(out) = self.thread_mut(slot).outbufs.pop_front() else {
                 return;
             };
             self.transmit(ctx, slot, out);
             if out.api == ApiKey::Produce {
-                self.count_cross_rack(ctx, broker, out.bytes);
+                self.count_cross_rack(ctx, ctx.requests.get(out.request).broker, out.bytes);
             }
             if out.api == ApiKey::Produce && ctx.requests.get(out.request).acks == 0 {
                 self.connections.get_mut(slot).in_flight.pop_back();
@@ -370,16 +392,15 @@ impl Rdkafka {
     }
 
     /// Puts a request on the wire.
-    pub(super) fn transmit(&mut self, ctx: &mut Context<'_>, slot: u16, out: Outgoing) {
-        let broker = self.connections.broker_of(slot);
-        let (compressed, took) = self.threads[broker.index()].compressing;
+    pub(super) fn transmit(&mut self, ctx: &mut Context<'_>, slot: Slot, out: Outgoing) {
+        let (compressed, took) = self.thread(slot).compressing;
         let start = ctx.now.max(compressed).max(out.queued);
         let written = self
             .connections
             .write(ctx, (out.request, out.bytes), start, out.deadline);
         // The thread compresses its next batch while the kernel sends this one.
         self.connections.get_mut(slot).writable_at = start.max(written - took);
-        let statistics = &mut self.statistics.brokers[broker.index()];
+        let statistics = self.statistics_of(slot);
         statistics.written(out.api, out.bytes, (ctx.now, written.since(out.queued)));
     }
 }

@@ -2,18 +2,19 @@
 //! call that waits.
 //!
 //! `state` has the states and the errors, `calls` the application's side, `ending` how a
-//! transaction ends, `ask` what is asked and when, `answers` what comes back, and `purge` what
-//! becomes of messages whose transaction cannot be committed any more. Transactions run by
-//! version 1: the client tells the coordinator of every partition before it sends to it.
+//! transaction ends, `ask` what is asked and when, `answers` what comes back, `coordinator` the
+//! connection for it, and `purge` what becomes of messages whose transaction cannot be committed
+//! any more. Transactions run by version 1: the client tells the coordinator of every partition
+//! before it sends to it.
 //!
 //! Source: `rdkafka_txnmgr.c`, `rdkafka_txnmgr.h`, `rdkafka_idempotence.c`.
 //!
-//! Simplifications: the logical broker `TxnCoordinator` shares the connection of the broker that
-//! coordinates; a call that is resumed does not ask again for what is under way.
+//! Simplification: a call that is resumed does not ask again for what is under way.
 
 mod answers;
 mod ask;
 mod calls;
+mod coordinator;
 mod ending;
 mod purge;
 mod state;
@@ -31,7 +32,7 @@ use crate::sim::producer::memberships::{Membership, Memberships};
 use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
 
-pub use state::State;
+use state::State;
 
 /// The transactions of one client.
 #[derive(Clone, Debug)]
@@ -200,6 +201,11 @@ impl Transactions {
         self.memberships.set(place, Membership::New);
         self.schedule_registration(at);
         true
+    }
+
+    /// A partition was removed from its topic.
+    pub fn leave(&mut self, place: u32) {
+        self.memberships.set(place, Membership::Out);
     }
 
     /// The timer is not started again while it runs.

@@ -99,8 +99,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (0, 2_147_483_647),
         "300000",
         "Time without metadata before the client rebootstraps.",
-    )
-    .ignored(),
+    ),
     Property::integer(
         "topic.metadata.refresh.interval.ms",
         (-1, 3_600_000),
@@ -270,8 +269,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (1, 300_000),
         "10000",
         "ApiVersions request timeout.",
-    )
-    .ignored(),
+    ),
     Property::integer(
         "api.version.fallback.ms",
         (0, 604_800_000),

@@ -93,6 +93,7 @@ impl Rdkafka {
         let about = About::of(&transact.ask);
         let error = match lost {
             Lost::Transport | Lost::NeverSent => RdkafkaError::Transport,
+            Lost::Decommissioned => RdkafkaError::DestroyBroker,
             Lost::TimedOut => RdkafkaError::TimedOut,
             Lost::TimedOutQueue => RdkafkaError::TimedOutQueue,
         };
@@ -122,7 +123,15 @@ impl Rdkafka {
             own.query = Timed::Idle;
         }
         match answer {
-            Ok(TxnAnswer::Coordinator(broker)) => self.set_coordinator(Some(broker), ctx.now),
+            Ok(TxnAnswer::Coordinator(found)) if self.is_learned(found) => {
+                self.set_coordinator(ctx, Some(found));
+            }
+            Ok(_) => {
+                if let Some(usable) = self.usable_broker(ctx.now) {
+                    self.request_metadata(ctx, usable, Vec::new());
+                }
+                self.set_coordinator(ctx, None);
+            }
             Err(
                 error @ (RdkafkaError::TransactionalIdAuthorizationFailed
                 | RdkafkaError::ClusterAuthorizationFailed),
@@ -134,29 +143,7 @@ impl Rdkafka {
                     format!("Failed to find transaction coordinator: {id}: {reason}: {message}.");
                 self.fail_fatally(ctx, error, text);
             }
-            _ => self.set_coordinator(None, ctx.now),
-        }
-    }
-
-    /// Somebody coordinates, or nobody is known to (`rd_kafka_txn_coord_set`).
-    fn set_coordinator(&mut self, broker: Option<BrokerIndex>, now: SimTime) {
-        let Some(own) = &mut self.transactions else {
-            return;
-        };
-        let is_new = own.coordinator != broker;
-        own.coordinator = broker;
-        match broker {
-            None => own.schedule_query(now + RETRY_INTERVAL),
-            Some(broker) if is_new => {
-                own.schedule_registration(now);
-                if let IdState::Wanted { at } = &mut self.producer_ids.state {
-                    *at = now;
-                }
-                let thread = &mut self.threads[broker.index()];
-                thread.want = super::super::serve::Want::Yes;
-                self.wake_thread(broker, now);
-            }
-            Some(_) => {}
+            _ => self.set_coordinator(ctx, None),
         }
     }
 
@@ -186,7 +173,7 @@ impl Rdkafka {
                 return self.fail_fatally(ctx, RdkafkaError::Fenced, text);
             }
             RdkafkaError::NotCoordinator | RdkafkaError::CoordinatorNotAvailable => {
-                self.set_coordinator(None, ctx.now);
+                self.set_coordinator(ctx, None);
             }
             _ => {}
         }
@@ -206,6 +193,12 @@ impl Rdkafka {
             return;
         };
         if !own.state.sends() {
+            // An outdated response does not count, so an abort may need no `EndTxn`.
+            let is_lost = matches!(
+                answer,
+                Err(RdkafkaError::Transport | RdkafkaError::TimedOut)
+            );
+            own.known = own.known.saturating_sub(u32::from(!is_lost));
             return;
         }
         let now_they_are = if answer.is_ok() {
@@ -219,7 +212,7 @@ impl Rdkafka {
             return self.wake_all_threads(ctx.now);
         };
         if is_lost_coordinator(error) {
-            self.set_coordinator(None, ctx.now);
+            self.set_coordinator(ctx, None);
         }
         match verdict_on_partitions(error) {
             Verdict::Retry(wait) => {
@@ -270,6 +263,9 @@ impl Rdkafka {
     }
 
     fn question_answered(&mut self, ctx: &mut Context<'_>, kind: QuestionKind, answer: TxnAnswer) {
+        if let TxnAnswer::Coordinator(broker) = answer {
+            self.add_broker(broker);
+        }
         let Some(own) = &mut self.transactions else {
             return;
         };
@@ -281,9 +277,6 @@ impl Rdkafka {
             QuestionKind::CommitOffsets => {
                 (own.question, own.offsets) = (None, None);
                 return self.end_call(Ok(()));
-            }
-            QuestionKind::AddOffsets if own.group_coordinator.is_none() => {
-                QuestionKind::FindGroupCoordinator
             }
             QuestionKind::AddOffsets => QuestionKind::CommitOffsets,
             QuestionKind::FindGroupCoordinator => {
@@ -304,7 +297,7 @@ impl Rdkafka {
     ) {
         use RdkafkaError as E;
         if is_lost_coordinator(error) {
-            self.set_coordinator(None, ctx.now);
+            self.set_coordinator(ctx, None);
         }
         let is_retried = lost
             || is_lost_coordinator(error)
@@ -379,11 +372,11 @@ impl Rdkafka {
             if is_adding {
                 return self.ask_again(ctx, kind, (retries, refreshes));
             }
-            let again = match own.group_coordinator {
-                Some(_) => QuestionKind::CommitOffsets,
-                None => QuestionKind::FindGroupCoordinator,
-            };
-            own.ask_next(again, ctx.now + RETRY_INTERVAL, retries + 1);
+            own.ask_next(
+                QuestionKind::CommitOffsets,
+                ctx.now + RETRY_INTERVAL,
+                retries + 1,
+            );
             return;
         }
         own.question = None;

@@ -6,11 +6,10 @@
 
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transaction::TransactionVersion;
-use crate::sim::ids::BrokerIndex;
+use crate::sim::producer::connections::Slot;
 use crate::sim::producer::memberships::Membership;
 use crate::sim::producer::rdkafka::Rdkafka;
 use crate::sim::producer::rdkafka::idempotence::{RETRY_INTERVAL, State as IdState};
-use crate::sim::producer::rdkafka::serve::Want;
 use crate::sim::producer::rdkafka::transaction::{QuestionKind, Timed};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::protocol::transaction::{CoordinatorKey, Owner, Transact, TxnAsk};
@@ -48,9 +47,10 @@ impl Rdkafka {
             return at;
         }
         let key = CoordinatorKey::Transaction(own.id());
-        let stage = match self.usable_broker(ctx.now) {
+        let stage = match self.any_broker_up(ctx.now) {
             Some(broker) => {
-                self.ask(ctx, broker, TxnAsk::FindCoordinator(key));
+                let slot = self.connections.slot_of(broker);
+                self.ask(ctx, slot, TxnAsk::FindCoordinator(key));
                 Timed::Asked
             }
             None => Timed::At(ctx.now + RETRY_INTERVAL),
@@ -78,14 +78,14 @@ impl Rdkafka {
         if !own.state.sends() || pending.is_empty() || is_asking {
             return SimTime::NEVER;
         }
-        let (Some(broker), Some(owner)) = (self.coordinator_up(ctx.now), self.owner()) else {
+        let (Some(slot), Some(owner)) = (self.coordinator_up(), self.owner()) else {
             // Its connection, when it stands, brings it up again.
             return SimTime::NEVER;
         };
         let places = pending.iter();
         let partitions = places.map(|&place| self.toppars[place as usize].partition);
         let ask = TxnAsk::AddPartitions(owner, partitions.collect());
-        self.ask(ctx, broker, ask);
+        self.ask(ctx, slot, ask);
         if let Some(own) = &mut self.transactions {
             own.memberships.replace(Membership::New, Membership::Asked);
             own.known += 1;
@@ -94,7 +94,10 @@ impl Rdkafka {
     }
 
     fn serve_question(&mut self, ctx: &mut Context<'_>) -> SimTime {
-        let Some(question) = self.transactions.as_ref().and_then(|own| own.question) else {
+        let Some(own) = &mut self.transactions else {
+            return SimTime::NEVER;
+        };
+        let Some(question) = &mut own.question else {
             return SimTime::NEVER;
         };
         let at = match question.stage {
@@ -104,15 +107,19 @@ impl Rdkafka {
         if at > ctx.now {
             return at;
         }
+        if question.kind == QuestionKind::CommitOffsets && own.group_coordinator.is_none() {
+            question.kind = QuestionKind::FindGroupCoordinator;
+        }
+        let question = *question;
         let deadline = self.offsets_deadline(question.kind);
         if deadline <= ctx.now {
             self.heard_question(ctx, question.kind, Err(RdkafkaError::TimedOutQueue));
             return SimTime::NEVER;
         }
-        let Some((broker, ask)) = self.addressed(ctx, question.kind) else {
+        let Some((slot, ask)) = self.addressed(ctx, question.kind) else {
             return deadline;
         };
-        self.ask(ctx, broker, ask);
+        self.ask(ctx, slot, ask);
         if let Some(own) = &mut self.transactions {
             own.known += u32::from(question.kind == QuestionKind::AddOffsets);
             if let Some(question) = &mut own.question {
@@ -133,11 +140,7 @@ impl Rdkafka {
     }
 
     /// Whom to ask, if that one can be asked, and what.
-    fn addressed(
-        &mut self,
-        ctx: &mut Context<'_>,
-        kind: QuestionKind,
-    ) -> Option<(BrokerIndex, TxnAsk)> {
+    fn addressed(&mut self, ctx: &mut Context<'_>, kind: QuestionKind) -> Option<(Slot, TxnAsk)> {
         let owner = self.owner()?;
         let own = self.transactions.as_ref()?;
         let group = own.offsets.as_ref().map(|sent| sent.group);
@@ -149,16 +152,18 @@ impl Rdkafka {
                     result,
                     version,
                 };
-                Some((self.coordinator_up(ctx.now)?, ask))
+                Some((self.coordinator_up()?, ask))
             }
             QuestionKind::AddOffsets => {
-                let broker = self.coordinator_up(ctx.now)?;
-                Some((broker, TxnAsk::AddOffsets(owner, group?)))
+                Some((self.coordinator_up()?, TxnAsk::AddOffsets(owner, group?)))
             }
             QuestionKind::FindGroupCoordinator => {
                 let key = CoordinatorKey::Group(group?);
                 let broker = self.usable_broker(ctx.now)?;
-                Some((broker, TxnAsk::FindCoordinator(key)))
+                Some((
+                    self.connections.slot_of(broker),
+                    TxnAsk::FindCoordinator(key),
+                ))
             }
             QuestionKind::CommitOffsets => {
                 let offsets = own.offsets.as_ref()?.offsets.clone();
@@ -169,7 +174,9 @@ impl Rdkafka {
                     offsets,
                     version: TransactionVersion::One,
                 };
-                self.is_up(broker, ctx.now).then_some((broker, ask))
+                self.want_connection(broker, ctx.now);
+                let is_up = self.state_of(broker) == ConnectionState::Ready;
+                is_up.then_some((self.connections.slot_of(broker), ask))
             }
         }
     }
@@ -186,22 +193,6 @@ impl Rdkafka {
             transactional_id: own.id(),
             producer: (producer_id, epoch),
         })
-    }
-
-    /// The coordinator, if it is known and its connection stands; one is wanted otherwise.
-    fn coordinator_up(&mut self, now: SimTime) -> Option<BrokerIndex> {
-        let broker = self.transactions.as_ref()?.coordinator?;
-        self.is_up(broker, now).then_some(broker)
-    }
-
-    fn is_up(&mut self, broker: BrokerIndex, now: SimTime) -> bool {
-        let slot = self.connections.slot_of(broker);
-        let state = self.connections.get(slot).state;
-        if state == ConnectionState::Disconnected {
-            self.threads[broker.index()].want = Want::Yes;
-            self.wake_thread(broker, now);
-        }
-        state == ConnectionState::Ready
     }
 
     /// Asks for a producer id, or for another epoch, of the coordinator; says whether it could.
@@ -222,52 +213,17 @@ impl Rdkafka {
             timeout_ms: own.timeout_ms,
             current: own.latest,
         };
-        let Some(broker) = self.coordinator_up(ctx.now) else {
+        let Some(slot) = self.coordinator_up() else {
             return false;
         };
-        self.ask(ctx, broker, ask);
+        self.ask(ctx, slot, ask);
         true
     }
 
-    fn ask(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, ask: TxnAsk) {
+    fn ask(&mut self, ctx: &mut Context<'_>, slot: Slot, ask: TxnAsk) {
         let bytes = ask.bytes(self.client_id.len() as u32, self.transactional_id_bytes());
-        let request = self.queue_request(ctx, broker, ApiKey::Transactional, bytes);
+        let request = self.queue_request(ctx, slot, ApiKey::Transactional, bytes);
         ctx.requests.get_mut(request).transaction = Some(Box::new(Transact::asking(ask)));
-    }
-
-    /// A connection stands: if it is the coordinator's, what waited for it goes on.
-    pub(in crate::sim::producer::rdkafka) fn coordinator_may_be_up(
-        &mut self,
-        broker: BrokerIndex,
-        now: SimTime,
-    ) {
-        let Some(own) = &mut self.transactions else {
-            return;
-        };
-        if own.coordinator != Some(broker) {
-            return;
-        }
-        own.schedule_registration(now);
-        if let IdState::Wanted { at } = &mut self.producer_ids.state {
-            *at = now;
-        }
-        self.wake_by(now);
-    }
-
-    /// A connection is gone: if it was the coordinator's, somebody else may coordinate.
-    pub(in crate::sim::producer::rdkafka) fn coordinator_may_be_down(
-        &mut self,
-        broker: BrokerIndex,
-        now: SimTime,
-    ) {
-        let Some(own) = &mut self.transactions else {
-            return;
-        };
-        if own.coordinator == Some(broker) {
-            let at = now + RETRY_INTERVAL;
-            own.schedule_query(at);
-            self.wake_by(at);
-        }
     }
 
     /// What a Produce request says of its transaction.

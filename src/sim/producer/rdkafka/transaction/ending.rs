@@ -26,7 +26,6 @@ impl Rdkafka {
         let Some(own) = &mut self.transactions else {
             return Ok(());
         };
-        let was_open = matches!(own.state, State::InTransaction | State::AbortableError);
         let operation = match result {
             TransactionResult::Commit => {
                 own.begin_commit()?;
@@ -44,7 +43,7 @@ impl Rdkafka {
         } else {
             own.call = Some(ApiCall::new(operation, Stage::Flushing(result)));
         }
-        if result == TransactionResult::Abort && was_open {
+        if result == TransactionResult::Abort {
             self.purge_transaction(ctx);
         }
         self.flushes += 1;

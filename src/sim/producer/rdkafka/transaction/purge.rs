@@ -5,27 +5,13 @@
 //! `rd_kafka_broker_op_serve` (`RD_KAFKA_OP_PURGE`).
 
 use crate::kafka::rdkafka_error::RdkafkaError;
-use crate::sim::producer::rdkafka::batch::Batch;
-use crate::sim::producer::rdkafka::transaction::Bump;
 use crate::sim::producer::rdkafka::{Rdkafka, exception};
 use crate::sim::protocol::request::ApiKey;
 use crate::sim::runtime::context::Context;
 
 impl Rdkafka {
-    /// A batch came back whose transaction is lost: it is not sent again, and nobody knows whether
-    /// it was written.
-    pub(in crate::sim::producer::rdkafka) fn fail_with_transaction(
-        &mut self,
-        ctx: &mut Context<'_>,
-        batch: &Batch,
-    ) {
-        if let Some(own) = &mut self.transactions {
-            own.bump = Bump::AfterAbort;
-        }
-        self.fail_batch(ctx, batch, &exception(RdkafkaError::PurgeQueue));
-    }
-
-    /// Messages that wait fail. Those behind them take their sequences.
+    /// Messages that wait fail. Later ones take their sequence numbers, except those of a request
+    /// that was already built.
     pub(super) fn purge_transaction(&mut self, ctx: &mut Context<'_>) {
         let purged = || exception(RdkafkaError::PurgeQueue);
         for topic in self.used_topics() {
@@ -42,7 +28,6 @@ impl Rdkafka {
                 if let Some(part) = part {
                     let batch = self.batches.take(part.batch);
                     self.land(&batch);
-                    self.toppars[batch.toppar as usize].sequences.base += batch.len();
                     self.fail_batch(ctx, &batch, &purged());
                     self.batches.close(part.batch, batch);
                 }
@@ -51,12 +36,8 @@ impl Rdkafka {
             }
         }
         for place in 0..self.toppars.len() as u32 {
-            let toppar = &mut self.toppars[place as usize];
-            let gone: Vec<_> = std::iter::from_fn(|| toppar.pop()).collect();
-            if !gone.is_empty() {
-                toppar.sequences.base += gone.len() as u64;
-                self.fail(ctx, place, &gone, &purged());
-            }
+            let count = self.fail_queued(ctx, place, RdkafkaError::PurgeQueue);
+            self.toppars[place as usize].sequences.base += count;
         }
         self.wake_all_threads(ctx.now);
     }

@@ -75,14 +75,6 @@ impl State {
     pub const fn sends(self) -> bool {
         matches!(self, Self::InTransaction | Self::BeginCommit)
     }
-
-    /// Whether what comes back from brokers is not sent again: its transaction is lost.
-    pub const fn gives_up(self) -> bool {
-        matches!(
-            self,
-            Self::BeginAbort | Self::AbortingTransaction | Self::AbortableError | Self::FatalError
-        )
-    }
 }
 
 impl Transactions {
@@ -141,7 +133,8 @@ impl Rdkafka {
             return;
         }
         let failed = exception_for(error, text, Remedy::Abort);
-        let event = RdkafkaEvent::Abortable(own.state.name(), Arc::clone(&failed));
+        let bumps = bump == Bump::AfterAbort;
+        let event = RdkafkaEvent::Abortable(own.state.name(), Arc::clone(&failed), bumps);
         own.error = Some(Arc::clone(&failed));
         if own.state != State::BeginAbort {
             own.state = State::AbortableError;
@@ -192,10 +185,11 @@ impl Rdkafka {
     }
 }
 
-/// What an error means for the names of brokers that fence.
+/// The error as the transactional API reports it (`rd_kafka_txn_normalize_err`).
 pub(super) const fn normalized(error: RdkafkaError) -> RdkafkaError {
     match error {
         RdkafkaError::InvalidProducerEpoch | RdkafkaError::ProducerFenced => RdkafkaError::Fenced,
+        RdkafkaError::TimedOutQueue => RdkafkaError::TimedOut,
         other => other,
     }
 }
