@@ -11,8 +11,8 @@
 //! Simplifications, and why they are safe:
 //! - Threads spend time only on compression and callbacks. Each acts when something changed, or
 //!   when its sleep of whole milliseconds is over.
-//! - A broker of `bootstrap.servers` and the same broker from metadata share one connection. The
-//!   client closes the first and opens the second. It also connects before it needs to.
+//! - A broker of `bootstrap.servers` and the same broker from metadata share the first
+//!   connection. The client makes that one when it is created, and then replaces it.
 //! - A message that came back and is sent again together with others makes one batch on the wire
 //!   and several stretches in the log.
 

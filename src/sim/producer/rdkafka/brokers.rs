@@ -19,6 +19,7 @@ use crate::sim::view::ConnectionState;
 pub(super) struct Bootstrap {
     /// Whether new connections go to the bootstrap addresses.
     pub(super) is_active: bool,
+    /// Whether a rebootstrap has ever dropped the learned brokers.
     has_restarted: bool,
     /// When `connect_any` last looked for a broker.
     selected_at: Option<SimTime>,
@@ -145,9 +146,11 @@ impl Rdkafka {
         self.bootstrap.restart_at = SimTime::NEVER;
         let was_bootstrapping = std::mem::take(&mut self.bootstrap.is_active);
         for (broker, &is_listed) in self.brokers().zip(listed) {
-            // A bootstrap connection stands for the one to the advertised address, if that works.
+            // The client's first connection stands for the one to the advertised address, if that
+            // works. Other bootstrap connections close.
             let is_replaced = was_bootstrapping
-                && (self.threads[broker.index()].is_bootstrap_only
+                && (self.bootstrap.has_restarted
+                    || self.threads[broker.index()].is_bootstrap_only
                     || self.state_of(broker) == ConnectionState::Disconnected);
             if !is_listed {
                 self.decommission(ctx, broker);
@@ -239,8 +242,9 @@ impl Rdkafka {
     fn rebootstrap(&mut self, ctx: &mut Context<'_>) {
         let first_ms = self.settings.connections.reconnect_backoff_ms;
         let latest = ctx.now + SimSpan::from_millis(2 * first_ms);
+        let drops_learned = self.settings.version.expires_while_disconnected();
         for broker in self.brokers() {
-            if self.settings.version.expires_while_disconnected() {
+            if drops_learned {
                 self.decommission(ctx, broker);
             }
             // The bootstrap brokers are new objects, whose backoff starts over.
@@ -249,7 +253,7 @@ impl Rdkafka {
             thread.reconnect_at = thread.reconnect_at.map(|at| at.min(latest));
         }
         (self.bootstrap.is_active, self.bootstrap.restart_at) = (true, SimTime::NEVER);
-        self.bootstrap.has_restarted = true;
+        self.bootstrap.has_restarted = drops_learned;
         ctx.fact(self.rank, Fact::Rebootstrapped { producer: self.me });
     }
 }
