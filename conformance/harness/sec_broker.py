@@ -82,11 +82,12 @@ class Broker:
     def spawn(self) -> None:
         """Starts the process, with an empty log."""
         main = "kdrill.conformance.live.SecBroker"
-        self.log.write_text("")
-        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
-        self.process: Any = start(
-            self.properties, KAFKA_VERSION, LOGGING, main, **pipes
-        )
+        with self.log.open("wb") as log:
+            pipe = subprocess.PIPE
+            streams = {"stdin": pipe, "stdout": pipe, "stderr": log}
+            self.process: Any = start(
+                self.properties, KAFKA_VERSION, LOGGING, main, **streams
+            )
 
     def serves(self) -> bool:
         """Waits until the broker has started or its process has ended."""

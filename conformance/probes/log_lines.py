@@ -17,7 +17,7 @@ from harness import log_clients, sec_sandbox
 from harness.cluster import SHORT_TIMEOUTS
 from harness.log_clients import JavaApp, Json, Producers
 from harness.process import end
-from harness.sec_broker import HOST, Broker
+from harness.sec_broker import HOST, Broker, address
 from harness.sec_certificates import issue
 
 from probes import security
@@ -269,7 +269,7 @@ def failures(brokers: dict[int, Broker]) -> None:
 
 
 def denials() -> Json:
-    """Invalid passwords, expired certificates and missing ACLs."""
+    """Invalid passwords, expired certificates, missing ACLs and wrong protocols."""
     with security.secured_broker() as broker, log_clients.producers() as pairs:
         broker.create_topics("orders")
         security.grant(broker, security.ACLS)
@@ -302,6 +302,14 @@ def denials() -> Json:
                 pairs.call(name, "init_transactions")
             else:
                 pairs.loads.append((name, "orders"))
+        for own, listener in (("TLS", "PLAIN"), ("PLAIN", "SASL"), ("SASL", "PLAIN")):
+            server = {"bootstrap.servers": address(security.PORTS[listener])}
+            java, rdkafka = (
+                security.settings(library, own) | server
+                for library in ("java", "librdkafka")
+            )
+            pairs.new(f"{own}-on-{listener}", java | JAVA, rdkafka)
+            pairs.loads.append((f"{own}-on-{listener}", "orders"))
         time.sleep(20)
         members.process.kill()
     return collected()

@@ -9,6 +9,7 @@ import signal
 import sys
 import tempfile
 from pathlib import Path
+from typing import Any
 
 import confluent_kafka  # type: ignore[import-not-found]
 from harness.cluster import ClusterFailed
@@ -23,6 +24,7 @@ from scenario.measures import Value
 from scenario.plan import Plan
 
 RECORDINGS = kdrill.ROOT / "tests" / "golden" / "real" / "scenarios"
+OTHER_SEEDS = range(101, 109)
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -73,7 +75,35 @@ def main() -> int:
         print(
             f"\n{differences or 'No'} value{'s' * (differences > 1)} outside the tolerance{partly}"
         )
+    if differences:
+        print_other_seeds(arguments.scenario, plan, recording["runs"])
     return int(differences > 0)
+
+
+def print_other_seeds(scenario: str, plan: Plan, runs: list[Table]) -> None:
+    """Tells a random outcome from a fault of the model."""
+    agreeing = []
+    for seed in map(str, OTHER_SEEDS):
+        values = measures.predicted(plan, kdrill.simulate(scenario, "--seed", seed))
+        if not any(differs(name, value, runs) for name, value in values.items()):
+            agreeing.append(seed)
+    found = (
+        f"kdrill agrees with --seed {' or '.join(agreeing)}"
+        if agreeing
+        else "none agrees"
+    )
+    print(f"Of {len(OTHER_SEEDS)} other seeds, {found}")
+
+
+def recorded(name: str, runs: list[Table]) -> list[tuple[Any, float]]:
+    """A value and its tolerance, from each run that has it."""
+    runs = [it for it in runs if name in it["values"]]
+    return [(it["values"][name], it["tolerances"].get(name, 0)) for it in runs]
+
+
+def differs(name: str, prediction: Value, runs: list[Table]) -> bool:
+    real = recorded(name, runs)
+    return bool(real) and not any(measures.agrees(prediction, *it) for it in real)
 
 
 def record(plan: Plan, keep: Path | None) -> Table:
@@ -112,14 +142,9 @@ def print_comparison(prediction: measures.Values, runs: list[Table]) -> int:
     differences, width = 0, max(map(len, prediction))
     print(f"\n  {'':{width}}  {'predicted':>9}  recorded")
     for name, value in prediction.items():
-        real = [
-            (it["values"][name], it["tolerances"].get(name, 0))
-            for it in runs
-            if name in it["values"]
-        ]
-        differs = bool(real) and not any(measures.agrees(value, *it) for it in real)
-        differences += differs
-        mark = "✗" if differs else " "
+        real, is_different = recorded(name, runs), differs(name, value, runs)
+        differences += is_different
+        mark = "✗" if is_different else " "
         if isinstance(value, list):
             for error in sorted({*value, *(error for it, _ in real for error in it)}):
                 seen = sum(error in it for it, _ in real)

@@ -15,21 +15,34 @@ MODULES = {
     "SCRAM": "org.apache.kafka.common.security.scram.ScramLoginModule",
 }
 AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+PROTOCOLS = {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}
 RESOURCES = ("topic", "group", "transactional-id")
 
 
 def listener_protocol(plan: Plan, producer: Producer) -> str:
-    """The client's own protocol, unless the scenario's `listeners` do not offer it."""
-    config = support.settings(plan.cluster)
-    pairs = re.findall(r"(\w+):(\w+)", config.get("listener.security.protocol.map", ""))
-    protocols = {name.upper(): protocol.upper() for name, protocol in pairs}
-    controllers = (
-        config.get("controller.listener.names", "CONTROLLER").upper().split(",")
+    """The protocol of the listener that a producer reaches, by the rule of `listeners.rs`."""
+    config, own = support.settings(plan.cluster), support.settings(producer.table)
+    mapping = config.get("listener.security.protocol.map", "").upper()
+    protocols = dict(re.findall(r"([\w-]+) *: *(\w+)", mapping))
+    hidden = f"CONTROLLER,{config.get('controller.listener.names', '')}".upper().split(
+        ","
     )
-    names = re.findall(r"(\w+)://", config.get("listeners", "").upper())
-    offered = [protocols.get(it, it) for it in names if it not in controllers]
-    wanted = support.settings(producer.table).get("security.protocol", "PLAINTEXT")
-    return producer.protocol if wanted.upper() in offered or not offered else offered[0]
+    addresses = config.get("advertised.listeners") or config.get("listeners", "")
+    listeners = re.findall(r"([\w-]+)://[^,]*:(\d+)", addresses.upper())
+    listeners.sort(
+        key=lambda it: it[0] == config.get("inter.broker.listener.name", "").upper()
+    )
+    offered = {
+        port: protocols.get(name, name)
+        for name, port in listeners
+        if name not in hidden
+    }
+    wanted = own.get("security.protocol", "PLAINTEXT").upper()
+    servers = own.get("bootstrap.servers", own.get("metadata.broker.list", ""))
+    reached = offered.get(servers.split(",")[0].rpartition(":")[2].strip())
+    if not reached and {*offered.values()} <= PROTOCOLS - {wanted}:
+        reached = next(iter(offered.values()), None)
+    return reached if reached in PROTOCOLS - {wanted} else producer.protocol
 
 
 def key_store(folder: Path) -> Path:

@@ -30,7 +30,7 @@ FOREIGN_SETTING = re.compile(
 )
 # The harness sets these itself, to the same effect.
 REPLACED_SETTING = re.compile(
-    r"listeners$|listener\.security|bootstrap\.servers|broker\.list|ssl|sasl|serializer$"
+    r"listeners$|listener\.security|listener\.names?$|bootstrap\.servers|broker\.list|ssl|sasl|serializer$"
     r"|security\.protocol|^authorizer\.class|super\.users"
 )
 RATE_MAX = 10_000

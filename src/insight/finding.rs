@@ -52,7 +52,9 @@ pub(super) fn authentication_failing(
         ClientIndex::Producer(producer),
     );
     let failing = recent(simulation, kind, client, RECENT);
-    if failing.is_some() || !simulation.has_lost_producer_id_request(producer) {
+    let is_stuck = simulation.has_lost_producer_id_request(producer)
+        && protocol_mismatch(producer, simulation).is_none();
+    if failing.is_some() || !is_stuck {
         return failing;
     }
     let name = names::producer(simulation.config(), producer);
@@ -65,6 +67,20 @@ pub(super) fn authentication_failing(
         ),
         seen: seen.max_by_key(|it| it.last).cloned(),
     })
+}
+
+pub(super) fn protocol_mismatch(
+    producer: ProducerIndex,
+    simulation: &Simulation,
+) -> Option<Observed> {
+    // A Java client that has failed for good makes no further attempt, and the cause remains.
+    let client = ClientIndex::Producer(producer);
+    recent(
+        simulation,
+        SymptomKind::ProtocolMismatch,
+        client,
+        DURATION_MAX,
+    )
 }
 
 pub(super) fn authorization_failing(
@@ -152,6 +168,7 @@ pub(super) fn client_churn(producer: ProducerIndex, simulation: &Simulation) -> 
 
 pub(super) fn consumers_locked_out(group: GroupIndex, simulation: &Simulation) -> Option<Observed> {
     let kinds = [
+        SymptomKind::ProtocolMismatch,
         SymptomKind::AuthenticationFailed,
         SymptomKind::AuthorizationFailed,
         SymptomKind::ConnectFailed,

@@ -1,6 +1,7 @@
 //! Socket buffers and security protocols, read from client and broker configurations.
 
 use super::config::catalog::{Component, Pairs};
+use super::listeners::port_of;
 use super::version::KafkaVersion;
 
 /// `net.core.wmem_max` and `rmem_max` of the recorded kernel: the largest size a process can set.
@@ -28,6 +29,8 @@ pub(crate) struct ClientTransport {
     pub(crate) tls: Option<Tls>,
     pub(crate) sasl: Option<Mechanism>,
     pub(crate) is_java: bool,
+    /// Of the first bootstrap server, if one is given.
+    pub(crate) bootstrap_port: Option<u16>,
     /// librdkafka's `api.version.request.timeout.ms`.
     pub(crate) api_versions_timeout_ms: u32,
 }
@@ -114,6 +117,9 @@ impl ClientTransport {
             tls: protocol.ends_with("SSL").then_some(tls),
             sasl: protocol.starts_with("SASL").then(mechanism),
             is_java,
+            bootstrap_port: ["bootstrap.servers", "metadata.broker.list"]
+                .into_iter()
+                .find_map(|key| port_of(self::text(given, key)?)),
             api_versions_timeout_ms: integer("api.version.request.timeout.ms") as u32,
         }
     }

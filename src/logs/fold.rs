@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use crate::compact::{Sort, SortedSet};
+use crate::kafka::listeners::Disagreement;
 use crate::sim::event_batch::EventBatch;
+use crate::sim::fact::exception::SSL_HANDSHAKE_FAILED;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::{BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process};
@@ -69,6 +71,21 @@ fn of_symptom(symptom: &Symptom) -> Option<(Process, LogEvent)> {
         Detail::AuthenticationFailed { reason, .. } => {
             BrokerEvent::AuthenticationFailed(Arc::clone(reason))
         }
+        Detail::ProtocolMismatch(mismatch) => match mismatch.disagreement() {
+            Disagreement::TlsMissing => {
+                BrokerEvent::AuthenticationFailed(SSL_HANDSHAKE_FAILED.into())
+            }
+            // The size is the first four bytes of a TLS record.
+            Disagreement::TlsUnexpected => BrokerEvent::UnexpectedRequest(
+                "org.apache.kafka.common.network.InvalidReceiveException: Invalid receive \
+                 (size = 369296129 larger than 104857600)",
+            ),
+            Disagreement::SaslMissing => BrokerEvent::UnexpectedRequest(
+                "org.apache.kafka.common.errors.InvalidRequestException: Unexpected Kafka request \
+                 of type METADATA during SASL handshake.",
+            ),
+            Disagreement::SaslUnexpected => return None,
+        },
         _ => return None,
     };
     Some((Process::Broker(symptom.broker), LogEvent::Broker(event)))

@@ -99,6 +99,7 @@ templates! {
     }
     "org.apache.kafka.common.network.Selector" "[SocketServer listenerType=BROKER, nodeId=%n] " {
         CLIENT_REJECTED INFO "Failed authentication with /%s (channelId=%s) (%s)"
+        UNEXPECTED_REQUEST WARN "Unexpected error from /%s (channelId=%s); closing connection\n%s"
     }
     "kafka.authorizer.logger" "Principal = %s is Denied operation = %s from host = %s on resource = %s:LITERAL:%s for request = %s with resourceRefCount = 1 based on rule " {
         DENIED INFO "DefaultDeny"
@@ -127,6 +128,7 @@ templates! {
         REQUEST_TIMEOUT INFO "Disconnecting from node %d due to request timeout."
         CANCELLED INFO "Cancelled in-flight PRODUCE request with correlation id %d due to node %d being disconnected (elapsed time since creation: %dms, elapsed time since send: %dms, throttle time: 0ms, request timeout: %dms)"
         UNKNOWN_HOST WARN "Error connecting to node %s\njava.net.UnknownHostException: %s"
+        CLOSED_IN_HANDSHAKE WARN "Connection to node %d (%s) terminated during authentication. This may happen due to any of the following reasons: (1) Firewall blocking Kafka TLS traffic (eg it may only allow HTTPS traffic), (2) Transient network issue."
         REJECTED ERROR "Connection to node %d (%s) failed authentication due to: %s"
         TOPIC_ERROR WARN "The metadata response from the cluster reported a recoverable issue with correlation id %d : {%s=%s}"
     }
@@ -195,6 +197,7 @@ templates! {
         RD_API_VERSIONS 4 "ApiVersionRequest failed: Local: Timed out: probably due to broker version < 0.10 (see api.version.request configuration) (after %dms in state %s%s)"
         RD_CLOSED 6 "Disconnected: connection closed by peer: receive 0 after POLLIN (after %dms in state %s%s)"
         RD_RESET 4 "Disconnected: connection reset by peer (after %dms in state %s%s)"
+        RD_NOT_TLS 3 "SSL handshake failed: Disconnected: SSL connection closed by peer: connecting to a PLAINTEXT broker listener? (after %dms in state %s%s)"
         RD_REJECTED 3 "%s (after %dms in state %s%s)"
     }
     "REQTMOUT" "[thrd:%b]: %b: " {

@@ -3,6 +3,7 @@
 use toml::{Table, Value};
 
 use crate::sim::config::ClientConfig;
+use crate::sim::environment::{ClientIndex, FailedSend};
 
 use super::problem::Findings;
 use super::sources::Sources;
@@ -24,11 +25,15 @@ pub(crate) fn text(scenario: &Loaded) -> String {
 fn inline_config_file(table: &mut Table, scenario: &Loaded) {
     let name = table.get("name").and_then(Value::as_str).unwrap_or("");
     let names = [name.to_owned(), format!("{name}-1")];
-    let producers = &scenario.config.producers;
-    let named = |name: &String| producers.iter().find(|it| it.name == *name);
-    let Some(producer) = names.iter().find_map(named) else {
+    let config = &scenario.config;
+    let named = |name: &String| {
+        let mut indices = config.producer_indices();
+        indices.find(|it| config.producers[it.index()].name == *name)
+    };
+    let Some(index) = names.iter().find_map(named) else {
         return;
     };
+    let producer = &config.producers[index.index()];
     if !table.contains_key("config-file") {
         return;
     }
@@ -39,6 +44,18 @@ fn inline_config_file(table: &mut Table, scenario: &Loaded) {
     };
     let given = producer.given.iter();
     let given = given.map(|(key, value)| (key.clone(), value.as_str().into()));
+    // A Kafka Connect configuration also sets the default of `on-failed`.
+    let loads = table.get_mut("load").and_then(Value::as_array_mut);
+    let host = scenario
+        .setup
+        .environment
+        .client(ClientIndex::Producer(index));
+    for (place, load) in loads.into_iter().flatten().enumerate() {
+        let on_failed = host.loads.get(&place).and_then(|it| it.on_failed);
+        if let (Some(load), Some(FailedSend::Exit)) = (load.as_table_mut(), on_failed) {
+            load.insert("on-failed".into(), "exit".into());
+        }
+    }
     table.insert("client".into(), client.into());
     table.insert("version".into(), version.into());
     table.insert("config".into(), Value::Table(given.collect()));

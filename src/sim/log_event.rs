@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::kafka::acl::{Acl, AclOperation, ResourceType};
 use crate::kafka::error::ErrorCode;
+use crate::kafka::listeners::Disagreement;
 use crate::kafka::settings::Assignor;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::kafka::transaction_message::AwaitedOperation;
@@ -108,6 +109,8 @@ pub(crate) enum BrokerEvent {
     Initialized(Arc<str>, ProducerIdAndEpoch, u32),
     RolledBack(Arc<str>),
     AuthenticationFailed(Arc<str>),
+    /// It closed a connection because of this exception.
+    UnexpectedRequest(&'static str),
     Denied(Arc<Denial>),
 }
 
@@ -187,6 +190,8 @@ pub(crate) enum NetworkEvent {
     /// Nothing listens at the address that the broker advertises.
     WrongAddress(Endpoint),
     AuthenticationFailed(Endpoint, Arc<Exception>),
+    /// The broker closed the connection during the TLS handshake.
+    ClosedInHandshake(Endpoint),
     /// With the correlation id.
     TopicError(TopicIndex, ErrorCode, u64),
 }
@@ -304,6 +309,8 @@ pub(crate) enum Lost {
     Closed,
     Reset,
     Rejected(Arc<Exception>),
+    /// The listener has another security protocol, and closed the connection.
+    Mismatch(Disagreement),
 }
 
 /// What failed for the application.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::compact::SortedMap;
 use crate::kafka::api::Api;
+use crate::kafka::listeners::Mismatch;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::ids::BrokerIndex;
@@ -39,6 +40,7 @@ pub(crate) enum Detail {
         /// What the broker logs.
         reason: Arc<str>,
     },
+    ProtocolMismatch(Mismatch),
     AuthorizationFailed(Arc<Denial>),
     LogDirectoryFailed {
         is_starting: bool,

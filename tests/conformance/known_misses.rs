@@ -110,16 +110,10 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         "Without rebootstrapping, librdkafka reported its first timeout late, probably because it \
          does not scan for timeouts during reconnect backoff. The number of failures depends on \
          where the repair falls in a backoff of up to 10 s, and only one run was recorded.",
-        &[
-            (
-                "addresses/advertised-refused-no-rebootstrap-librdkafka",
-                "first failure, s",
-            ),
-            (
-                "addresses/advertised-refused-no-rebootstrap-librdkafka",
-                "failed",
-            ),
-        ],
+        &[(
+            "addresses/advertised-refused-no-rebootstrap-librdkafka",
+            "failed",
+        )],
     ),
     (
         "While authentication fails, each send() blocks until the next attempt has failed. The \

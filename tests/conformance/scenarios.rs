@@ -162,7 +162,9 @@ fn simulate(scenario: &Path) -> Values {
     }
     for (name, partition) in report["partitions"].as_object().unwrap() {
         let topic = name.rsplit_once('-').unwrap().0;
-        let end = values.entry(format!("log end of {topic}")).or_insert(json!(0));
+        let end = values
+            .entry(format!("log end of {topic}"))
+            .or_insert(json!(0));
         *end = (end.as_u64().unwrap() + partition["log_end_offset"].as_u64().unwrap()).into();
     }
     values
@@ -207,8 +209,11 @@ fn place(event: &Value) -> Option<&'static str> {
 
 fn error_text(event: &Value) -> Option<String> {
     static MASKS: LazyLock<[(Regex, &str); 2]> = LazyLock::new(|| {
-        [(r"[\w.:/-]+:\d+/\w+", "BROKER"), (r"(\B-)?\d+(\.\d+)?", "N")]
-            .map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask))
+        [
+            (r"[\w.:/-]+:\d+/\w+", "BROKER"),
+            (r"(\B-)?\d+(\.\d+)?", "N"),
+        ]
+        .map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask))
     });
     let place = event["operation"].as_str().unwrap_or(place(event)?);
     let step = event["call"].as_u64().map(|it| format!("step {}", it + 1));

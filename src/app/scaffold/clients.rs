@@ -10,7 +10,10 @@ use crate::import::abridged;
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::Traffic;
 use crate::import::config::Selection;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::listeners::Listeners;
 use crate::kafka::settings::CompressionType;
+use crate::kafka::transport::ClientTransport;
 use crate::os::{input, print_error};
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
@@ -215,6 +218,9 @@ pub(super) fn write(
     let mut ids = SortedSet::new();
     for producer in producers {
         write_client(out, producer, options);
+        if producer.file.is_none() {
+            guess_protocol(out, cluster);
+        }
         if let Some(id) = producer.transactional_id()
             && !ids.insert(id)
         {
@@ -237,6 +243,7 @@ pub(super) fn write(
             quoted(&unique("others", &mut taken)),
             "a default Java client sends the remaining traffic",
         );
+        guess_protocol(out, cluster);
         for topic in topics {
             loads.write(out, topic, None);
         }
@@ -248,6 +255,19 @@ pub(super) fn write(
             quoted(&producers[0].topic)
         ));
         out.line("# rate = 2000                           # records/s that one member can process");
+    }
+}
+
+/// Lets a client that no file describes connect to the brokers' listeners.
+fn guess_protocol(out: &mut Writer, cluster: &Cluster) {
+    let plaintext = ClientTransport::of(Component::Producer, &[]);
+    let mut brokers = cluster.broker_configs.iter();
+    if let Some(mismatch) = brokers.find_map(|(_, it)| Listeners::of(it).mismatch(plaintext)) {
+        let protocol = quoted(&mismatch.listener.to_string());
+        out.guess("config.security.protocol", protocol, "the first listener's");
+        if mismatch.listener.has_sasl() {
+            out.guess("config.sasl.mechanism", quoted("PLAIN"), "or SCRAM-SHA-512");
+        }
     }
 }
 
@@ -434,6 +454,7 @@ fn write_groups(out: &mut Writer, cluster: &Cluster, taken: &mut SortedSet<Strin
             "the group had no active members",
         );
         out.line("# guessed: default settings, and processing takes no time unless you set `rate`");
+        guess_protocol(out, cluster);
         if name != *id {
             out.note(&format!("group {id} is renamed to {name}"));
         }

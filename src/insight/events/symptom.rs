@@ -40,6 +40,10 @@ impl SymptomKind {
                 Severity::Error,
                 "A TLS handshake or SASL authentication failed.",
             ),
+            Self::ProtocolMismatch => (
+                Severity::Error,
+                "A client's `security.protocol` is not that of the broker's listener.",
+            ),
             Self::AuthorizationFailed => (
                 Severity::Error,
                 "A broker denied a request for lack of an ACL.",
@@ -86,7 +90,7 @@ impl Symptom {
             Detail::ConnectFailed(Address::Bootstrap, _) => {
                 format!("{client} cannot connect: {detail}")
             }
-            Detail::ConnectFailed(..) => {
+            Detail::ConnectFailed(..) | Detail::ProtocolMismatch(_) => {
                 format!("{client} cannot connect to broker {broker}: {detail}")
             }
             Detail::AuthenticationFailed { .. } => {
@@ -131,6 +135,11 @@ impl fmt::Display for Detail {
             Self::AuthenticationFailed { exception, .. } => {
                 write!(f, "{}: {}", exception.name(), exception.text)
             }
+            Self::ProtocolMismatch(it) => write!(
+                f,
+                "its security.protocol is {}, but the listener's is {}",
+                it.client, it.listener
+            ),
             Self::AuthorizationFailed(denial) => {
                 let (principal, operation) = (&denial.principal, denial.operation);
                 let (kind, name) = &denial.resource;

@@ -307,8 +307,8 @@ warnings! {
     ConsumersLockedOut {
         check: GroupFinding(finding::consumers_locked_out),
         summary: "groups cannot reach or use the cluster",
-        trigger: "A member had an address, idle connection, authentication or authorization \
-            failure in the last 30 s.",
+        trigger: "A member had an address, protocol, idle connection, authentication or \
+            authorization failure in the last 30 s.",
         fix: "Fix the cause in the message, and restart members that have exited.",
         cause: "the scenario's ACLs or links exclude the consumer",
     }
@@ -371,6 +371,13 @@ warnings! {
             the default for Kafka Connect.",
         fix: "Remove the cause of the error, then restart the producer. Kafka Connect skips \
             failed records with `errors.tolerance=all`.",
+    }
+    ProtocolMismatch {
+        check: ProducerFinding(finding::protocol_mismatch),
+        summary: "producers use the wrong security protocol",
+        trigger: "A connection failed because the listener has another security protocol.",
+        fix: "Set `security.protocol` to the listener's, or use the port of another listener.",
+        cause: "the client's security.protocol, PLAINTEXT by default, must be the listener's",
     }
     MarkerSkipped {
         check: Topic(transactions::marker_skipped),

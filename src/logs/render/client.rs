@@ -7,6 +7,7 @@ use super::{PORT, Writer, ip, list};
 use crate::insight::names;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
+use crate::kafka::listeners::Disagreement;
 use crate::kafka::message;
 use crate::kafka::transport::ClientTransport;
 use crate::logs::templates::{self as t, Template};
@@ -81,6 +82,12 @@ impl Writer<'_> {
                 self.write(
                     t::REJECTED,
                     &[&self.endpoint(to).0, &self.address(to), &error.text],
+                );
+            }
+            NetworkEvent::ClosedInHandshake(to) => {
+                self.write(
+                    t::CLOSED_IN_HANDSHAKE,
+                    &[&self.endpoint(to).0, &self.address(to)],
                 );
             }
             NetworkEvent::TopicError(topic, error, correlation_id) => {
@@ -308,7 +315,8 @@ impl Writer<'_> {
                     Lost::Unresolvable => (t::RD_UNRESOLVABLE, Some(format!("{host}:{PORT}"))),
                     Lost::SetupTimeout => (t::RD_SETUP_TIMEOUT, Some((*state).to_owned())),
                     Lost::ApiVersionsTimeout => (t::RD_API_VERSIONS, None),
-                    Lost::Closed => (t::RD_CLOSED, None),
+                    Lost::Mismatch(Disagreement::TlsUnexpected) => (t::RD_NOT_TLS, None),
+                    Lost::Closed | Lost::Mismatch(_) => (t::RD_CLOSED, None),
                     Lost::Reset => (t::RD_RESET, None),
                     Lost::Rejected(error) => (t::RD_REJECTED, Some(error.text.clone())),
                 };

@@ -155,11 +155,21 @@ impl Writer<'_> {
             }
             BrokerEvent::RolledBack(ref id) => self.write(t::ROLLED_BACK, &[id]),
             BrokerEvent::AuthenticationFailed(ref reason) => {
-                let channel = format!("{}:{PORT}-{CLIENT_IP}:49152-0-0", ip(self.me()));
-                self.write(t::CLIENT_REJECTED, &[&CLIENT_IP, &channel, reason]);
+                self.write(t::CLIENT_REJECTED, &[&CLIENT_IP, &self.channel(), reason]);
+            }
+            BrokerEvent::UnexpectedRequest(cause) => {
+                self.write(
+                    t::UNEXPECTED_REQUEST,
+                    &[&CLIENT_IP, &self.channel(), &cause],
+                );
             }
             BrokerEvent::Denied(ref denial) => self.denied(denial),
         }
+    }
+
+    /// The id of a client's connection.
+    fn channel(&self) -> String {
+        format!("{}:{PORT}-{CLIENT_IP}:49152-0-0", ip(self.me()))
     }
 
     fn me(&self) -> BrokerIndex {

@@ -1,7 +1,9 @@
 //! Host limits, middleboxes, principals, callback times and ACLs.
 
 use crate::compact::SortedMap;
+use crate::insight::events::symptom::client_name;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
+use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -196,6 +198,38 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Con
                 .hint("add [[acl]] tables"),
         );
     }
+}
+
+/// Notes the first client that cannot connect because of its security protocol.
+pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
+    let brokers = config.brokers.iter().map(|it| Listeners::of(&it.given));
+    let brokers: Vec<_> = brokers.collect();
+    let found = ClientIndex::all(config).find_map(|client| {
+        let transport = world.environment.transport(config, client);
+        Some((
+            client,
+            brokers.iter().find_map(|it| it.mismatch(transport))?,
+        ))
+    });
+    let Some((
+        client,
+        Mismatch {
+            client: own,
+            listener,
+        },
+    )) = found
+    else {
+        return;
+    };
+    let note = Problem::new(format!(
+        "`{}` cannot connect: its security.protocol is {own}, but the listener's is {listener}",
+        client_name(client, config)
+    ));
+    let hint =
+        format!("unless that is the incident, set config.security.protocol = \"{listener}\"");
+    world
+        .findings
+        .note(note.at(root.place_of("cluster"), "").hint(hint));
 }
 
 /// Why a timeline step cannot work, as far as that is known before the run.

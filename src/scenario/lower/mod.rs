@@ -156,6 +156,7 @@ pub(crate) fn lower(
     environment::acls(&mut world, root);
     let timeline = timeline::timeline(&mut world, root, &mut config);
     environment::default_acls(&mut world, root, &config);
+    environment::check_protocols(&mut world, root, &config);
     config.timeline = commands_of(&timeline);
     if let Err(why) = config.check_buffer_limit([]) {
         world.problem(Problem::new(why));

@@ -8,6 +8,7 @@
 //! address is broken; only the broker closes idle connections.
 
 use crate::compact::Sort;
+use crate::kafka::listeners::Disagreement;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{About, InFlight, Sent};
 use crate::sim::environment::ClientIndex;
@@ -230,6 +231,14 @@ impl Consumer {
             }
             Progress::Ready => {
                 (connection.state, connection.failed_attempts) = (ConnectionState::Ready, 0);
+            }
+            Progress::Closed(disagreement) => {
+                let to = self.endpoint(broker, lane);
+                self.log_network(ctx, NetworkEvent::Disconnected(to, Disconnect::Reset, 0));
+                if disagreement == Disagreement::TlsUnexpected {
+                    self.log_network(ctx, NetworkEvent::ClosedInHandshake(to));
+                }
+                self.disconnect(ctx, broker, lane);
             }
             Progress::Failed(exception) => {
                 let to = self.endpoint(broker, lane);

@@ -19,9 +19,13 @@ pub struct Exception {
 
 pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
 pub(crate) const SSL_POST_HANDSHAKE_FAILED: &str = "Failed to process post-handshake messages";
+pub(crate) const SASL_UNEXPECTED: &str = "Unexpected handshake request with client mechanism";
 /// The subclasses of `AuthenticationException`, which the released [`ExceptionClass`] lacks.
-pub(crate) const AUTHENTICATION_SUBCLASSES: [&str; 2] =
-    ["SaslAuthenticationException", "SslAuthenticationException"];
+pub(crate) const AUTHENTICATION_SUBCLASSES: [&str; 3] = [
+    "SaslAuthenticationException",
+    "SslAuthenticationException",
+    "IllegalSaslStateException",
+];
 
 impl Exception {
     /// One without a remedy.
@@ -38,9 +42,12 @@ impl Exception {
         if self.class != ErrorClass::Java(ExceptionClass::Authentication) {
             return self.class.name();
         }
-        let is_ssl =
-            [SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED].contains(&self.text.as_str());
-        AUTHENTICATION_SUBCLASSES[usize::from(is_ssl)]
+        let [sasl, ssl, illegal_state] = AUTHENTICATION_SUBCLASSES;
+        match self.text.as_str() {
+            SSL_HANDSHAKE_FAILED | SSL_POST_HANDSHAKE_FAILED => ssl,
+            text if text.starts_with(SASL_UNEXPECTED) => illegal_state,
+            _ => sasl,
+        }
     }
 }
 

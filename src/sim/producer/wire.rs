@@ -83,7 +83,7 @@ impl Connections {
         let progress = connection.handshake.advance(ctx, ends, transport);
         connection.state = match progress {
             Progress::Ready => ConnectionState::Ready,
-            Progress::Exchange(_) | Progress::Failed(_) => ConnectionState::CheckingApiVersions,
+            _ => ConnectionState::CheckingApiVersions,
         };
         let outcomes = if connection.handshake.is_renewal() {
             &mut self.logins.reauthentication
@@ -92,6 +92,7 @@ impl Connections {
         };
         match progress {
             Progress::Exchange(_) => {}
+            Progress::Closed(_) => self.close(ctx, slot),
             Progress::Ready => outcomes.successful += 1,
             Progress::Failed(_) => {
                 outcomes.failed += 1;

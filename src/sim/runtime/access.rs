@@ -13,6 +13,7 @@ pub use handshake::{Handshake, Progress};
 use crate::compact::{Sort, SortedMap};
 use crate::kafka::acl::{self, Authorizer};
 use crate::kafka::config::catalog::Component;
+use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{Config, Peer};
@@ -26,6 +27,8 @@ pub struct Access {
     /// By consumer; every fetch response needs it.
     receive_windows: Arc<Vec<u32>>,
     broker_certificates: Vec<Validity>,
+    /// By broker.
+    listeners: Arc<[Listeners]>,
     /// In command order; the last rule that matches applies.
     addresses: Vec<(Address, Peer, Option<AddressFault>)>,
     pub(crate) authorizer: Option<Authorizer>,
@@ -38,6 +41,8 @@ struct Identity {
     transport: ClientTransport,
     credentials: Validity,
     certificate: Validity,
+    /// A tool has whichever security protocol the listener requires.
+    is_tool: bool,
 }
 
 impl Access {
@@ -57,6 +62,7 @@ impl Access {
                 transport,
                 credentials: Validity::Valid,
                 certificate: Validity::Valid,
+                is_tool: false,
             };
             (client, identity)
         };
@@ -68,6 +74,11 @@ impl Access {
             receive_windows: Arc::new(transports.map(|it| it.buffers.receive_window).collect()),
             clients,
             broker_certificates: vec![Validity::Valid; config.brokers.len()],
+            listeners: config
+                .brokers
+                .iter()
+                .map(|it| Listeners::of(&it.given))
+                .collect(),
             addresses: Vec::new(),
             authorizer: environment
                 .acls
@@ -88,6 +99,7 @@ impl Access {
             transport: ClientTransport::of(Component::Producer, &[]),
             credentials: Validity::Valid,
             certificate: Validity::Valid,
+            is_tool: true,
         };
         self.clients.insert(client, identity);
     }
@@ -177,6 +189,15 @@ impl Access {
                 self.broker_certificates[broker.index()] = validity;
             }
         }
+    }
+
+    fn mismatch(
+        &self,
+        (client, broker): (ClientIndex, BrokerIndex),
+        transport: ClientTransport,
+    ) -> Option<Mismatch> {
+        let mismatch = self.listeners[broker.index()].mismatch(transport);
+        mismatch.filter(|_| !self.clients[&client].is_tool)
     }
 
     fn is_broker_certificate_expired(&self, broker: BrokerIndex) -> bool {

@@ -94,6 +94,36 @@ pub(super) const KEYS: &[ConfigKey] = &[
     ),
     // Security.
     key(
+        "listeners",
+        String,
+        "",
+        "Listener names and addresses; clients need one's protocol.",
+    ),
+    key(
+        "advertised.listeners",
+        String,
+        "",
+        "Listener addresses for clients; only ports matter.",
+    ),
+    key(
+        "listener.security.protocol.map",
+        String,
+        "",
+        "The protocol of each listener name.",
+    ),
+    key(
+        "controller.listener.names",
+        String,
+        "",
+        "Listeners that clients cannot use.",
+    ),
+    key(
+        "inter.broker.listener.name",
+        String,
+        "",
+        "The listener that clients use last.",
+    ),
+    key(
         "connections.max.reauth.ms",
         Long,
         "0",

@@ -2,6 +2,7 @@
 //!
 //! Source: `NetworkClient.processDisconnection`, `Metadata.fatalError`, `Sender.runOnce`.
 
+use crate::kafka::listeners::Disagreement;
 use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::fact::{Disconnect, Fact};
 use crate::sim::log_event::{Endpoint, NetworkEvent};
@@ -64,6 +65,17 @@ impl Client {
                 self.authentication_errors.remove(&slot);
                 let (producer, node) = (self.me, self.connections.node_of(slot));
                 ctx.fact(self.rank, Fact::Connected { producer, node });
+            }
+            Progress::Closed(disagreement) => {
+                // The client took the connection for ready, which reset its backoff.
+                if disagreement == Disagreement::SaslMissing {
+                    self.connections.get_mut(slot).failed_attempts = 0;
+                }
+                self.disconnect(ctx, slot, Disconnect::Reset);
+                if disagreement == Disagreement::TlsUnexpected {
+                    let to = Endpoint::Node(self.connections.node_of(slot));
+                    self.log_network(ctx, NetworkEvent::ClosedInHandshake(to));
+                }
             }
             Progress::Failed(exception) => {
                 // It lengthens the reconnect backoff twice: as a disconnect, and as itself.

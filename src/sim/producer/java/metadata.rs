@@ -23,6 +23,8 @@ pub struct ClientMetadata {
     pub last_success_ms: Option<u64>,
     pending: Pending,
     not_before_ms: u64,
+    /// When the present backoff began, and its exponent.
+    backoff: Option<(u64, u32)>,
     failed_attempts: u32,
     equivalent_responses: u32,
     /// When `version` last grew.
@@ -104,6 +106,7 @@ impl ClientMetadata {
             last_success_ms: None,
             pending: Pending::Everything,
             not_before_ms: 0,
+            backoff: None,
             failed_attempts: 0,
             equivalent_responses: 0,
             updated_ms: 0,
@@ -172,7 +175,7 @@ impl ClientMetadata {
         if is_first && !state.is_known {
             state.is_new = true;
             self.equivalent_responses = 0;
-            self.not_before_ms = 0;
+            (self.not_before_ms, self.backoff) = (0, None);
             if self.pending == Pending::Nothing {
                 self.pending = Pending::NewTopics;
             }
@@ -210,6 +213,22 @@ impl ClientMetadata {
             Pending::NewTopics | Pending::Everything => 0,
         };
         wanted.max(self.not_before_ms)
+    }
+
+    /// Draws the backoff's jitter again, as `Metadata.timeToAllowUpdate` does at every check.
+    ///
+    /// An update can thus be due when a connection starts and not due when it is refused. That is
+    /// no failed update, so the client goes on to the other nodes and then rebootstraps.
+    pub fn redraw_backoff(&mut self, now_ms: u64, backoff: ExponentialBackoff, draws: &mut Stream) {
+        let is_wanted = self.pending != Pending::Nothing && self.in_flight == InFlightUpdate::None;
+        let Some((since_ms, exponent)) = self.backoff.filter(|_| is_wanted) else {
+            return;
+        };
+        if now_ms >= since_ms.saturating_add(backoff.backoff_ms(exponent, u32::MAX)) {
+            self.backoff = None;
+        } else {
+            self.not_before_ms = since_ms + backoff.backoff_ms(exponent, draws.bits32());
+        }
     }
 
     /// When updates will have failed for longer than the rebootstrap trigger.
@@ -277,12 +296,14 @@ impl ClientMetadata {
         };
         let wait = self.equivalent_responses.saturating_sub(1);
         self.not_before_ms = now_ms + backoff.backoff_ms(wait, draws.bits32());
+        self.backoff = Some((now_ms, wait));
     }
 
     /// The request failed, or its connection did.
     pub fn fail_update(&mut self, now_ms: u64, backoff: ExponentialBackoff, draws: &mut Stream) {
         self.in_flight = InFlightUpdate::None;
         let wait = backoff.backoff_ms(self.failed_attempts, draws.bits32());
+        self.backoff = Some((now_ms, self.failed_attempts));
         self.failed_attempts = self.failed_attempts.saturating_add(1);
         self.equivalent_responses = 0;
         self.not_before_ms = now_ms + wait;

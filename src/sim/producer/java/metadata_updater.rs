@@ -23,9 +23,15 @@ impl Client {
             self.close_connections(ctx, self.known_nodes());
             self.rebootstrap(ctx);
         }
-        if self.metadata.due_ms(&self.settings.metadata) <= now_ms {
+        if self.is_update_due(now_ms) {
             self.update_metadata_now(ctx);
         }
+    }
+
+    pub(super) fn is_update_due(&mut self, now_ms: u64) -> bool {
+        let (backoff, draws) = (self.settings.retry_backoff, &mut self.draws.retry_backoff);
+        self.metadata.redraw_backoff(now_ms, backoff, draws);
+        self.metadata.due_ms(&self.settings.metadata) <= now_ms
     }
 
     #[cold]

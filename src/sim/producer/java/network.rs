@@ -113,7 +113,7 @@ impl Client {
         }
         // A disconnect while an update is due counts as a failed update: it backs off, which
         // gives the nodes time to become connectable again.
-        if self.metadata.due_ms(&self.settings.metadata) <= now_ms {
+        if self.is_update_due(now_ms) {
             self.fail_metadata_update(ctx);
         }
         self.metadata.request_update();

@@ -60,7 +60,7 @@ impl Rdkafka {
     }
 
     /// The step of the handshake that a connection waits for.
-    fn handshake_step(&self, slot: Slot) -> Option<HandshakeStep> {
+    pub(super) fn handshake_step(&self, slot: Slot) -> Option<HandshakeStep> {
         let done = self.thread(slot).handshake_steps.checked_sub(1)?;
         self.connections.transport.handshake().nth(done.into())
     }
@@ -184,6 +184,10 @@ impl Rdkafka {
             }
             Progress::Ready if self.connections.get(slot).handshake.is_renewal() => {}
             Progress::Ready => self.connected(ctx, slot),
+            Progress::Closed(disagreement) => {
+                self.log_failure(ctx, slot, log_event::Lost::Mismatch(disagreement));
+                self.drop_connection(ctx, slot, Disconnect::Reset);
+            }
             Progress::Failed(error) => {
                 self.log_failure(ctx, slot, log_event::Lost::Rejected(error));
                 self.drop_connection(ctx, slot, Disconnect::Reset);

@@ -4,7 +4,9 @@
 
 use std::sync::Arc;
 
+use crate::kafka::listeners::Disagreement;
 use crate::kafka::rdkafka_error::RdkafkaError;
+use crate::kafka::transport::HandshakeStep;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Node};
 use crate::sim::log_event::{LogEvent, Lost, Process, RdkafkaEvent, ThreadEvent};
@@ -72,10 +74,14 @@ impl Rdkafka {
         let thread = self.thread_index(slot);
         let state = match (&why, self.connections.get(slot).state) {
             (Lost::Rejected(it), _) if it.class == RdkafkaError::Authentication.into() => {
-                "AUTH_REQ"
+                match self.handshake_step(slot) {
+                    Some(HandshakeStep::SaslProof) | None => "AUTH_REQ",
+                    Some(_) => "AUTH_HANDSHAKE",
+                }
             }
+            (Lost::Mismatch(Disagreement::TlsUnexpected), _) => "SSL_HANDSHAKE",
             (Lost::Rejected(it), _) if it.class == RdkafkaError::Ssl.into() => "SSL_HANDSHAKE",
-            (_, ConnectionState::Ready) => "UP",
+            (Lost::Mismatch(Disagreement::SaslMissing), _) | (_, ConnectionState::Ready) => "UP",
             (_, ConnectionState::CheckingApiVersions) => "APIVERSION_QUERY",
             _ => "CONNECT",
         };

@@ -5,10 +5,13 @@
 use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
+use crate::kafka::listeners::{Disagreement, Mismatch};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transport::{ClientTransport, HandshakeStep, Mechanism};
 use crate::sim::environment::ClientIndex;
-use crate::sim::fact::exception::{SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED};
+use crate::sim::fact::exception::{
+    SASL_UNEXPECTED, SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED,
+};
 use crate::sim::fact::{ErrorClass, Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::{Credential, Validity};
@@ -27,6 +30,8 @@ pub struct Handshake {
     is_renewal: bool,
     /// The outcome of the step in flight.
     rejection: Option<Rejection>,
+    /// Set if the step in flight meets a listener with another security protocol.
+    mismatch: Option<Mismatch>,
     /// When the SASL session must be renewed before anything else is sent.
     renew_at: Option<SimTime>,
 }
@@ -39,6 +44,8 @@ pub enum Progress {
     Ready,
     /// What the application or its error callback gets.
     Failed(Arc<Exception>),
+    /// The broker closed the connection without an explanation.
+    Closed(Disagreement),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,6 +84,10 @@ impl Handshake {
         (client, broker): (ClientIndex, BrokerIndex),
         transport: ClientTransport,
     ) -> Progress {
+        if let Some(mismatch) = self.mismatch {
+            ctx.symptom((client, broker), Detail::ProtocolMismatch(mismatch));
+            return outcome(mismatch.disagreement(), transport);
+        }
         if let Some(rejection) = self.rejection {
             let exception = self.exception(rejection, transport);
             let principal = Some(ctx.access.principal(client).to_string());
@@ -104,15 +115,25 @@ impl Handshake {
         } else {
             transport.handshake().nth(done)
         };
+        let mismatch = access.mismatch((client, broker), transport);
+        self.mismatch = mismatch.filter(|it| step == failing_step(it.disagreement()));
+        if self.mismatch.is_some() {
+            self.steps_done += 1;
+            return Progress::Exchange(SimSpan::ZERO);
+        }
         let Some(step) = step else {
             let session = listener.session_ms.filter(|_| transport.sasl.is_some());
             let lifetime =
                 |ms: u64| SimSpan::from_millis(ms.saturating_mul(RENEWAL_PERCENT).div_ceil(100));
             self.renew_at = session.map(|ms| now + lifetime(ms));
-            let symptoms = &mut ctx.outbox.symptoms;
-            symptoms.resolve(SymptomKind::AuthenticationFailed, (client, broker), |_| {
-                true
-            });
+            for kind in [
+                SymptomKind::AuthenticationFailed,
+                SymptomKind::ProtocolMismatch,
+            ] {
+                ctx.outbox
+                    .symptoms
+                    .resolve(kind, (client, broker), |_| true);
+            }
             return Progress::Ready;
         };
         self.steps_done += 1;
@@ -180,4 +201,34 @@ impl Handshake {
             ),
         }
     }
+}
+
+/// The step that a mismatch fails. `None` is the first request after the handshake.
+const fn failing_step(disagreement: Disagreement) -> Option<HandshakeStep> {
+    match disagreement {
+        Disagreement::TlsMissing => Some(HandshakeStep::ApiVersions),
+        Disagreement::TlsUnexpected => Some(HandshakeStep::Tls),
+        Disagreement::SaslMissing => None,
+        Disagreement::SaslUnexpected => Some(HandshakeStep::SaslExchange),
+    }
+}
+
+/// Only an unexpected SASL handshake gets a response.
+fn outcome(disagreement: Disagreement, transport: ClientTransport) -> Progress {
+    let Some(mechanism) = transport
+        .sasl
+        .filter(|_| disagreement == Disagreement::SaslUnexpected)
+    else {
+        return Progress::Closed(disagreement);
+    };
+    Progress::Failed(if transport.is_java {
+        let text = format!("{SASL_UNEXPECTED} {mechanism}, enabled mechanisms are []");
+        Exception::shared(ExceptionClass::Authentication, text)
+    } else {
+        let text = format!(
+            "SASL {mechanism} mechanism handshake failed: Broker: Request not valid in current \
+             SASL state: broker's supported mechanisms: "
+        );
+        Exception::shared(RdkafkaError::Authentication, text)
+    })
 }
