@@ -302,14 +302,18 @@ def denials() -> Json:
                 pairs.call(name, "init_transactions")
             else:
                 pairs.loads.append((name, "orders"))
-        for own, listener in (("TLS", "PLAIN"), ("PLAIN", "SASL"), ("SASL", "PLAIN")):
+        for spoken, listener in (
+            ("TLS", "PLAIN"),
+            ("PLAIN", "SASL"),
+            ("SASL", "PLAIN"),
+        ):
             server = {"bootstrap.servers": address(security.PORTS[listener])}
             java, rdkafka = (
-                security.settings(library, own) | server
+                security.settings(library, spoken) | server
                 for library in ("java", "librdkafka")
             )
-            pairs.new(f"{own}-on-{listener}", java | JAVA, rdkafka)
-            pairs.loads.append((f"{own}-on-{listener}", "orders"))
+            pairs.new(f"{spoken}-on-{listener}", java | JAVA, rdkafka)
+            pairs.loads.append((f"{spoken}-on-{listener}", "orders"))
         time.sleep(20)
         members.process.kill()
     return collected()
