@@ -1,5 +1,6 @@
 """Plays a scenario once: sets the cluster up, runs the applications and applies the timeline."""
 
+import json
 import os
 import signal
 import sys
@@ -23,7 +24,8 @@ from scenario.timeline import Command
 STATE_TOPIC, WARM_UP_TOPIC = "__transaction_state", "kdrill-warm-up"
 SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM, "restart": signal.SIGTERM}
 SIGNALS |= {"pause": signal.SIGSTOP, "resume": signal.SIGCONT, "crash": signal.SIGKILL}
-LATE_SECONDS = 1
+# A tool that takes longer gets a remark.
+LATE_SECONDS = 0.25
 
 
 @dataclass
@@ -89,8 +91,34 @@ def set_up(plan: Plan) -> Iterator[list[str]]:
         yield words
     yield from security.set_credentials(plan, "*", is_valid=True)
     yield from security.add_acls(plan)
-    # Loads the classes of the timeline's tools, which would otherwise delay it.
-    yield ["kafka-configs", "--describe", "--topic", WARM_UP_TOPIC]
+    yield from warm_up_tools(plan)
+
+
+def warm_up_tools(plan: Plan) -> Iterator[list[str]]:
+    """Harmless uses of the timeline's tools, whose first run takes up to a second."""
+    topic = ["--topic", WARM_UP_TOPIC]
+    same = {"topic": WARM_UP_TOPIC, "partition": 0, "replicas": ring(plan, 1, 3)[0]}
+    reassignment = json.dumps({"version": 1, "partitions": [same]})
+    uses = {
+        "kafka-configs": ["--alter", *topic, "--add-config", "retention.ms=86400000"],
+        "kafka-reassign-partitions": [
+            "--execute",
+            "--reassignment-json-file",
+            reassignment,
+        ],
+        "kafka-leader-election": [
+            "--election-type",
+            "preferred",
+            *topic,
+            "--partition",
+            "0",
+        ],
+        "kafka-transactions": ["list"],
+    }
+    used = {command.words[0] for command in plan.commands}
+    used |= {"kafka-configs"} if "credentials" in used else set()
+    for tool in sorted(used & uses.keys()):
+        yield from [[tool, *uses[tool]]] * 3
 
 
 def create(topic: str, replicas: list[list[int]], config: dict[str, str]) -> list[str]:

@@ -18,9 +18,10 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 4] = [
+const SETS: [(&str, &str); 5] = [
     ("survey", "two mechanisms at once"),
-    ("holdout", "two mechanisms at once, written after the fixes"),
+    ("first-holdout", "two mechanisms at once"),
+    ("second-holdout", "two mechanisms at once"),
     ("listeners", "security protocol mismatch"),
     ("releases", "markers of a partition without a leader"),
 ];
@@ -46,11 +47,12 @@ pub fn first_try() -> String {
         "## First-try agreement\n\n\
          These scenarios combine two mechanisms. Their predictions were saved before they were\n\
          [played on real Kafka](../conformance/README.md#playing-a-scenario). The survey's misses\n\
-         were then used to correct the model; the holdout was written after those corrections.\n\
+         were then used to correct the model. Both holdouts were written after those corrections;\n\
+         before the second, only the player changed, which now warms up Kafka's tools.\n\
          A scenario agrees if each value is within the tolerance of one of its recorded runs.\n\n\
          | Set | Client | Agreed | Missed |\n|---|---|---:|---|\n",
     );
-    for (folder, _) in &SETS[..2] {
+    for (folder, _) in &SETS[..3] {
         for (suffix, client) in [("-java", "Java"), ("-rdkafka", "librdkafka")] {
             let mut names: Vec<_> = files_in(folder).into_keys().collect();
             names.retain(|name| name.ends_with(suffix));

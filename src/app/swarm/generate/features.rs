@@ -61,6 +61,11 @@ fn pipeline(rng: &mut Random, world: &World, plan: &mut Plan) -> Producer {
     let client = if rng.chance(50) {
         lines.text("client", "java");
         lines.set("config.max.block.ms", rng.pick(&[2_000, 5_000]));
+        if !is_transactional {
+            // A first batch that a later one overtook is retried until it expires, which must
+            // happen within the minute that a run has to recover.
+            lines.set("config.delivery.timeout.ms", 30_000);
+        }
         Client::Java
     } else {
         lines.text("client", "librdkafka");
