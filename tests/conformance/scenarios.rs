@@ -18,10 +18,11 @@ use crate::golden;
 pub const PROBE: &str = "scenarios";
 
 /// The folders of `tests/fixtures/played`, and what each compares.
-const SETS: [(&str, &str); 5] = [
+const SETS: [(&str, &str); 6] = [
     ("survey", "two mechanisms at once"),
     ("first-holdout", "two mechanisms at once"),
     ("second-holdout", "two mechanisms at once"),
+    ("third-holdout", "two mechanisms at once"),
     ("listeners", "security protocol mismatch"),
     ("releases", "markers of a partition without a leader"),
 ];
@@ -34,7 +35,7 @@ pub fn compare() -> Vec<Comparison> {
         let files = files_in(folder).into_iter();
         files.map(|(name, path)| {
             let simulated = simulate(&path);
-            comparison(&name, mechanism, &simulated, &recordings[&name])
+            comparison(&name, mechanism, &simulated, runs(&recordings[&name]))
         })
     });
     played.collect()
@@ -46,29 +47,39 @@ pub fn first_try() -> String {
     let mut text = String::from(
         "## First-try agreement\n\n\
          These scenarios combine two mechanisms. Their predictions were saved before they were\n\
-         [played on real Kafka](../conformance/README.md#playing-a-scenario). The survey's misses\n\
-         were then used to correct the model. Both holdouts were written after those corrections;\n\
-         before the second, only the player changed, which now warms up Kafka's tools.\n\
-         A scenario agrees if each value is within the tolerance of one of its recorded runs.\n\n\
-         | Set | Client | Agreed | Missed |\n|---|---|---:|---|\n",
+         [played on real Kafka](../conformance/README.md#playing-a-scenario). A prediction agrees if\n\
+         each value is within the tolerance of one of the runs. The survey was predicted before\n\
+         the model was corrected, and the holdouts afterwards, all three with the same model.\n\n\
+         Each scenario was played twice. Because races and random choices decide some outcomes,\n\
+         those that the corrected model missed were played twice more. That rule was set after the\n\
+         second holdout, and before the third was written. In the first two runs of the survey and\n\
+         the first holdout, the player's tools took effect up to 0.8 s late.\n\n\
+         | Set | Client | Scenarios | Agreed in two runs | In all runs | Missed in all runs |\n\
+         |---|---|---:|---:|---:|---|\n",
     );
-    for (folder, _) in &SETS[..3] {
+    for (folder, _) in &SETS[..4] {
         for (suffix, client) in [("-java", "Java"), ("-rdkafka", "librdkafka")] {
             let mut names: Vec<_> = files_in(folder).into_keys().collect();
             names.retain(|name| name.ends_with(suffix));
-            let count = names.len();
-            names.retain(|name| {
+            let agrees = |name: &str, most: usize| {
                 let first = recordings[name]["first_prediction"].as_object().unwrap();
-                !comparison(name, "", first, &recordings[name]).holds()
-            });
-            let (agreed, missed) = (count - names.len(), names.join(", "));
+                let runs = runs(&recordings[name]);
+                comparison(name, "", first, &runs[..most.min(runs.len())]).holds()
+            };
+            let (count, in_two) = (names.len(), names.iter().filter(|it| agrees(it, 2)).count());
+            names.retain(|name| !agrees(name, usize::MAX));
+            let (in_all, missed) = (count - names.len(), names.join(", "));
             let _written = writeln!(
                 text,
-                "| {folder} | {client} | {agreed} of {count} | {missed} |"
+                "| {folder} | {client} | {count} | {in_two} | {in_all} | {missed} |"
             );
         }
     }
     text
+}
+
+fn runs(recording: &Value) -> &[Value] {
+    recording["runs"].as_array().unwrap()
 }
 
 /// By name.
@@ -84,9 +95,8 @@ fn comparison(
     name: &str,
     mechanism: &'static str,
     simulated: &Values,
-    recording: &Value,
+    runs: &[Value],
 ) -> Comparison {
-    let runs = recording["runs"].as_array().unwrap();
     assert!(!runs.is_empty(), "{name} was not played");
     let names: BTreeSet<_> = runs
         .iter()
