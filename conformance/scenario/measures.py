@@ -69,15 +69,8 @@ def recorded(plan: Plan, run: Run) -> Values:
         failed = [it for it in events if it["kind"] == "batch-failed"]
         values["duplicates"] = stored.total() - len(stored)
         values["failed but stored"] = sum(it["checksum"] in stored for it in failed)
-        unsure = {
-            it.name
-            for it in plan.producers
-            if support.settings(it.table).get("acks") == "0"
-        }
-        promised = [it for it in acknowledged if it["producer"] not in unsure]
-        values["acknowledged but lost"] = sum(
-            it["checksum"] not in stored for it in promised
-        )
+        lost = [it for it in acknowledged if it["checksum"] not in stored]
+        values["acknowledged but lost"] = len(lost)
     markers = Counter(marker for log in logs for marker in log["markers"])
     values |= {f"{kind} markers": markers[kind] for kind in ("COMMIT", "ABORT")}
     for topic, partitions in run.logs.items():

@@ -107,9 +107,8 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         &[("disks/recovery-128-mib-1-per-batch", "recovery time, ms")],
     ),
     (
-        "Without rebootstrapping, librdkafka reported its first timeout late, probably because it \
-         does not scan for timeouts during reconnect backoff. The number of failures depends on \
-         where the repair falls in a backoff of up to 10 s, and only one run was recorded.",
+        "Without rebootstrapping, the number of failures depends on where the repair falls in a \
+         reconnect backoff of up to 10 s, and only one run was recorded.",
         &[(
             "addresses/advertised-refused-no-rebootstrap-librdkafka",
             "failed",
@@ -181,6 +180,62 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         "Every producer id costs the same heap. A real one grows with each of its last five \
          batches.",
         &[("threads/producer-ids/heap-5", "heap bytes per producer id")],
+    ),
+    (
+        "Random choices decide the outcome: when a refused client rebootstraps, which brokers it is \
+         already connected to, and the backoffs. Each of these agrees with at least half of eight \
+         other seeds.",
+        &[
+            ("scenarios/refused-rebootstrap-java", "app: failed"),
+            (
+                "scenarios/refused-rebootstrap-java",
+                "app: first refused send, s",
+            ),
+            ("scenarios/quota-expiry-rdkafka", "app: acknowledged"),
+            ("scenarios/quota-expiry-rdkafka", "app: failed"),
+            ("scenarios/reassign-refused-rdkafka", "app: failed"),
+            ("scenarios/password-transaction-java", "app: acknowledged"),
+            ("scenarios/password-transaction-java", "app: failed"),
+            (
+                "scenarios/password-transaction-java",
+                "app: first failed callback, s",
+            ),
+            (
+                "scenarios/password-transaction-java",
+                "app: first failed call, s",
+            ),
+            ("scenarios/password-transaction-java", "app: errors"),
+            ("scenarios/password-transaction-java", "COMMIT markers"),
+            ("scenarios/password-transaction-java", "ABORT markers"),
+            ("scenarios/password-transaction-java", "log end of orders"),
+        ],
+    ),
+    (
+        "A real tool takes a few tenths of a second, so the first failed message expires just after \
+         a timeout scan instead of at it. With the command 0.2 s later, the simulated errors agree.",
+        &[(
+            "scenarios/min-isr-transaction-timeout-rdkafka",
+            "app: errors",
+        )],
+    ),
+    (
+        "A real `commitTransaction()` fails about 0.4 s after its batch expires, and the simulated one \
+         at once. The next transaction therefore expires just before the run ends, not just after.",
+        &[
+            ("scenarios/crash-restart-offline-java", "app: failed"),
+            ("scenarios/crash-restart-offline-java", "ABORT markers"),
+        ],
+    ),
+    (
+        "The real client learns of the deletion before it sends the last batch, which the abort then \
+         fails. The simulated one has usually sent it, so it expires.",
+        &[
+            ("scenarios/recreate-transaction-java", "app: errors"),
+            (
+                "scenarios/recreate-transaction-java",
+                "app: first failed callback, s",
+            ),
+        ],
     ),
 ];
 

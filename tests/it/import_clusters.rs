@@ -305,3 +305,40 @@ fn inconsistent_replicas_are_refused() {
             .has(message);
     }
 }
+
+#[test]
+fn invented_clients_get_the_protocol_of_the_listener() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write(
+        "broker.properties",
+        "node.id=1\nlisteners=SASL_SSL://:9094\n",
+    );
+    let _written = sandbox.run(
+        "new --describe broker.properties groups.txt -o team.toml",
+        0,
+    );
+    let report = sandbox.run("run team.toml --format json", 0).json();
+    assert!(sandbox.read("team.toml").contains("config.listeners = "));
+    assert!(report["totals"]["records_acked"].as_u64() > Some(0));
+    assert!(!report["warnings"].to_string().contains("security.protocol"));
+}
+
+#[test]
+fn a_merged_scenario_runs_like_the_original_and_hides_secrets() {
+    let sandbox = Sandbox::of("observed");
+    let worker = sandbox.read("connect-worker.properties");
+    let secret = "producer.ssl.key.password=S3CRET\n";
+    sandbox.write("connect-worker.properties", worker + secret);
+    let child = "extends = 'connect-task-dies.toml'\nset = ['scenario.seed=5']\n";
+    sandbox.write("child.toml", child);
+    let merged = sandbox.run("show --merged child.toml", 0).out;
+    assert!(!merged.contains("config-file") && !merged.contains("extends"));
+    sandbox.write("merged.toml", merged);
+    let [original, copy] = ["child", "merged"].map(|name| {
+        sandbox
+            .run(&format!("run {name}.toml --format json"), 0)
+            .json()
+    });
+    assert_eq!(original["seed"], 5);
+    assert_eq!(original["digest"], copy["digest"]);
+}

@@ -232,3 +232,51 @@ fn more_handlers_take_effect_without_a_restart() {
         ]"#,
     ));
 }
+
+#[test]
+fn a_deploy_repairs_a_protocol_mismatch_of_a_producer_and_a_consumer() {
+    let session = run_text(
+        r#"
+        [scenario]
+        title = "listeners"
+        duration = "40s"
+        [cluster]
+        brokers = 1
+        config.listeners = "APPS://:9092"
+        config.listener.security.protocol.map = "APPS:SSL"
+        [[topic]]
+        name = "orders"
+        [[producer]]
+        name = "app"
+        config.max.block.ms = 1000
+        load = [{ topic = "orders", rate = 10 }]
+        [[consumer]]
+        group = "billing"
+        topic = "orders"
+        config.auto.offset.reset = "earliest"
+        [[timeline]]
+        at = "10s"
+        do = "deploy app security.protocol=SSL"
+        [[timeline]]
+        at = "20s"
+        do = "deploy billing security.protocol=SSL"
+        [[expect]]
+        event = "protocol-mismatch"
+        message = "billing*PLAINTEXT, but the listener's is SSL"
+        [[expect]]
+        metric = "ledger.records-acked"
+        at = "10s"
+        equals = 0
+        [[expect]]
+        metric = "consumer.billing.records-consumed-total"
+        at = "20s"
+        equals = 0
+        [[expect]]
+        name = "most of the 30 s at 10 records/s"
+        metric = "consumer.billing.records-consumed-total"
+        between = [250, 300]
+        "#,
+    );
+    assert_kept(&session);
+    assert_eq!(why_warnings(&session), "");
+}
