@@ -114,7 +114,7 @@ def add_producers(plan: Plan, table: Table) -> None:
     for load in table.get("load", []):
         if any(rate >= support.RATE_MAX for *_, rate in support.rate_steps(load)):
             plan.not_played.append(
-                f"{support.RATE_MAX:,} records/s or more from `{name}`"
+                f"the full rate of `{name}`, which sends what it can"
             )
         if isinstance(load.get("value"), dict) and "sample" in load["value"]:
             load["value"]["sample"] = str(find_sample(plan, load["value"]["sample"]))

@@ -73,14 +73,8 @@ pub(super) fn protocol_mismatch(
     producer: ProducerIndex,
     simulation: &Simulation,
 ) -> Option<Observed> {
-    // A Java client that has failed for good makes no further attempt, and the cause remains.
     let client = ClientIndex::Producer(producer);
-    recent(
-        simulation,
-        SymptomKind::ProtocolMismatch,
-        client,
-        DURATION_MAX,
-    )
+    recent(simulation, SymptomKind::ProtocolMismatch, client, RECENT)
 }
 
 pub(super) fn authorization_failing(

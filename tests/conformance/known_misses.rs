@@ -107,14 +107,6 @@ pub const KNOWN_MISSES: &[(&str, &[(&str, &str)])] = &[
         &[("disks/recovery-128-mib-1-per-batch", "recovery time, ms")],
     ),
     (
-        "Without rebootstrapping, the number of failures depends on where the repair falls in a \
-         reconnect backoff of up to 10 s, and only one run was recorded.",
-        &[(
-            "addresses/advertised-refused-no-rebootstrap-librdkafka",
-            "failed",
-        )],
-    ),
-    (
         "While authentication fails, each send() blocks until the next attempt has failed. The \
          recorded attempts took longer, probably because of cryptography on a busy machine, which \
          is not modelled. More simulated calls therefore fail in the same time.",

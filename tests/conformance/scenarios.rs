@@ -62,7 +62,9 @@ pub fn first_try() -> String {
             let mut names: Vec<_> = files_in(folder).into_keys().collect();
             names.retain(|name| name.ends_with(suffix));
             let agrees = |name: &str, most: usize| {
-                let first = recordings[name]["first_prediction"].as_object().unwrap();
+                let first = recordings[name]["first_prediction"]
+                    .as_object()
+                    .expect("an object");
                 let runs = runs(&recordings[name]);
                 comparison(name, "", first, &runs[..most.min(runs.len())]).holds()
             };
@@ -79,14 +81,14 @@ pub fn first_try() -> String {
 }
 
 fn runs(recording: &Value) -> &[Value] {
-    recording["runs"].as_array().unwrap()
+    recording["runs"].as_array().expect("a list")
 }
 
 /// By name.
 fn files_in(folder: &str) -> BTreeMap<String, PathBuf> {
     let played = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/played");
-    let files = std::fs::read_dir(played.join(folder)).unwrap();
-    let paths = files.map(|file| file.unwrap().path());
+    let files = std::fs::read_dir(played.join(folder)).expect("a folder");
+    let paths = files.map(|file| file.expect("a file").path());
     paths.map(|path| (golden::stem(&path), path)).collect()
 }
 
@@ -100,7 +102,7 @@ fn comparison(
     assert!(!runs.is_empty(), "{name} was not played");
     let names: BTreeSet<_> = runs
         .iter()
-        .flat_map(|run| run["values"].as_object().unwrap().keys())
+        .flat_map(|run| run["values"].as_object().expect("an object").keys())
         .collect();
     let mut comparison = Comparison::new(format!("{PROBE}/{name}"), mechanism);
     for name in names {
@@ -143,19 +145,28 @@ fn figure(name: &str, real: &Value, simulated: &Value, allowed: Option<f64>) -> 
 
 /// The values of a headless run, from its report and its trace.
 fn simulate(scenario: &Path) -> Values {
-    let folder = tempfile::tempdir().unwrap();
+    let folder = tempfile::tempdir().expect("a folder");
     let trace = folder.path().join("trace");
     let mut command = Command::new(env!("CARGO_BIN_EXE_kdrill"));
     command.arg("run").arg(scenario).args(["--format", "json"]);
-    let output = command.arg("--trace").arg(&trace).output().unwrap();
-    assert!(output.status.success(), "{scenario:?}: {output:?}");
-    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let trace = std::fs::read_to_string(trace).unwrap();
-    let lines = trace.lines().map(|it| serde_json::from_str(it).unwrap());
+    let output = command
+        .arg("--trace")
+        .arg(&trace)
+        .output()
+        .expect("it starts");
+    assert!(output.status.success(), "{output:?}");
+    let report: Value = serde_json::from_slice(&output.stdout).expect("a report");
+    let trace = std::fs::read_to_string(trace).expect("a trace");
+    let lines = trace
+        .lines()
+        .map(|it| serde_json::from_str(it).expect("an event"));
     let events: Vec<Value> = lines.collect();
 
     let mut values = Values::new();
-    for (name, ledger) in report["ledger"]["producers"].as_object().unwrap() {
+    for (name, ledger) in report["ledger"]["producers"]
+        .as_object()
+        .expect("an object")
+    {
         let own: Vec<_> = events.iter().filter(|it| it["producer"] == *name).collect();
         let named = of_producer(ledger, &own).map(|(key, it)| (format!("{name}: {key}"), it));
         values.extend(named);
@@ -172,12 +183,14 @@ fn simulate(scenario: &Path) -> Values {
         let count = markers.filter(|it| it["result"] == kind).count();
         values.insert(format!("{kind} markers"), count.into());
     }
-    for (name, partition) in report["partitions"].as_object().unwrap() {
-        let topic = name.rsplit_once('-').unwrap().0;
+    for (name, partition) in report["partitions"].as_object().expect("an object") {
+        let topic = name.rsplit_once('-').expect("TOPIC-N").0;
         let end = values
             .entry(format!("log end of {topic}"))
             .or_insert(json!(0));
-        *end = (end.as_u64().unwrap() + partition["log_end_offset"].as_u64().unwrap()).into();
+        *end = (end.as_u64().expect("an offset")
+            + partition["log_end_offset"].as_u64().expect("an offset"))
+        .into();
     }
     values
 }
@@ -225,7 +238,7 @@ fn error_text(event: &Value) -> Option<String> {
             (r"[\w.:/-]+:\d+/\w+", "BROKER"),
             (r"(\B-)?\d+(\.\d+)?", "N"),
         ]
-        .map(|(pattern, mask)| (Regex::new(pattern).unwrap(), mask))
+        .map(|(pattern, mask)| (Regex::new(pattern).expect("a pattern"), mask))
     });
     let place = event["operation"].as_str().unwrap_or(place(event)?);
     let step = event["call"].as_u64().map(|it| format!("step {}", it + 1));

@@ -241,7 +241,7 @@ fn a_deploy_repairs_a_protocol_mismatch_of_a_producer_and_a_consumer() {
         title = "listeners"
         duration = "40s"
         [cluster]
-        brokers = 1
+        brokers = 3
         config.listeners = "APPS://:9092"
         config.listener.security.protocol.map = "APPS:SSL"
         [[topic]]

@@ -15,7 +15,7 @@ fn every_observed_result_is_reproduced() {
         let mut session = Session::open(loaded, Memory::ForwardsOnly);
         let _ = session.advance_to(session.end(), u64::MAX);
         session.finish();
-        assert!(!session.scenario().expectations.is_empty(), "{path:?}");
+        assert!(!session.insight().judgements().is_empty(), "{path:?}");
         assert_kept(&session);
     }
 }

@@ -177,7 +177,10 @@ fn a_transaction_whose_marker_was_skipped_is_explained_found_and_aborted() {
         "find-hanging --topic zg --max-transaction-timeout 0",
     );
     let partitions = found.lines().skip(1).map(|row| row.split('\t').nth(1));
-    assert_eq!(Vec::from_iter(partitions.flatten().map(str::trim)), ["1"]);
+    assert_eq!(
+        partitions.flatten().map(str::trim).collect::<Vec<_>>(),
+        ["1"]
+    );
     assert_eq!(
         says(
             &mut session,

@@ -375,7 +375,8 @@ warnings! {
     ProtocolMismatch {
         check: ProducerFinding(finding::protocol_mismatch),
         summary: "producers use the wrong security protocol",
-        trigger: "A connection failed because the listener has another security protocol.",
+        trigger: "A connection failed in the last 10 s because the listener has another security \
+            protocol.",
         fix: "Set `security.protocol` to the listener's, or use the port of another listener.",
         cause: "the client's security.protocol, PLAINTEXT by default, must be the listener's",
     }

@@ -155,11 +155,11 @@ impl Batches {
 
     /// A part of a batch that was too large. It keeps the name and the age of the whole: who waits
     /// for that waits for all its parts.
-    pub fn open_part(&mut self, part: Batch) -> BatchId {
+    pub fn open_part(&mut self, mut part: Batch) -> BatchId {
         self.splits += 1;
         self.opened += 1;
-        let own_serial = self.opened;
-        self.place(Batch { own_serial, ..part })
+        part.own_serial = self.opened;
+        self.place(part)
     }
 
     fn place(&mut self, batch: Batch) -> BatchId {

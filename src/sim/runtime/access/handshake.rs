@@ -89,24 +89,7 @@ impl Handshake {
             return outcome(mismatch.disagreement(), transport);
         }
         if let Some(rejection) = self.rejection {
-            let exception = self.exception(rejection, transport);
-            let principal = Some(ctx.access.principal(client).to_string());
-            let credential = match rejection {
-                Rejection::BrokerCertificate => Credential::BrokerCertificate(broker),
-                Rejection::ClientCertificate => Credential::ClientCertificate(principal),
-                Rejection::Credentials => Credential::Sasl(principal),
-            };
-            let reason = match rejection {
-                Rejection::Credentials => self.invalid_credentials(transport).into(),
-                _ => SSL_HANDSHAKE_FAILED.into(),
-            };
-            let detail = Detail::AuthenticationFailed {
-                credential,
-                exception: Arc::clone(&exception),
-                reason,
-            };
-            ctx.symptom((client, broker), detail);
-            return Progress::Failed(exception);
+            return self.reject(ctx, (client, broker), transport, rejection);
         }
         let (access, listener, now) = (&*ctx.access, ctx.network.transport(broker), ctx.now);
         let done = usize::from(self.steps_done);
@@ -157,6 +140,34 @@ impl Handshake {
         } else {
             0
         }))
+    }
+
+    /// Reports a failed authentication.
+    fn reject(
+        self,
+        ctx: &mut Context<'_>,
+        (client, broker): (ClientIndex, BrokerIndex),
+        transport: ClientTransport,
+        rejection: Rejection,
+    ) -> Progress {
+        let exception = self.exception(rejection, transport);
+        let principal = Some(ctx.access.principal(client).to_string());
+        let credential = match rejection {
+            Rejection::BrokerCertificate => Credential::BrokerCertificate(broker),
+            Rejection::ClientCertificate => Credential::ClientCertificate(principal),
+            Rejection::Credentials => Credential::Sasl(principal),
+        };
+        let reason = match rejection {
+            Rejection::Credentials => self.invalid_credentials(transport).into(),
+            _ => SSL_HANDSHAKE_FAILED.into(),
+        };
+        let detail = Detail::AuthenticationFailed {
+            credential,
+            exception: Arc::clone(&exception),
+            reason,
+        };
+        ctx.symptom((client, broker), detail);
+        Progress::Failed(exception)
     }
 
     fn exception(self, rejection: Rejection, transport: ClientTransport) -> Arc<Exception> {
