@@ -174,7 +174,7 @@ if __name__ == "__main__":
         signal.signal(number, interrupt)
     try:
         sys.exit(main())
-    except (Unplayable, ClusterFailed, JavaFailed, EndedEarly) as failure:
+    except (Unplayable, ClusterFailed, JavaFailed, EndedEarly, OSError) as failure:
         print(f"error: {failure}", file=sys.stderr)
         sys.exit(2)
     except KeyboardInterrupt:

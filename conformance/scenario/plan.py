@@ -160,9 +160,10 @@ def add_commands(plan: Plan) -> None:
     for entry in plan.tables("timeline"):
         at = units.seconds(entry["at"])
         commands = timeline.parse(at, entry["do"], racks)
-        if commands is None:
+        if commands is None or any(support.sets_foreign(it.words) for it in commands):
+            commands = []
             plan.not_played.append(f"`{entry['do']}` at {entry['at']}")
-        plan.commands += [it for it in commands or [] if it.at < plan.duration]
+        plan.commands += [it for it in commands if it.at < plan.duration]
     plan.commands.sort(key=lambda command: command.at)
     for command in plan.commands:
         match command.words:

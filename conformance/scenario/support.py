@@ -68,6 +68,12 @@ def is_foreign(key: str, value: str) -> bool:
     return value == "[hidden]" or bool(FOREIGN_SETTING.search(key))
 
 
+def sets_foreign(words: list[str]) -> bool:
+    """Whether a tool's arguments have a setting that is not passed to a real process."""
+    pairs = re.findall(r"([\w.]+)=([^,\s]*)", " ".join(words))
+    return any(is_foreign(key, value) for key, value in pairs)
+
+
 def local_settings(table: Table) -> dict[str, str]:
     """The settings that are passed to a real process."""
     return {k: v for k, v in settings(table).items() if not is_foreign(k, v)}

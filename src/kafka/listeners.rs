@@ -3,6 +3,9 @@
 use super::config::catalog::Pairs;
 use super::transport::{ClientTransport, text};
 
+/// The keys of [`Listeners`] that Kafka can change while a broker runs.
+pub(crate) const DYNAMIC_KEYS: [&str; 2] = ["listeners", "listener.security.protocol.map"];
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::Display, strum::EnumString)]
 #[strum(serialize_all = "SCREAMING_SNAKE_CASE", ascii_case_insensitive)]
 pub(crate) enum SecurityProtocol {

@@ -7,6 +7,7 @@ mod topics;
 
 use crate::kafka::config::catalog::Component;
 use crate::kafka::error::ErrorCode;
+use crate::kafka::listeners;
 use crate::kafka::quota::QuotaEntity;
 use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::sim::config::{Config, Peer};
@@ -187,7 +188,10 @@ impl Command {
             ),
             _ => return Vec::new(),
         };
-        keys.retain(|key| !component.simulates(key));
+        // Listeners are read once, at the start of a run.
+        keys.retain(|key| {
+            !component.simulates(key) || listeners::DYNAMIC_KEYS.contains(&key.as_str())
+        });
         keys
     }
 
