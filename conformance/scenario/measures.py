@@ -119,10 +119,7 @@ def tolerance(plan: Plan, name: str, real: Value) -> float:
     if name.endswith(", s"):
         fault = min((command.at for command in plan.commands), default=0)
         return round(max(SHARE * (real - fault), TIME_SECONDS), 2)
-    loads = [load for it in plan.producers for load in it.table.get("load", [])]
-    second_of_load = sum(
-        max(rate for *_, rate in support.rate_steps(it)) for it in loads
-    )
+    second_of_load = sum(support.peak_rate(it.table) for it in plan.producers)
     counts_records = not name.endswith(("markers", "exits"))
     return round(max(SHARE * real, second_of_load * counts_records), 2)
 

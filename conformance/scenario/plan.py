@@ -111,11 +111,9 @@ def add_producers(plan: Plan, table: Table) -> None:
     if any("source" in load or "replay" in load for load in table.get("load", [])):
         plan.not_played.append(f"the producer `{name}`, which reads a topic")
         return
+    if support.peak_rate(table) > support.RATE_MAX:
+        plan.not_played.append(f"the full rate of `{name}`, which sends what it can")
     for load in table.get("load", []):
-        if any(rate >= support.RATE_MAX for *_, rate in support.rate_steps(load)):
-            plan.not_played.append(
-                f"the full rate of `{name}`, which sends what it can"
-            )
         if isinstance(load.get("value"), dict) and "sample" in load["value"]:
             load["value"]["sample"] = str(find_sample(plan, load["value"]["sample"]))
     release = None

@@ -33,7 +33,8 @@ REPLACED_SETTING = re.compile(
     r"listeners$|listener\.security|listener\.names?$|bootstrap\.servers|broker\.list|ssl|sasl|serializer$"
     r"|security\.protocol|^authorizer\.class|super\.users"
 )
-RATE_MAX = 10_000
+# Records per second that one process keeps up. Java, called from Python, reaches about twice that.
+RATE_MAX = 2_000
 
 
 def unsupported_keys(table: Table, path: str = "") -> Iterator[str]:
@@ -85,9 +86,15 @@ def unsupported_settings(table: Table) -> Iterator[str]:
             yield f"the setting `{key}`"
 
 
+def peak_rate(producer: Table) -> float:
+    """The records per second of all loads of a producer, each at its highest."""
+    loads = producer.get("load", [])
+    return sum(max(rate for *_, rate in rate_steps(load)) for load in loads)
+
+
 def rate_steps(load: Table) -> list[tuple[float, float, float]]:
     """Each step's start and ramp in seconds, and its records per second."""
-    rate = RATE_MAX if load["rate"] == "max" else load["rate"]
+    rate = 10 * RATE_MAX if load["rate"] == "max" else load["rate"]
     steps: list[Table] = rate if isinstance(rate, list) else [{"rate": rate}]
     return [
         (
