@@ -162,7 +162,6 @@ pub(super) fn client_churn(producer: ProducerIndex, simulation: &Simulation) -> 
 
 pub(super) fn consumers_locked_out(group: GroupIndex, simulation: &Simulation) -> Option<Observed> {
     let kinds = [
-        SymptomKind::ProtocolMismatch,
         SymptomKind::AuthenticationFailed,
         SymptomKind::AuthorizationFailed,
         SymptomKind::ConnectFailed,
@@ -171,7 +170,9 @@ pub(super) fn consumers_locked_out(group: GroupIndex, simulation: &Simulation) -
     let mut members = simulation.members_of(group).map(ClientIndex::Consumer);
     members.find_map(|member| {
         let mut kinds = kinds.into_iter();
-        kinds.find_map(|kind| recent(simulation, kind, member, TIMEOUT))
+        // A mismatch recurs at every attempt, so it is over once it is no longer recent.
+        recent(simulation, SymptomKind::ProtocolMismatch, member, RECENT)
+            .or_else(|| kinds.find_map(|kind| recent(simulation, kind, member, TIMEOUT)))
     })
 }
 

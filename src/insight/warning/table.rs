@@ -310,7 +310,7 @@ warnings! {
         trigger: "A member had an address, protocol, idle connection, authentication or \
             authorization failure in the last 30 s.",
         fix: "Fix the cause in the message, and restart members that have exited.",
-        cause: "the scenario's ACLs or links exclude the consumer",
+        cause: "the consumer's security settings, ACLs or links exclude it",
     }
     FetchBufferBound {
         check: GroupFinding(finding::fetch_buffer_bound),
