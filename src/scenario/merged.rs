@@ -23,6 +23,9 @@ pub(crate) fn text(scenario: &Loaded) -> String {
 }
 
 fn inline_config_file(table: &mut Table, scenario: &Loaded) {
+    if !table.contains_key("config-file") {
+        return;
+    }
     let name = table.get("name").and_then(Value::as_str).unwrap_or("");
     let names = [name.to_owned(), format!("{name}-1")];
     let config = &scenario.config;
@@ -34,9 +37,6 @@ fn inline_config_file(table: &mut Table, scenario: &Loaded) {
         return;
     };
     let producer = &config.producers[index.index()];
-    if !table.contains_key("config-file") {
-        return;
-    }
     table.retain(|key, _| !key.starts_with("config-"));
     let (client, version) = match &producer.client {
         ClientConfig::Java(settings) => ("java", settings.version.to_string()),

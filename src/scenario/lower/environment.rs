@@ -3,7 +3,7 @@
 use crate::compact::SortedMap;
 use crate::insight::events::symptom::client_name;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
-use crate::kafka::listeners::{Listeners, Mismatch};
+use crate::kafka::listeners::Listeners;
 use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -206,19 +206,10 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
     let brokers: Vec<_> = brokers.collect();
     let found = ClientIndex::all(config).find_map(|client| {
         let transport = world.environment.transport(config, client);
-        Some((
-            client,
-            brokers.iter().find_map(|it| it.mismatch(transport))?,
-        ))
+        let mismatch = brokers.iter().find_map(|it| it.mismatch(transport))?;
+        Some((client, mismatch.client, mismatch.listener))
     });
-    let Some((
-        client,
-        Mismatch {
-            client: own,
-            listener,
-        },
-    )) = found
-    else {
+    let Some((client, own, listener)) = found else {
         return;
     };
     let note = Problem::new(format!(

@@ -11,7 +11,7 @@ use std::sync::Arc;
 pub use handshake::{Handshake, Progress};
 
 use crate::compact::{Sort, SortedMap};
-use crate::kafka::acl::{self, Authorizer};
+use crate::kafka::acl::{self, AclOperation, Authorizer, ResourceType};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
@@ -107,6 +107,17 @@ impl Access {
     /// With its type: `User:app`.
     pub(crate) fn principal(&self, client: ClientIndex) -> &Arc<str> {
         &self.clients[&client].principal
+    }
+
+    /// Whether the ACLs allow an operation. Without an authorizer, everything is allowed.
+    pub(crate) fn allows(
+        &self,
+        client: ClientIndex,
+        operation: AclOperation,
+        resource: (ResourceType, &str),
+    ) -> bool {
+        let authorizer = self.authorizer.as_ref();
+        authorizer.is_none_or(|it| it.allows(self.principal(client), operation, resource))
     }
 
     pub(crate) fn set_transport(&mut self, client: ClientIndex, transport: ClientTransport) {

@@ -57,11 +57,11 @@ impl Check<'_, '_> {
             ),
         };
         let access = &*self.ctx.access;
-        let principal = access.principal(self.ends.0);
-        let authorizer = access.authorizer.as_ref();
-        if authorizer.is_none_or(|it| it.allows(principal, operation, (kind, name))) {
+        if access.allows(self.ends.0, operation, (kind, name)) {
             return Ok(());
         }
+        let principal = access.principal(self.ends.0);
+        let authorizer = access.authorizer.as_ref();
         let denial = Arc::new(Denial {
             principal: Arc::clone(principal),
             operation,

@@ -9,7 +9,7 @@
 //!
 //! Source: `rdkafka_txnmgr.c`, `rdkafka_txnmgr.h`, `rdkafka_idempotence.c`.
 //!
-//! Simplification: a call that is resumed does not ask again for what is under way.
+//! Simplification: a resumed call does not repeat a request that is in flight.
 
 mod answers;
 mod ask;

@@ -83,15 +83,14 @@ impl Client {
     /// The topics of these queues that the client may not write to. A real response has an error
     /// for each partition; the simulated one has only the first.
     fn denied_topics<'a>(&self, ctx: &'a Context<'_>, queues: &[u32]) -> Vec<&'a str> {
-        let principal = ctx.access.principal(ClientIndex::Producer(self.me));
+        let client = ClientIndex::Producer(self.me);
         let mut denied = Vec::new();
         for &queue in queues {
             let topic = self.accumulator.queues[queue as usize].topic;
             let name = &*ctx.config.topics[topic.index()].name;
-            let is_allowed = ctx.access.authorizer.as_ref().is_none_or(|authorizer| {
-                authorizer.allows(principal, AclOperation::Write, (ResourceType::Topic, name))
-            });
-            if !is_allowed && !denied.contains(&name) {
+            let resource = (ResourceType::Topic, name);
+            if !ctx.access.allows(client, AclOperation::Write, resource) && !denied.contains(&name)
+            {
                 denied.push(name);
             }
         }
