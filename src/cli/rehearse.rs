@@ -115,7 +115,10 @@ impl Rehearse {
             rehearse::open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.looks.config);
         let file = rehearse::open_debrief(request, inputs)?;
-        let session = rehearse::begin(&scenario, self.options.mode).map_err(refuse)?;
+        let mut session = rehearse::begin(&scenario, self.options.mode).map_err(refuse)?;
+        if self.args.scenario.is_none() {
+            session.hide_name();
+        }
         let extras = Extras {
             checklist,
             ..Extras::default()

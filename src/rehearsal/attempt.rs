@@ -14,4 +14,6 @@ pub(crate) struct Attempt {
     pub(crate) is_unscored: bool,
     /// The cause was shown, so no diagnosis counts any more.
     pub(crate) is_revealed: bool,
+    /// kdrill chose the incident, so its name would give the cause away.
+    pub(crate) is_random: bool,
 }

@@ -24,6 +24,10 @@ pub(crate) struct Playbook {
     /// `None` is the end of the run.
     pub(crate) deadline: Option<SimTime>,
     pub(crate) objective: Option<Objective>,
+    /// The number that `--variant` replays; 0 is the incident as written.
+    pub(crate) variant: u64,
+    /// Bad records that cost no error budget, because the reference solution has them too.
+    pub(crate) unavoidable: u64,
     pub(crate) alerts: Vec<Alert>,
     pub(crate) steps: Vec<PlaybookStep>,
     /// All of them have to hold at once.

@@ -20,6 +20,20 @@ impl Session {
         &self.scenario.playbook
     }
 
+    /// Hides the incident's name until its cause is revealed.
+    pub(crate) const fn hide_name(&mut self) {
+        self.attempt.is_random = true;
+    }
+
+    /// The scenario's name, as the player may see it.
+    pub(crate) fn shown_name(&self) -> &str {
+        let is_secret = self.is_on_call() || self.verdict() == Verdict::UnderWay;
+        if self.attempt.is_random && is_secret {
+            return "incident";
+        }
+        &self.scenario.name
+    }
+
     /// What the page of an alert says at a time. A Prometheus rule has its expanded annotation.
     pub(crate) fn page_text(&self, alert: usize, at: SimTime) -> String {
         let Some(rule) = self.playbook().alerts.get(alert) else {

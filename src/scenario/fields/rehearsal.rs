@@ -72,6 +72,17 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "common but ineffective fixes, in the format of `solution`; shown in the debrief",
         ),
         optional(
+            "variant",
+            Kind::Whole(0, i64::MAX as i128),
+            "set by `--variant`; above 0, logs have routine lines and an escalation must name \
+             its subject",
+        ),
+        optional(
+            "unavoidable",
+            Kind::Whole(0, i64::MAX as i128),
+            "bad records that cost no error budget; `--variant` sets it to the solution's count",
+        ),
+        optional(
             "begins",
             DURATION,
             "earliest time at which the outcome can be decided; defaults to the first timeline \
@@ -272,6 +283,12 @@ pub(crate) static ESCALATION: TableSpec = TableSpec {
             "time until the team acts and replies",
         ),
         optional("do", COMMANDS, "timeline commands that the team runs"),
+        optional(
+            "about",
+            Kind::List(&Kind::Text),
+            "in a variant, the team acts only if asked about one of these: \"broker 3\", \
+             \"rack:a\", \"User:shop\" or a client's name",
+        ),
         required("reply", Kind::Text, "what the team tells the operator"),
     ],
 };

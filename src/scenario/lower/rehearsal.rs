@@ -78,6 +78,8 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
     plan.briefing = text("briefing");
     plan.cause = text("cause");
     plan.begins = world.moment(table, "begins").unwrap_or(plan.begins);
+    plan.variant = table.whole("variant").unwrap_or(0);
+    plan.unavoidable = table.whole("unavoidable").unwrap_or(0);
     plan.deadline = world.moment(table, "deadline");
     plan.objective = table.table("objective").map(|objective| Objective {
         share_ppm: objective.share("share").unwrap_or(1_000_000),

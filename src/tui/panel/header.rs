@@ -52,7 +52,7 @@ impl<'a> Header<'a> {
         let scenario = scene.session.scenario();
         Self {
             theme: scene.theme(),
-            name: &scenario.name,
+            name: scene.session.shown_name(),
             title: if scene.is_secret() {
                 "rehearsal"
             } else {
