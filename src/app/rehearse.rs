@@ -4,6 +4,7 @@ pub mod attempts;
 mod compat;
 pub mod own_cluster;
 pub mod picker;
+mod trial;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -27,6 +28,7 @@ use super::{refuse, rendered, unwritten};
 use own_cluster::OwnClusterOptions;
 
 pub use compat::{load_rehearsal, open_rehearsal, run, run_in, run_with};
+pub(crate) use trial::Setting;
 
 /// What to rehearse, and where its debrief goes.
 #[derive(Clone, Debug)]

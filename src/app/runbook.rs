@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 
 use super::monitor_options::MonitorOptions;
+use super::rehearse::Setting;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
@@ -194,10 +195,13 @@ impl RunbookOptions {
             set: [self.own.set.clone(), self.monitor.overrides()].concat(),
             until: None,
         };
-        let mut source = select::one(&self.scenario)?;
-        if let Some(on) = &self.own.on {
-            source = own_cluster::apply(&source, on, self.seed, &overrides.set)?;
-        }
+        let setting = Setting {
+            on: self.own.on.as_deref(),
+            variant: self.own.variant.unwrap_or(0),
+            seed: self.seed,
+            set: &overrides.set,
+        };
+        let source = own_cluster::arrange(&select::one(&self.scenario)?, setting)?;
         let open = |overrides: &Overrides| {
             scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };

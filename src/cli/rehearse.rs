@@ -10,7 +10,7 @@ use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
 use crate::app::refuse;
 use crate::app::rehearse::attempts::{self, Attempt};
-use crate::app::rehearse::{self, Format, Request, own_cluster, picker};
+use crate::app::rehearse::{self, Format, Request, Setting, own_cluster, picker};
 use crate::os::{Exit, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
 use crate::scenario::{Source, select};
@@ -18,6 +18,7 @@ use crate::tui::{Checklist, Start};
 
 /// Seeds that are drawn are small enough to be typed again.
 const DRAWN_SEEDS: u64 = 1_000_000;
+const DRAWN_VARIANTS: u64 = 9_999;
 
 /// Options of `kdrill rehearse`.
 #[derive(Debug, Args)]
@@ -78,20 +79,31 @@ impl Rehearse {
         let args = &self.args;
         let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
         let set = &self.options.overrides();
+        let is_interactive = has_terminal() && args.script.is_none();
+        let named = args.scenario.as_ref().map(named_incident);
+        let named = named.transpose().map_err(refuse)?;
+        let own = &self.options.own;
+        // Other options can refer to the names of the incident as written.
+        let picks_variant = is_interactive
+            && (args.seed.is_none() && own.on.is_none() && own.set.is_empty())
+            && checklist.is_none()
+            && matches!(named, None | Some(Source::Embedded(_)));
+        let drawn = || picks_variant.then(|| 1 + fresh_seed() % DRAWN_VARIANTS);
+        let variant = own.variant.or_else(drawn).unwrap_or(0);
         // What is picked without a name is drawn anew each time.
-        let seed = args
-            .seed
-            .or_else(|| args.scenario.is_none().then(fresh_seed));
-        let source = match &self.options.own.on {
-            None => source(args, seed.unwrap_or(0)),
-            Some(on) if args.scenario.is_none() => {
-                own_cluster::pick(on, seed.unwrap_or(0), args.level, set)
-            }
-            Some(on) => {
-                // The combined scenario does not refer to the incident's file.
-                protect_inputs(args.debrief.as_deref(), &args.scenario)?;
-                source(args, 0).and_then(|incident| own_cluster::apply(&incident, on, seed, set))
-            }
+        let is_drawn = named.is_none() && variant == 0;
+        let seed = args.seed.or_else(|| is_drawn.then(fresh_seed));
+        let setting = Setting {
+            on: own.on.as_deref(),
+            variant,
+            seed,
+            set,
+        };
+        // A combined scenario does not refer to the incident's file.
+        protect_inputs(args.debrief.as_deref(), &args.scenario)?;
+        let source = match named {
+            Some(incident) => own_cluster::arrange(&incident, setting),
+            None => self.any_incident(setting),
         };
         let request = Request {
             source: source.map_err(refuse)?,
@@ -103,10 +115,25 @@ impl Rehearse {
                 DebriefFormatName::Json => Format::Json,
             },
         };
-        if has_terminal() && args.script.is_none() {
+        if is_interactive {
             return self.on_screen(&request, checklist);
         }
         rehearse::execute(&request, &self.options).map(Into::into)
+    }
+
+    fn any_incident(&self, setting: Setting<'_>) -> Result<Source, String> {
+        let (draw, level) = (setting.seed.unwrap_or(setting.variant), self.args.level);
+        if setting.on.is_some() {
+            return own_cluster::arrange_any(draw, level, setting);
+        }
+        let earlier = attempts::file().map(|file| attempts::read(&file));
+        let last = earlier.as_ref().and_then(|all| all.last());
+        // With a seed or variant of one's own the same incident comes again.
+        let is_chosen = self.args.seed.is_some() || self.options.own.variant > Some(0);
+        let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
+        let incident = picker::pick_for(setting.variant, draw, level, last);
+        let incident = incident.ok_or("error: the library has no incident of this level")?;
+        own_cluster::arrange(&incident, setting)
     }
 
     fn on_screen(&self, request: &Request, checklist: Option<Checklist>) -> Result<ExitCode, Exit> {
@@ -152,21 +179,10 @@ fn fresh_seed() -> u64 {
     u64::from(nanos) / 7 % DRAWN_SEEDS
 }
 
-fn source(args: &RehearseArgs, seed: u64) -> Result<Source, String> {
-    let Some(wanted) = &args.scenario else {
-        let earlier = attempts::file().map(|file| attempts::read(&file));
-        let last = earlier.as_ref().and_then(|all| all.last());
-        // With a seed of one's own the same incident comes again.
-        let last = last.filter(|_| args.seed.is_none());
-        let last = last.map(|attempt| attempt.scenario.as_str());
-        return picker::pick(seed, args.level, last)
-            .ok_or_else(|| "error: the library has no incident of this level".to_owned());
-    };
-    match select::select(std::slice::from_ref(wanted)).pop() {
-        Some(Ok(source)) => Ok(source),
-        Some(Err(nothing)) => Err(nothing.to_string()),
-        None => Err("error: no incident given".to_owned()),
-    }
+fn named_incident(wanted: &PathBuf) -> Result<Source, String> {
+    let found = select::select(std::slice::from_ref(wanted)).pop();
+    let found = found.ok_or("error: no incident given")?;
+    found.map_err(|nothing| nothing.to_string())
 }
 
 /// Compares with the last attempt, and remembers this one.

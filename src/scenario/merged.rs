@@ -7,7 +7,7 @@ use crate::sim::environment::{ClientIndex, FailedSend};
 
 use super::problem::Findings;
 use super::sources::Sources;
-use super::{Loaded, Source, extend, secrets, tree};
+use super::{Loaded, Source, extend, secrets, set, tree};
 
 /// The scenario as TOML, with secrets masked. The settings of each producer's `config-file`
 /// replace the reference to it; other paths stay as they are written.
@@ -63,10 +63,20 @@ fn inline_config_file(table: &mut Table, scenario: &Loaded) {
 
 /// A scenario that has loaded before, merged with those that it extends.
 pub(super) fn document(source: &Source) -> Table {
-    let mut sources = Sources::default();
-    let main = sources.open(source.clone()).ok();
-    let whole = main.map(|main| extend::read(&mut sources, main, &mut Findings::default()));
-    whole.map(|it| plain_table(&it.table)).unwrap_or_default()
+    document_with(source, &[])
+}
+
+/// [`document`] with values of `--set`.
+pub(super) fn document_with(source: &Source, values: &[String]) -> Table {
+    let (mut sources, mut findings) = (Sources::default(), Findings::default());
+    let Ok(main) = sources.open(source.clone()) else {
+        return Table::new();
+    };
+    let mut whole = extend::read(&mut sources, main, &mut findings);
+    for value in values {
+        set::apply(&mut whole.table, value, &mut sources, &mut findings);
+    }
+    plain_table(&whole.table)
 }
 
 fn plain_table(table: &tree::Table) -> Table {

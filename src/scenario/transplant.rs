@@ -1,12 +1,15 @@
 //! Applies an incident to another scenario, the host.
 //!
-//! The result is the text of an ordinary scenario that extends the host. It takes the incident's
-//! faults, alerts, playbook and victory conditions, in which the victims' names replace those of
-//! the incident. Whether it can be won is not known here: the caller plays it.
+//! The result is the text of an ordinary scenario that extends the host, or contains a generated
+//! one. It takes the incident's faults, alerts, playbook and victory conditions, in which the
+//! victims' names replace those of the incident.
+//! Whether it can be won is not known here: the caller plays it.
 
+mod generated;
 mod needs;
 mod phrases;
 mod roles;
+mod variant;
 mod victims;
 
 use std::sync::LazyLock;
@@ -22,11 +25,13 @@ use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
 
 use super::fields::ROOT;
-use super::merged::document;
-use super::{Loaded, Source};
+use super::merged::{document, document_with};
+use super::{Loaded, Overrides, Source, open};
+use needs::Need;
 use phrases::Rewriter;
 use roles::Roles;
 
+pub(crate) use generated::cluster as generated_cluster;
 pub(super) use needs::NEED_NAMES;
 pub(crate) use victims::{Host, PartitionLoad, Victims};
 
@@ -48,17 +53,45 @@ pub(crate) struct Incident {
     loaded: Loaded,
     document: Table,
     roles: Roles,
+    /// 0 keeps the incident's timing and rules.
+    variant: u64,
 }
 
 impl Incident {
-    /// Fails if `[portable]` names something that the incident does not have.
-    pub(crate) fn new(loaded: Loaded) -> Result<Self, String> {
-        let document = document(&loaded.origin.source);
-        let roles = Roles::of(&loaded, &document)?;
+    /// Fails if `[portable]` excludes the host, or names something that the incident lacks.
+    pub(crate) fn new(mut loaded: Loaded, host: &Host, variant: u64) -> Result<Self, String> {
+        let source = loaded.origin.source.clone();
+        let mut document = document(&source);
+        let portable = table(&document, "portable");
+        if let Some(reason) = portable.get("never").and_then(Value::as_str)
+            && !host.is_generated()
+        {
+            return Err(escaped(reason));
+        }
+        let set = roles::texts(&portable, "variant");
+        if variant > 0 && !set.is_empty() {
+            document = document_with(&source, &set);
+            let overrides = Overrides {
+                set,
+                ..Overrides::default()
+            };
+            loaded = open(source, &overrides)
+                .map_err(|it| format!("`variant` in its [portable] table is invalid\n\n{it}"))?;
+        }
+        let mut roles = Roles::of(&loaded, &document)?;
+        if host.is_generated() {
+            // Its other producers are bystanders, unless the incident is about transactions.
+            let is_transactional =
+                |it: &Need| matches!(it, Need::Transactional | Need::ReadCommitted);
+            if !roles.needs.iter().any(is_transactional) {
+                roles.needs.extend([Need::Java, Need::NotTransactional]);
+            }
+        }
         Ok(Self {
             loaded,
             document,
             roles,
+            variant,
         })
     }
 
@@ -107,11 +140,19 @@ impl Incident {
             let briefing = format!("{} {}", description(host), own.unwrap_or(""));
             rehearsal.insert("briefing".to_owned(), briefing.into());
         }
-        root.insert("extends".to_owned(), host.reference.clone().into());
-        Source::Text {
-            name: format!("{}-on-{}", self.loaded.name, host.loaded.name),
-            text: format!("# {}\n\n{root}", escaped(self.loaded.asks())),
+        if self.variant > 0 {
+            root = variant::apply(root, self, host, victims);
         }
+        let mut name = self.loaded.name.clone();
+        if let Some(reference) = &host.reference {
+            root.insert("extends".to_owned(), reference.clone().into());
+            name = format!("{name}-on-{}", host.loaded.name);
+        } else {
+            let topic = &host.loaded.config.topics[victims.topic.index()];
+            root = generated::join(own, root, &topic.name);
+        }
+        let text = format!("# {}\n\n{root}", escaped(self.loaded.asks()));
+        Source::Text { name, text }
     }
 
     /// What the incident takes along, still in its own names.

@@ -1,34 +1,22 @@
-//! `kdrill rehearse --on`: applies an incident to a team's own scenario.
-//!
-//! An incident applies only if it was seen to work: with the chosen victims, doing nothing loses
-//! and the reference solution wins.
+//! `--on` and `--variant`: apply an incident to a team's own scenario, or to a generated one.
 
 mod compat;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::insight::metrics::path::resolve;
 use crate::os::progress::supervise;
-use crate::rehearsal::Rehearsal;
-use crate::rehearsal::log::Kind;
-use crate::rehearsal::script::ScriptLine;
-use crate::rehearsal::{Mode, Verdict};
-use crate::scenario::transplant::{Host, Incident, PartitionLoad, Victims, changes_host};
-use crate::scenario::{Loaded, Overrides, Source, select};
-use crate::session::{Memory, Session};
-use crate::sim::time::{SimSpan, SimTime};
-use crate::text::strings::{append, escaped, listed};
+use crate::scenario::Source;
+use crate::text::strings::{append, escaped};
 
-use super::{open_rehearsal_with, picker, play};
+use super::trial::{Setting, Trial};
+use super::{open_rehearsal_with, picker};
 
-pub use compat::open;
+pub use compat::{apply, open, pick};
 
-/// The host's load is measured over this long, after as long a warm-up.
-const MEASURED_SECONDS: u64 = 10;
-/// Choices of victims that are played before an incident is rejected.
-const TRIALS_MAX: u64 = 3;
+/// The highest number of a variant.
+const VARIANT_MAX: u64 = 999_999_999;
 /// The progress line does not name the incident, which may be a blind one.
 const FITTING: &str = "fitting the incident";
 
@@ -44,34 +32,33 @@ pub struct OwnClusterOptions {
     /// Override a scenario value, such as producer.trips.config.linger.ms=20.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
+    /// Change the incident's victims, names and timing; 0 is the incident as written.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=VARIANT_MAX))]
+    pub(crate) variant: Option<u64>,
 }
 
-/// An incident as it happens in the scenario `on`. Open it with the same `seed` and `set`.
-pub fn apply(
-    incident: &Source,
-    on: &Path,
-    seed: Option<u64>,
-    set: &[String],
-) -> Result<Source, String> {
+/// An incident as it happens in `setting`. Open it with the same `seed` and `set`.
+pub(crate) fn arrange(incident: &Source, setting: Setting<'_>) -> Result<Source, String> {
+    if setting.on.is_none() && setting.variant == 0 {
+        return Ok(incident.clone());
+    }
     let loaded = open_rehearsal_with(incident, None, &[])?;
     let _progress = supervise(FITTING, None);
-    let host = survey(on, seed, set)?;
-    let name = escaped(&loaded.name);
-    let trial = Trial { host, seed, set };
-    let shown = &trial.host.shown;
+    let trial = Trial::new(setting)?;
+    let (name, shown) = (escaped(&loaded.name), &trial.host.shown);
     (trial.fit(loaded)).map_err(|why| format!("error: `{name}` does not apply to {shown}: {why}"))
 }
 
-/// [`apply`] for an incident of the library that the seed picks among those that apply.
-pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
+/// [`arrange`] for the incident of the library that `draw` picks among those that apply.
+pub(crate) fn arrange_any(
+    draw: u64,
+    level: Option<u8>,
+    setting: Setting<'_>,
+) -> Result<Source, String> {
     let _progress = supervise(FITTING, None);
-    let trial = Trial {
-        host: survey(on, Some(seed), set)?,
-        seed: Some(seed),
-        set,
-    };
+    let trial = Trial::new(setting)?;
     let mut reasons = format!("error: no incident applies to {}", trial.host.shown);
-    for name in picker::shuffled(seed, level) {
+    for name in picker::shuffled(draw, level, setting.variant) {
         let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[])?;
         match trial.fit(incident) {
             Ok(source) => return Ok(source),
@@ -79,162 +66,4 @@ pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<S
         }
     }
     Err(reasons)
-}
-
-/// Loads the host, and measures its load in a run without faults.
-fn survey(on: &Path, seed: Option<u64>, set: &[String]) -> Result<Host, String> {
-    let shown = escaped(&on.display().to_string());
-    if on.exists() && !on.is_file() || on == Path::new("-") {
-        return Err(format!("error: {shown}: --on needs a regular file"));
-    }
-    let overrides = Overrides {
-        seed,
-        set: set.iter().filter(|it| changes_host(it)).cloned().collect(),
-        until: Some(SimSpan::from_seconds(2 * MEASURED_SECONDS)),
-        vary: None,
-    };
-    let loaded = select::open_one(on, &overrides)?;
-    let reference = match &loaded.origin.source {
-        Source::Path(path) => std::path::absolute(path)
-            .ok()
-            .and_then(|it| it.to_str().map(str::to_owned))
-            .ok_or_else(|| format!("error: {shown}: the path is not valid UTF-8"))?,
-        Source::Embedded(name) | Source::Text { name, .. } => name.clone(),
-    };
-    let mut session = Session::open(loaded.without_timeline(), Memory::ForwardsOnly);
-    let [(acked_before, before), (acked, after)] = [1, 2].map(|it| {
-        let until = SimTime::from_seconds(it * MEASURED_SECONDS);
-        let _never_stopped = session.run_to("measuring the load", until);
-        (
-            acknowledged(&session),
-            session.insight().partitions().to_vec(),
-        )
-    });
-    let per_second = |count: u64| count as f64 / MEASURED_SECONDS as f64;
-    let partitions = before.iter().zip(&after).filter_map(|(before, it)| {
-        let leader = it.leader?;
-        let followers = it.replicas.iter().copied().filter(|it| *it != leader);
-        Some(PartitionLoad {
-            topic: it.topic,
-            number: it.number,
-            replicas: std::iter::once(leader).chain(followers).collect(),
-            min_isr: it.min_isr,
-            records: per_second(it.records_in.saturating_sub(before.records_in)),
-            bytes: per_second(it.bytes_in.saturating_sub(before.bytes_in)),
-        })
-    });
-    let acked = acked.iter().zip(acked_before);
-    Ok(Host {
-        producer_rates: acked
-            .map(|(now, then)| per_second(now.saturating_sub(then)))
-            .collect(),
-        partitions: partitions.collect(),
-        loaded,
-        reference,
-        shown,
-    })
-}
-
-/// Each producer's acknowledged records so far.
-fn acknowledged(session: &Session) -> Vec<u64> {
-    let config = &session.scenario().config;
-    let count = |name: &str| {
-        let metric = resolve(&format!("producer.{name}.kdrill-records-acked"), config).ok()?;
-        session.insight().value(metric, session.simulation())
-    };
-    let producers = config.producers.iter();
-    producers
-        .map(|it| count(&it.name).unwrap_or(0.0) as u64)
-        .collect()
-}
-
-struct Trial<'a> {
-    host: Host,
-    seed: Option<u64>,
-    set: &'a [String],
-}
-
-impl Trial<'_> {
-    /// The incident with the first victims that it works with, or why it failed with the first.
-    fn fit(&self, incident: Loaded) -> Result<Source, String> {
-        let incident = Incident::new(incident)?;
-        let (mut tried, mut reason) = (Vec::new(), None);
-        for attempt in 0..TRIALS_MAX {
-            let draw = self.seed.unwrap_or(0).wrapping_mul(TRIALS_MAX);
-            let victims = incident.victims(&self.host, draw.wrapping_add(attempt))?;
-            if tried.contains(&victims) {
-                continue;
-            }
-            tried.push(victims.clone());
-            match self.verify(&incident, victims) {
-                Ok(source) => return Ok(source),
-                Err(why) => reason = reason.or(Some(why)),
-            }
-        }
-        Err(reason.unwrap_or_default())
-    }
-
-    fn verify(&self, incident: &Incident, mut victims: Victims) -> Result<Source, String> {
-        let scenario = self.load(&incident.on(&self.host, &victims))?;
-        let idle = played(scenario, &[], Mode::Practice)?;
-        check_idle(&idle)?;
-        let mut partitions = idle.insight().partitions().iter();
-        let partition =
-            partitions.find(|it| (it.topic, it.number) == (victims.topic, victims.partition));
-        victims.stable_offset = partition.map_or(0, |it| it.last_stable_offset);
-        let source = incident.on(&self.host, &victims);
-        let loaded = self.load(&source)?;
-        let solution = loaded.plan.as_ref().map(|it| it.solution.clone());
-        let solution = solution.filter(|it| !it.is_empty());
-        let solution = solution.ok_or("it has no `solution` to show that it can be won there")?;
-        let mut solved = played(loaded.clone(), &solution, Mode::Operator)?;
-        // Such as `link heal`, in an incident that was written for practice mode.
-        if (solved.command_log().entries().iter()).any(|it| matches!(it.kind, Kind::Refused(_))) {
-            solved = played(loaded, &solution, Mode::Practice)?;
-        }
-        if is_won(&solved) {
-            return Ok(source);
-        }
-        let unmet = solved
-            .rehearsal()
-            .into_iter()
-            .flat_map(Rehearsal::unmet_goals);
-        let unmet: Vec<_> = unmet.map(|it| format!("\"{}\"", escaped(it))).collect();
-        let unmet: Vec<_> = unmet.iter().map(String::as_str).collect();
-        let unmet = listed(&unmet, "and");
-        Err(format!(
-            "its solution does not restore service there; not reached: {unmet}"
-        ))
-    }
-
-    fn load(&self, source: &Source) -> Result<Loaded, String> {
-        open_rehearsal_with(source, self.seed, self.set)
-            .map_err(|problems| format!("the combined scenario is invalid\n\n{problems}"))
-    }
-}
-
-/// A run in which nobody responds must page and lose.
-fn check_idle(idle: &Session) -> Result<(), String> {
-    let rehearsal = idle.rehearsal().ok_or("it is not a rehearsal")?;
-    let plan = rehearsal.playbook();
-    match (rehearsal.pages().first(), is_won(idle)) {
-        (None, _) if !plan.alerts.is_empty() => Err("its fault fires no alert there".to_owned()),
-        (Some(page), true) if page.fired < plan.begins => {
-            let name = escaped(&plan.alerts[page.alert].name);
-            Err(format!("the alert `{name}` fires there before the fault"))
-        }
-        (_, true) => Err("service recovers from its fault without any action".to_owned()),
-        (_, false) => Ok(()),
-    }
-}
-
-fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session, String> {
-    let mut session = Session::open(scenario, Memory::ForwardsOnly);
-    session.set_mode(mode);
-    play(&mut session, lines).map_err(|it| format!("its solution fails there in {it}"))?;
-    Ok(session)
-}
-
-fn is_won(session: &Session) -> bool {
-    matches!(session.verdict(), Verdict::Won { .. })
 }

@@ -3,10 +3,24 @@
 use crate::compact::Sort;
 use crate::scenario::{Level, Source, library};
 
+/// In variant 0 this incident is drawn at its released level, so that a script with `--level` and
+/// `--seed` still gets the incident that it was written for.
+const RELEASED_LEVEL: (&str, u8) = ("dark-brokers", 3);
+
 /// An incident of the library, drawn by `seed` among those of `level` (1 is the easiest); the one
 /// that came `last` only where there is no other.
 pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> {
-    let mut names = names(level);
+    pick_for(0, seed, level, last)
+}
+
+/// [`pick`] for a variant.
+pub(crate) fn pick_for(
+    variant: u64,
+    seed: u64,
+    level: Option<u8>,
+    last: Option<&str>,
+) -> Option<Source> {
+    let mut names = names(level, variant);
     if 1 < names.len() {
         names.retain(|name| Some(name.as_str()) != last);
     }
@@ -17,17 +31,21 @@ pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> 
 }
 
 /// The names of the incidents of `level`, in an order that `seed` draws.
-pub(super) fn shuffled(seed: u64, level: Option<u8>) -> Vec<String> {
+pub(super) fn shuffled(seed: u64, level: Option<u8>, variant: u64) -> Vec<String> {
     let draws = (0..).map(|index| mixed(mixed(seed).wrapping_add(index)));
-    let mut drawn: Vec<_> = draws.zip(names(level)).collect();
+    let mut drawn: Vec<_> = draws.zip(names(level, variant)).collect();
     drawn.stable_sort();
     drawn.into_iter().map(|(_, name)| name).collect()
 }
 
-fn names(level: Option<u8>) -> Vec<String> {
+fn names(level: Option<u8>, variant: u64) -> Vec<String> {
+    let level_of = |entry: &library::Entry| match RELEASED_LEVEL {
+        (name, level) if variant == 0 && entry.name == name => Some(level),
+        _ => entry.level.map(number),
+    };
     let incidents = library::incidents().iter();
     incidents
-        .filter(|entry| level.is_none() || entry.level.map(number) == level)
+        .filter(|entry| level.is_none() || level_of(entry) == level)
         .map(|entry| entry.name.clone())
         .collect()
 }

@@ -1,4 +1,4 @@
-//! The keys of `[portable]`, which `kdrill rehearse --on` reads.
+//! The keys of `[portable]`, which `--on` and `--variant` read.
 
 use super::scenario::TIMELINE;
 use super::{CLUSTER, Kind, TableSpec, VICTORY, optional, tables};
@@ -9,7 +9,7 @@ const TEXTS: Kind = Kind::List(&Kind::Text);
 
 pub(crate) static PORTABLE: TableSpec = TableSpec {
     name: "[portable]",
-    help: "How `kdrill rehearse --on` applies this incident to another scenario",
+    help: "How `--on` and `--variant` apply this incident to another scenario",
     fields: &[
         optional(
             "needs",
@@ -19,7 +19,7 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
         optional(
             "never",
             Kind::Text,
-            "why the incident applies to no other scenario",
+            "why the incident applies to no other scenario; variants ignore it",
         ),
         optional(
             "producer",
@@ -68,6 +68,11 @@ pub(crate) static PORTABLE: TableSpec = TableSpec {
             "briefing",
             Kind::Text,
             "follows a generated description of the other scenario",
+        ),
+        optional(
+            "variant",
+            TEXTS,
+            "values of this file that differ under `--variant`, each as for `--set`",
         ),
         optional("cause", Kind::Text, "replaces `[rehearsal] cause`"),
         optional("solution", TEXTS, "replaces `[rehearsal] solution`"),

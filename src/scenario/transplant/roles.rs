@@ -34,9 +34,6 @@ impl Roles {
     pub(super) fn of(incident: &Loaded, document: &Table) -> Result<Self, String> {
         let (config, portable) = (&incident.config, table(document, "portable"));
         let text = |key| portable.get(key).and_then(Value::as_str);
-        if let Some(reason) = text("never") {
-            return Err(escaped(reason));
-        }
         let brings = texts(&portable, "brings");
         let index = config
             .producers
@@ -112,7 +109,7 @@ fn unknown(kind: &str, name: Option<&str>) -> String {
     }
 }
 
-fn texts(table: &Table, key: &str) -> Vec<String> {
+pub(super) fn texts(table: &Table, key: &str) -> Vec<String> {
     let texts = items(table, key).iter().filter_map(Value::as_str);
     texts.map(str::to_owned).collect()
 }

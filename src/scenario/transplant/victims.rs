@@ -15,8 +15,8 @@ const ASSUMED_HEADROOM: f64 = 2.0;
 /// A scenario that an incident is applied to, and the load of its healthy run.
 pub(crate) struct Host {
     pub(crate) loaded: Loaded,
-    /// The value of `extends` that names it.
-    pub(crate) reference: String,
+    /// The value of `extends` that names it; `None` for the generated cluster of a variant.
+    pub(crate) reference: Option<String>,
     /// Its name in messages.
     pub(crate) shown: String,
     /// Acknowledged records per second, by producer.
@@ -49,9 +49,15 @@ pub(crate) struct Victims {
     pub(super) group: Option<GroupIndex>,
     /// The partition's last stable offset at the end of a run in which nobody responds.
     pub(crate) stable_offset: u64,
+    /// The records that use error budget in spite of the reference solution.
+    pub(crate) unavoidable: u64,
 }
 
 impl Host {
+    pub(crate) const fn is_generated(&self) -> bool {
+        self.reference.is_none()
+    }
+
     pub(super) fn principal(&self, producer: ProducerIndex) -> Option<String> {
         principal(&self.loaded, producer)
     }
@@ -196,5 +202,6 @@ pub(super) fn choose(roles: &Roles, host: &Host, seed: u64) -> Result<Victims, S
         brokers: partition.replicas.iter().copied().chain(others).collect(),
         group: groups.get(draw(groups.len())).copied(),
         stable_offset: 0,
+        unavoidable: 0,
     })
 }

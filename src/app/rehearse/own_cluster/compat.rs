@@ -1,6 +1,33 @@
-//! The released entry point.
+//! The released entry points.
 
-use super::{Loaded, Path, Source, apply, open_rehearsal_with};
+use std::path::Path;
+
+use super::{Setting, Source, arrange, arrange_any, open_rehearsal_with};
+use crate::scenario::Loaded;
+
+const fn setting<'a>(on: &'a Path, seed: Option<u64>, set: &'a [String]) -> Setting<'a> {
+    Setting {
+        on: Some(on),
+        variant: 0,
+        seed,
+        set,
+    }
+}
+
+/// An incident as it happens in the scenario `on`. Open it with the same `seed` and `set`.
+pub fn apply(
+    incident: &Source,
+    on: &Path,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Source, String> {
+    arrange(incident, setting(on, seed, set))
+}
+
+/// [`apply`] for an incident of the library that the seed picks among those that apply.
+pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
+    arrange_any(seed, level, setting(on, Some(seed), set))
+}
 
 /// Loads an incident as it happens in the scenario `on`. The error is what to print.
 pub fn open(

@@ -1,0 +1,134 @@
+//! What `--variant` changes beside the victims: timing, names, the briefing and harmless changes.
+
+use toml::{Table, Value};
+
+use crate::command::units::{self, show_duration};
+use crate::scenario::vary::Draws;
+use crate::sim::time::{SimSpan, SimTime};
+
+use super::phrases::{each_text, replaced};
+use super::victims::{Host, Victims};
+use super::{Incident, description, generated, items, table};
+
+/// The keys whose values are times from the start of the run.
+const TIMES: [&str; 6] = ["at", "start", "when", "begins", "deadline", "duration"];
+/// The incident is postponed by one to three times this many seconds.
+const DELAY_SECONDS: u64 = 60;
+/// The last harmless change is at most this many seconds before the incident.
+const COINCIDENCE_SECONDS: u64 = 30;
+
+/// The same in every incident, so that it reveals nothing.
+const BRIEFING: &str = "Several teams share this cluster. They release often, and maintenance is \
+    done at night. Restore service, and name the cause. Producers must get timely \
+    acknowledgements at their usual rate, and groups must keep up; only a client that causes the \
+    incident may be throttled or stopped. No record that is acknowledged or buffered may be lost, \
+    and none may be duplicated. Keys must stay on their partitions. Leave the brokers running, in \
+    sync and leading their partitions. An escalation must name the affected host, client or \
+    principal.";
+
+/// Changes `root`, which has the incident's part of the scenario in the victims' names.
+pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Victims) -> Table {
+    let number = incident.variant;
+    let mut draws = Draws::new(number, "timing");
+    let delay = SimSpan::from_seconds(DELAY_SECONDS + draws.below(2 * DELAY_SECONDS + 1));
+    let spare = generated::spare_names(number).filter(|_| host.is_generated());
+    let brought = incident.roles.brings.iter().cloned();
+    let names: Vec<_> = brought.zip(spare.map(str::to_owned)).collect();
+    let requests = escalation_requests(&root);
+    let mut root = Value::Table(root);
+    each_text(&mut root, "", &|key, text| {
+        let text = match key {
+            "solution" | "trap" => replaced(&postponed_line(text, delay), &requests),
+            "hints" => replaced(text, &requests),
+            _ if TIMES.contains(&key) => postponed(text, delay),
+            _ => text.to_owned(),
+        };
+        replaced(&text, &names)
+    });
+    let mut root = root.as_table().cloned().unwrap_or_default();
+
+    let begins = incident.loaded.playbook.begins + delay;
+    let mut timeline = items(&root, "timeline").to_vec();
+    timeline.extend(harmless_changes(
+        host,
+        begins.as_seconds() as u64,
+        &mut draws,
+    ));
+    root.insert("timeline".to_owned(), timeline.into());
+
+    let mut rehearsal = table(&root, "rehearsal");
+    let opening = if host.is_generated() {
+        "You are on call for six brokers in three racks.".to_owned()
+    } else {
+        description(host)
+    };
+    let values: [(&str, Value); 4] = [
+        ("briefing", format!("{opening} {BRIEFING}").into()),
+        ("begins", show_duration(begins.since(SimTime::ZERO)).into()),
+        ("variant", (number as i64).into()),
+        ("unavoidable", (victims.unavoidable as i64).into()),
+    ];
+    rehearsal.extend(values.map(|(key, value)| (key.to_owned(), value)));
+    let objective = [("share", "95%"), ("within", "2m")];
+    let objective = objective.map(|(key, value)| (key.to_owned(), value.into()));
+    (rehearsal.entry("objective")).or_insert(Table::from_iter(objective).into());
+    root.insert("rehearsal".to_owned(), rehearsal.into());
+    root
+}
+
+/// Pairs of `escalate TEAM` and the same with the first subject that the team accepts.
+fn escalation_requests(root: &Table) -> Vec<(String, String)> {
+    let request = |escalation: &Value| {
+        let plain = format!("escalate {}", escalation.get("team")?.as_str()?);
+        let named = format!("{plain} {}", escalation.get("about")?.get(0)?.as_str()?);
+        // The longer phrase wins, so a request that has its subject stays as it is.
+        Some([(plain, named.clone()), (named.clone(), named)])
+    };
+    let escalations = items(root, "escalation").iter();
+    escalations.filter_map(request).flatten().collect()
+}
+
+/// What holds from time zero still does. A text that is not a duration stays.
+fn postponed(time: &str, delay: SimSpan) -> String {
+    let span = units::duration(time).ok().filter(|it| *it > SimSpan::ZERO);
+    span.map_or_else(|| time.to_owned(), |it| show_duration(it + delay))
+}
+
+/// A script line; times that count from the page stay.
+fn postponed_line(line: &str, delay: SimSpan) -> String {
+    match line.splitn(3, ' ').collect::<Vec<_>>()[..] {
+        ["at", time, command] => format!("at {} {command}", postponed(time, delay)),
+        _ => line.to_owned(),
+    }
+}
+
+/// Timeline entries before `begins`, in seconds. One of them looks like the cause by its timing.
+fn harmless_changes(host: &Host, begins: u64, draws: &mut Draws) -> Vec<Value> {
+    let config = &host.loaded.config;
+    let mut one_of = |names: Vec<&String>| {
+        let index = draws.below(names.len() as u64) as usize;
+        names.get(index).map(|it| (*it).clone())
+    };
+    let producer = one_of(config.producers.iter().map(|it| &it.name).collect());
+    let group = one_of(config.groups.iter().map(|it| &it.name).collect());
+    let topic = one_of(config.topics.iter().map(|it| &it.name).collect());
+    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name nightly-export \
+                 --add-config producer_byte_rate=1048576";
+    let changes = [
+        producer.map(|it| format!("deploy {it} metadata.max.age.ms=240000")),
+        group.map(|it| format!("deploy {it} max.poll.records=400")),
+        topic.map(|it| format!("topic config {it} segment.bytes=536870912")),
+        Some(quota.to_owned()),
+    ];
+    let mut changes: Vec<String> = changes.into_iter().flatten().collect();
+    let first = draws.below(changes.len() as u64) as usize;
+    changes.rotate_left(first);
+    changes.truncate(3);
+    let entry = |(index, command): (usize, String)| {
+        let range = [COINCIDENCE_SECONDS, begins - 15][usize::from(index > 0)];
+        let at = format!("{}s", begins - 5 - draws.below(range));
+        let values = [("at", at), ("do", command)].map(|(key, it)| (key.to_owned(), it.into()));
+        Table::from_iter(values).into()
+    };
+    changes.into_iter().enumerate().map(entry).collect()
+}
