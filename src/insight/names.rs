@@ -26,6 +26,11 @@ pub(crate) fn service(producer: &str) -> &str {
     }
 }
 
+/// A client's `linger.ms`, as `KEY=VALUE`.
+pub(super) fn linger_setting(client: &ClientConfig) -> String {
+    format!("linger.ms={}", client.linger().as_nanos() as f64 / 1e6)
+}
+
 /// The name of a consumer group.
 pub fn group(config: &Config, group: GroupIndex) -> &str {
     config

@@ -166,21 +166,8 @@ impl Cause {
 #[derive(Clone, Debug)]
 struct Explanation {
     chain: Arc<[Link]>,
-    origin: Origin,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Origin {
-    /// A command that broke something.
-    Fault,
-    /// The load, a setting, or nothing that is known.
-    Other,
-}
-
-impl Explanation {
-    fn is_fault(&self) -> bool {
-        self.origin == Origin::Fault
-    }
+    /// It ends at a command that broke something; otherwise at the load, a setting, or nothing.
+    is_fault: bool,
 }
 
 /// What is looked at.
@@ -355,7 +342,7 @@ impl<'a> Case<'a> {
     }
 
     fn follow(self, mut cause: Cause) -> Explanation {
-        let (mut chain, mut explained, mut origin) = (Vec::new(), Vec::new(), Origin::Other);
+        let (mut chain, mut explained) = (Vec::new(), Vec::new());
         while let Cause::Effect(effect) = cause {
             if explained.contains(&effect) || LINKS_MAX <= chain.len() {
                 break;
@@ -366,15 +353,13 @@ impl<'a> Case<'a> {
             chain.push(link);
         }
         let is_load = matches!(explained.last(), Some(Effect::Load(_)));
-        if matches!(cause, Cause::Command(_)) && !is_load {
-            origin = Origin::Fault;
-        }
+        let is_fault = matches!(cause, Cause::Command(_)) && !is_load;
         if let Cause::Command(link) | Cause::Root(link) = cause {
             chain.push(link);
         }
         Explanation {
             chain: chain.into(),
-            origin,
+            is_fault,
         }
     }
 

@@ -55,17 +55,16 @@ impl AbortEvidence {
         if !std::mem::take(&mut self.is_stale) {
             return;
         }
-        for view in simulation.transactions() {
-            let mut steps = view.steps.iter();
-            if let Some(step) = steps.rfind(|it| it.ended_by == Some(EndedBy::Timeout))
-                && let Some(aborts) = self.ids.get_mut(&view.transactional_id)
-                && aborts.timeout.is_none_or(|(at, ..)| at < step.at)
+        for (id, aborts) in self.ids.iter_mut() {
+            if let Some(abort) = simulation.last_abort(id)
+                && abort.by == Some(EndedBy::Timeout)
+                && aborts.timeout.is_none_or(|(at, ..)| at < abort.at)
             {
                 let clients = simulation.transactional_clients().into_iter();
-                let owners = clients.filter(|it| it.transactional_id == view.transactional_id);
+                let owners = clients.filter(|it| it.transactional_id == *id);
                 let owner = owners.max_by_key(|it| it.owns);
                 aborts.timeouts += 1;
-                aborts.timeout = owner.map(|it| (step.at, view.timeout_ms, it.producer));
+                aborts.timeout = owner.map(|it| (abort.at, abort.timeout_ms, it.producer));
             }
         }
     }

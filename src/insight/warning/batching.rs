@@ -1,8 +1,8 @@
 //! Producers that are limited by how they batch.
 
-use super::bottleneck::linger_setting;
 use super::evidence::{Counts, SECONDS};
 use super::{Checkup, Verdict, quota};
+use crate::insight::names::linger_setting;
 use crate::sim::config::{AwaitAcks, ClientConfig, TransactionEnd};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;

@@ -1,15 +1,13 @@
 //! Names what holds a producer's records up.
 
-use super::{Subject, Verdict, WarningKind, rdkafka};
+use super::{Subject, Verdict, WarningKind};
 use crate::insight::events::message::{count, state_words};
 use crate::insight::names;
 use crate::insight::pipeline::{Obstacle, Pipeline};
 use crate::sim::Simulation;
-use crate::sim::config::{ClientConfig, Config};
+use crate::sim::config::Config;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
-use crate::sim::time::SimSpan;
-use crate::sim::view::ProducerView;
 
 /// The share of a buffer or queue from which records that linger in it are the bottleneck.
 const LINGER_FILL: f64 = 0.5;
@@ -26,8 +24,8 @@ pub(super) fn of(producer: ProducerIndex, simulation: &Simulation) -> Option<Str
     let Some(route) = pipeline.bottleneck() else {
         let client = simulation.client_settings(producer);
         let lingers =
-            oldest_age(&pipeline.view)? <= client.linger() && LINGER_FILL <= fill(&pipeline.view).0;
-        return lingers.then(|| format!("its batches wait for {}", linger_setting(client)));
+            pipeline.view.oldest_age()? <= client.linger() && LINGER_FILL <= pipeline.view.fill().0;
+        return lingers.then(|| format!("its batches wait for {}", names::linger_setting(client)));
     };
     let (obstacle, config) = (route.obstacle?, simulation.config());
     let Some(leader) = route.leader else {
@@ -69,23 +67,4 @@ pub(super) fn describe(obstacle: Obstacle, broker: BrokerIndex, config: &Config)
         Obstacle::Retries => format!("it keeps retrying requests to {broker}"),
         Obstacle::InFlightLimit => format!("it is at the in-flight limit for {broker}"),
     }
-}
-
-pub(super) fn linger_setting(client: &ClientConfig) -> String {
-    format!("linger.ms={}", client.linger().as_nanos() as f64 / 1e6)
-}
-
-/// The age of the oldest record without an outcome.
-pub(super) fn oldest_age(view: &ProducerView) -> Option<SimSpan> {
-    let of_queue = view.queue.and_then(|it| it.oldest_age);
-    of_queue.or(view.buffer.oldest_batch_age)
-}
-
-/// The share in use of a producer's buffer or queue, and the setting that limits it.
-pub(super) fn fill(view: &ProducerView) -> (f64, &'static str) {
-    let total = view.buffer.total_bytes;
-    let used = total.saturating_sub(view.buffer.available_bytes) as f64 / total.max(1) as f64;
-    view.queue
-        .as_ref()
-        .map_or((used, "buffer.memory"), rdkafka::fill)
 }

@@ -1,6 +1,6 @@
 //! Diagnoses about brokers, topics and the run as a whole.
 
-use super::{Checkup, Verdict, bottleneck};
+use super::{Checkup, Verdict};
 use crate::insight::events::message::count;
 use crate::insight::names;
 use crate::sim::fact::BrokerState;
@@ -35,7 +35,7 @@ pub(super) fn dead_leader_pins_pool(checkup: &Checkup<'_>) -> Option<Verdict> {
     let is_live = |leader: BrokerIndex| simulation.broker(leader).state == BrokerState::Running;
     let live: Vec<bool> = config.broker_indices().map(is_live).collect();
     checkup.producers.iter().find_map(|view| {
-        let (used, limit) = bottleneck::fill(view);
+        let (used, limit) = view.fill();
         let timeout = view
             .queue
             .map_or("delivery.timeout.ms", |_| "message.timeout.ms");

@@ -6,6 +6,7 @@ use super::{Checkup, Verdict};
 use crate::insight::events::message::{count, sentence};
 use crate::sim::config::{AwaitAcks, ClientConfig};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
 use crate::text::number;
 
 /// Batches reach `delivery.timeout.ms`.
@@ -15,12 +16,11 @@ pub(super) fn batches_expiring(producer: ProducerIndex, checkup: &Checkup<'_>) -
     if expired == 0 {
         return None;
     }
-    let (key, timeout_ms) = match checkup.client(producer) {
-        ClientConfig::Java(settings) => ("delivery.timeout.ms", settings.delivery_timeout_ms),
-        ClientConfig::Rdkafka(settings) => (
-            "message.timeout.ms",
-            settings.message_timeout_ms.unwrap_or(0),
-        ),
+    let client = checkup.client(producer);
+    let timeout_ms = client.delivery_timeout().map_or(0, SimSpan::as_millis);
+    let key = match client {
+        ClientConfig::Java(_) => "delivery.timeout.ms",
+        ClientConfig::Rdkafka(_) => "message.timeout.ms",
     };
     Some(Verdict::Raised(format!(
         "producer {name} has expired {}{}: no acknowledgement within {key} ({timeout_ms} ms)",

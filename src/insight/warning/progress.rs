@@ -82,7 +82,7 @@ impl Progress {
         let linger = simulation.client_settings(view.index).linger();
         (is_hindered && !self.is_idle)
             || (has_failed && self.last_ack.is_none())
-            || bottleneck::oldest_age(view).is_some_and(|age| linger < age)
+            || view.oldest_age().is_some_and(|age| linger < age)
             || blocked_on(view).is_some()
             || simulation.restart(view.index).is_some()
     }

@@ -1,7 +1,7 @@
 //! Diagnoses about threads that wait, or soon will.
 
 use super::evidence::SECONDS;
-use super::{Checkup, Verdict, bottleneck, rdkafka, records_per_second};
+use super::{Checkup, Verdict, bottleneck, records_per_second};
 use crate::insight::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
@@ -38,7 +38,7 @@ pub(super) fn buffer_bound(producer: ProducerIndex, checkup: &Checkup<'_>) -> Op
     let rate = (latest.records_sent - before.records_sent) as f64 / spent;
     let what = match checkup.client(producer).java() {
         Some(_) => "buffer.memory",
-        None => rdkafka::fill(&view.queue.unwrap_or_default()).1,
+        None => view.queue.unwrap_or_default().fill().1,
     };
     let text = format!(
         "producer {name} is buffer-bound: its threads spent {:.0}% of the last {SECONDS} s \

@@ -2,7 +2,7 @@
 
 use super::actions::joins;
 use super::producer::longest_wait;
-use super::{Case, Cause, Effect, Explanation, Link, Origin};
+use super::{Case, Cause, Effect, Explanation, Link};
 use crate::compact::SortedMap;
 use crate::insight::ledger::DuplicateCause;
 use crate::kafka::error::ErrorCode;
@@ -138,7 +138,7 @@ impl Case<'_> {
     /// Since when a producer has been waiting, if that is too long.
     pub(super) fn delay(self, view: &ProducerView) -> Option<SimTime> {
         let now = self.simulation.now();
-        let age = (view.queue).map_or(view.buffer.oldest_batch_age, |queue| queue.oldest_age);
+        let age = view.oldest_age();
         let waits = [age.map(|age| now - age), longest_wait(view).map(|it| it.1)];
         let since = waits.into_iter().flatten().min();
         if view.state == ProcessState::Paused {
@@ -163,7 +163,7 @@ impl Case<'_> {
 
     /// The chain from `cause`, if it ends at a fault.
     pub(super) fn fault(self, cause: Cause) -> Option<Explanation> {
-        Some(self.follow(cause)).filter(|it| it.origin == Origin::Fault)
+        Some(self.follow(cause)).filter(|it| it.is_fault)
     }
 
     /// The fault behind an interruption that has just happened.

@@ -4,7 +4,7 @@ use super::producer::{DISK_BEHIND, REQUEST_SLOW, connection, is_throttled, longe
 use super::{Case, Cause, Effect, Link};
 use crate::insight::events::message::count;
 use crate::insight::names;
-use crate::insight::pipeline::BACKED_UP;
+use crate::insight::pipeline::{BACKED_UP, Obstacle, outage};
 use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
@@ -72,11 +72,8 @@ impl Case<'_> {
     }
 
     fn lingering(self, view: &ProducerView) -> Cause {
-        let linger = self.simulation.client_settings(view.index).linger();
-        let mut text = format!(
-            "its batches wait for linger.ms={}",
-            linger.as_seconds() * 1e3
-        );
+        let linger = names::linger_setting(self.simulation.client_settings(view.index));
+        let mut text = format!("its batches wait for {linger}");
         if let Some((BlockedOn::Acks | BlockedOn::Reports, _)) = longest_wait(view) {
             text += ", and cannot fill while the application waits for each acknowledgement: \
                      lower linger.ms, or send without waiting";
@@ -131,13 +128,11 @@ impl Case<'_> {
 
     /// What cuts a producer off from a broker.
     pub(super) fn unreachable(self, producer: ProducerIndex, broker: BrokerIndex) -> Option<Cause> {
-        let (here, there) = (Peer::Producer(producer), Peer::Broker(broker));
-        let link = self.simulation.link_state(here, there);
-        if matches!(link, LinkState::Cut | LinkState::Refusing) {
-            return Some(Cause::Effect(Effect::LinkBroken(here, there)));
-        }
-        self.is_away(broker)
-            .then_some(Cause::Effect(Effect::Away(broker)))
+        let effect = match outage(producer, broker, self.simulation)? {
+            Obstacle::Link(_) => Effect::LinkBroken(Peer::Producer(producer), Peer::Broker(broker)),
+            _ => Effect::Away(broker),
+        };
+        Some(Cause::Effect(effect))
     }
 
     /// What cuts a producer off from the first broker that it cannot reach.

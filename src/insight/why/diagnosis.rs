@@ -341,7 +341,7 @@ impl Ongoing {
             let own = service(self.incident.producer);
             let is_service = other.producers.iter().any(|&it| service(it) == own);
             let (a, b) = (&other.cause.chain, &cause.chain);
-            match (other.cause.is_fault(), cause.is_fault()) {
+            match (other.cause.is_fault, cause.is_fault) {
                 (true, true) => a.last() == b.last() && (is_service || a.first() == b.first()),
                 (false, false) => is_service,
                 _ => false,

@@ -191,7 +191,7 @@ impl Case<'_> {
             Harm::Duplicated(cause) => self.duplicate(producer, cause, clues),
             Harm::Reordered => self.reordering(producer, clues),
         };
-        if incident.harm.error().is_some() && cause.is_fault() {
+        if incident.harm.error().is_some() && cause.is_fault {
             clues.failed = Some((cause.clone(), incident.at));
         }
         cause
@@ -216,7 +216,7 @@ impl Case<'_> {
             Family::Other => None,
         });
         match found {
-            Some(found) if found.is_fault() => found,
+            Some(found) if found.is_fault => found,
             found => (injected().or(found)).unwrap_or_else(|| self.follow(Cause::Unknown)),
         }
     }
@@ -243,7 +243,7 @@ impl Case<'_> {
                 own.find(|it| it.chain.last() == delay.chain.last())
                     .unwrap_or(delay)
             }
-            None if present.is_fault() => present,
+            None if present.is_fault => present,
             None => interrupted.map_or(present, |it| it.0),
         };
         match self.expiry(producer) {
@@ -490,7 +490,7 @@ impl Case<'_> {
     /// A fault that holds a producer up, or anything else that delays it noticeably.
     fn present_holdup(self, producer: ProducerIndex) -> Explanation {
         let cause = self.follow(self.holdup(producer));
-        if cause.is_fault() || self.delay(&self.simulation.producer(producer)).is_some() {
+        if cause.is_fault || self.delay(&self.simulation.producer(producer)).is_some() {
             return cause;
         }
         self.follow(Cause::Unknown)

@@ -52,10 +52,8 @@ impl Case<'_> {
         if longest_wait(&view).is_some_and(is_held_up) {
             return vec![Effect::Waits(producer)];
         }
-        let age = view
-            .queue
-            .map_or(view.buffer.oldest_batch_age, |queue| queue.oldest_age);
-        if used_share(&view) >= USED_SHARE || age.is_some_and(|age| AGE_LONG <= age) {
+        let age = view.oldest_age();
+        if view.fill().0 >= USED_SHARE || age.is_some_and(|age| AGE_LONG <= age) {
             return vec![Effect::Unfinished(producer)];
         }
         Vec::new()
@@ -113,19 +111,15 @@ impl Case<'_> {
     pub(super) fn unfinished(self, producer: ProducerIndex) -> (Link, Cause) {
         let view = self.simulation.producer(producer);
         let name = names::producer(self.config(), producer);
-        let (parts, age) = if let Some(queue) = view.queue {
+        let parts = if let Some(queue) = view.queue {
             let waiting = queue.waiting + queue.unassigned;
             let parts = [waiting, queue.in_flight, queue.retrying];
-            let shown = parts.map(|messages| (messages, count(messages, "message")));
-            (shown, queue.oldest_age)
+            parts.map(|messages| (messages, count(messages, "message")))
         } else {
             let buffer = &view.buffer;
             let waiting = buffer.ready_bytes + buffer.open_bytes;
             let parts = [waiting, buffer.in_flight_bytes, buffer.retrying_bytes];
-            (
-                parts.map(|held| (held, bytes(held))),
-                buffer.oldest_batch_age,
-            )
+            parts.map(|held| (held, bytes(held)))
         };
         let words = ["not sent yet", "in flight", "awaiting retry"];
         let held: Vec<String> = parts
@@ -139,6 +133,7 @@ impl Case<'_> {
         } else {
             format!("{name} has unacknowledged records: {}", held.join(", "))
         };
+        let age = view.oldest_age();
         let at =
             age.map(|age| SimTime::from_nanos(self.simulation.now().as_nanos() - age.as_nanos()));
         (Link { at, text }, self.suspect(&view))
@@ -261,20 +256,6 @@ pub(in crate::insight) fn longest_wait(view: &ProducerView) -> Option<(BlockedOn
         _ => None,
     });
     waits.min_by_key(|(_, since)| *since)
-}
-
-fn used_share(view: &ProducerView) -> f64 {
-    let (used, total) = match view.queue {
-        Some(queue) => (
-            queue.messages,
-            queue.messages_max.map_or(u64::MAX, u64::from),
-        ),
-        None => (
-            view.buffer.total_bytes - view.buffer.available_bytes,
-            view.buffer.total_bytes,
-        ),
-    };
-    used as f64 / total.max(1) as f64
 }
 
 pub(in crate::insight) fn connection(

@@ -1,6 +1,7 @@
 //! A challenge's bounds on settings, and how the settings are read.
 
 use crate::insight::metrics::pattern;
+use crate::insight::names;
 use crate::kafka::config::catalog::{Component, Pairs};
 use crate::kafka::config::shown;
 use crate::kafka::settings::Acks;
@@ -121,9 +122,7 @@ impl Limit {
 
 /// The names that a producer's table can have: its own, or that of a table with a `count`.
 pub(super) fn tables_of(producer: &str) -> impl Iterator<Item = &str> {
-    let numbered = producer.rsplit_once('-');
-    let stem = numbered.filter(|it| it.1.parse::<u32>().is_ok());
-    std::iter::once(producer).chain(stem.map(|it| it.0))
+    [producer, names::service(producer)].into_iter()
 }
 
 type Subjects<'a> = (&'a str, Vec<(Subject, Reading)>);

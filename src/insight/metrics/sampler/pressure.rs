@@ -63,7 +63,7 @@ impl Pressure {
                 self.interval_start = now;
             }
             let blocked = load.wait_ratio.max(is_stuck(view, now).into());
-            load.fill = fill(view);
+            load.fill = view.fill().0;
             load.score = matches!(view.state, ProcessState::Running | ProcessState::Paused)
                 .then(|| load.fill + blocked + load.delivery_score(view));
             if load.first_full.is_none() && has_been_full(view, load.fill) {
@@ -112,9 +112,7 @@ impl Load {
     /// outranks an idle producer.
     fn delivery_score(&self, view: &ProducerView) -> f64 {
         let fails = self.error_rate > 0.0 || errors(&view.totals) > errors(&self.baseline);
-        let age = view
-            .queue
-            .map_or(view.buffer.oldest_batch_age, |queue| queue.oldest_age);
+        let age = view.oldest_age();
         let age = age.map_or(0.0, |age| (age.as_seconds() / AGE_MAX).min(1.0));
         0.5 * (f64::from(fails) + age) + LEAD * NOISE * f64::from(self.send_rate > 0.0)
     }
@@ -140,18 +138,6 @@ fn is_stuck(view: &ProducerView, now: SimTime) -> bool {
         } => now.since(since) >= RATE_INTERVAL,
         _ => false,
     })
-}
-
-fn fill(view: &ProducerView) -> f64 {
-    let share = |used: u64, total: u64| used as f64 / total.max(1) as f64;
-    if let Some(queue) = view.queue {
-        let messages = queue
-            .messages_max
-            .map_or(0.0, |max| share(queue.messages, max.into()));
-        return messages.max(share(queue.value_bytes, queue.value_bytes_max));
-    }
-    let total = view.buffer.total_bytes;
-    share(total.saturating_sub(view.buffer.available_bytes), total)
 }
 
 #[cfg(test)]
