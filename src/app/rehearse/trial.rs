@@ -218,3 +218,6 @@ fn played(scenario: Loaded, lines: &[ScriptLine], mode: Mode) -> Result<Session,
 fn is_won(session: &Session) -> bool {
     matches!(session.verdict(), Verdict::Won { .. })
 }
+
+#[cfg(test)]
+mod tests;

@@ -70,7 +70,7 @@ pub(crate) fn cluster(variant: u64) -> Source {
     let mut draw = |low: u64, high: u64| low + draws.below(high - low + 1);
     let (month, day, hour, minute) = (draw(1, 12), draw(1, 28), draw(0, 4), draw(0, 59));
     let mut text = format!(
-        "[scenario]\nformat = 1\ntitle = 'Production'\nduration = '1m'\nsample = '500ms'\n\
+        "[scenario]\nformat = 1\ntitle = 'Production'\nduration = '1m'\nsample = '1s'\n\
          kafka = '4.3'\nseed = {variant}\n\
          start = '2026-{month:02}-{day:02}T{hour:02}:{minute:02}:00Z'\n{CLUSTER}"
     );

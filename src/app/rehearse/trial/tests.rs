@@ -1,0 +1,112 @@
+//! The library's incidents in variants: skill wins, and blind action does not.
+
+use std::collections::BTreeSet;
+
+use super::*;
+use crate::app::rehearse::own_cluster::arrange;
+use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::operator::TEAMS;
+use crate::rehearsal::script;
+use crate::scenario::library;
+
+fn source(name: &str, variant: u64) -> Source {
+    let setting = Setting {
+        on: None,
+        variant,
+        seed: None,
+        set: &[],
+    };
+    let source = arrange(&Source::Embedded(name.to_owned()), setting);
+    source.unwrap_or_else(|problem| panic!("{problem}"))
+}
+
+fn open(name: &str, variant: u64) -> Loaded {
+    open_rehearsal_with(&source(name, variant), None, &[]).expect("a rehearsal")
+}
+
+/// Types all commands five seconds after the page.
+fn debrief_of(scenario: &Loaded, commands: impl Iterator<Item = String>) -> Debrief {
+    let text: String = commands.map(|it| format!("at page+5s {it}\n")).collect();
+    let lines = script::parse(&text).expect("a script");
+    let session = played(scenario.clone(), &lines, Mode::Operator).expect("valid commands");
+    session.debrief().expect("a rehearsal")
+}
+
+/// Checks one variant, and returns its cause, which names the victims.
+fn check(name: &str, variant: u64) -> String {
+    let (scenario, case) = (open(name, variant), format!("{name} --variant {variant}"));
+    let (config, playbook) = (&scenario.config, &scenario.playbook);
+    for producer in config.producers.iter().filter_map(|it| it.client.java()) {
+        assert!(producer.delivery_timeout_ms <= 120_000, "{case}");
+    }
+
+    let solved = played(scenario.clone(), &playbook.solution.lines, Mode::Operator).unwrap();
+    let mut log = solved.command_log().entries().iter();
+    assert!(!log.any(|it| matches!(it.kind, Kind::Refused(_))), "{case}");
+    let debrief = solved.debrief().unwrap();
+    assert_eq!(debrief.verdict, "won", "{case}");
+    // The solution uses no error budget by definition, and time costs 20 points at most.
+    assert!(debrief.score >= 80, "{case}: {:?}", debrief.costs);
+
+    let producers = config.producers.iter().map(|it| &it.name);
+    let clients: Vec<_> = producers
+        .chain(config.groups.iter().map(|it| &it.name))
+        .collect();
+    let stops = (clients.iter()).map(|it| format!("kubectl scale deploy/{it} --replicas=0"));
+    let escalations = TEAMS.iter().map(|it| format!("escalate {it}"));
+    let blind: [(&str, Vec<String>); 3] = [
+        ("doing nothing", Vec::new()),
+        ("stopping every client", stops.collect()),
+        ("escalating blindly", escalations.collect()),
+    ];
+    for (what, commands) in blind {
+        let verdict = debrief_of(&scenario, commands.into_iter()).verdict;
+        assert_eq!(verdict, "lost", "{case}: {what}");
+    }
+    let diagnosis = format!("diagnose {}", playbook.diagnoses[0]);
+    let restarts = (clients.iter()).map(|it| format!("kubectl rollout restart deploy/{it}"));
+    let brokers = (config.brokers.iter()).map(|it| format!("broker restart {}", it.id));
+    let score = debrief_of(&scenario, restarts.chain(brokers).chain([diagnosis])).score;
+    assert!(score < 50, "{case}: restarting everything scores {score}");
+    playbook.cause.clone()
+}
+
+/// Checks five variants of every second incident.
+fn check_half(skip: usize) {
+    for entry in library::incidents().iter().skip(skip).step_by(2) {
+        let causes: BTreeSet<_> = (1..=5).map(|variant| check(&entry.name, variant)).collect();
+        assert!(causes.len() > 1, "{} has one victim", entry.name);
+    }
+}
+
+#[test]
+fn only_a_targeted_fix_wins_a_sample_of_variants() {
+    for (name, variant) in [("slow-acks", 1), ("slow-receipts", 2), ("stuck-payroll", 3)] {
+        check(name, variant);
+    }
+}
+
+#[test]
+#[ignore = "a large grid; .ci/run runs it"]
+fn only_a_targeted_fix_wins_the_odd_incidents() {
+    check_half(0);
+}
+
+#[test]
+#[ignore = "a large grid; .ci/run runs it"]
+fn only_a_targeted_fix_wins_the_even_incidents() {
+    check_half(1);
+}
+
+#[test]
+fn a_variant_repeats_exactly_and_its_briefing_fits_another_incident() {
+    assert_eq!(
+        source("frozen-settlement", 4),
+        source("frozen-settlement", 4)
+    );
+    let [one, other] = ["frozen-settlement", "fighting-replicas"].map(|name| open(name, 4));
+    assert_eq!(one.playbook.briefing, other.playbook.briefing);
+    // The producer that the incident brings has a drawn name.
+    assert!(!other.text.contains("replica-2"));
+    assert_eq!(one.config.producers.len() + 1, other.config.producers.len());
+}
