@@ -3,6 +3,7 @@
 //! This is an adapter, not a shell. It starts no process, opens no socket and writes no file.
 //! [`files`] is its only reader. Whatever it does not support is an error, never empty output.
 
+mod absent;
 mod builtins;
 mod clock;
 mod condition;
@@ -33,6 +34,7 @@ use crate::logs::processes::Processes;
 use crate::secrets::{Secrets, Syntax};
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
+use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::Process;
 use crate::sim::operation::Verb;
 use crate::sim::time::{SimSpan, SimTime};
@@ -50,6 +52,8 @@ pub(crate) trait Backend {
     fn execute(&mut self, line: &str) -> Result<Reply, Problem>;
     /// Reports a read that has no grammar line, such as `df 2`.
     fn inspected(&mut self, tool: &str, verb: Verb, host: Option<Peer>);
+    /// Removes the file that `disk full` has left. `line` is the command that does so.
+    fn free_disk(&mut self, broker: BrokerIndex, line: &str) -> Result<(), Problem>;
     /// Reads a log: its lines, oldest first, and whether older ones are omitted.
     fn logs(&mut self, source: Peer) -> (Vec<Line>, bool);
     /// Applies the commands that were given at this moment.

@@ -416,8 +416,12 @@ fn timeout(text: &str) -> Result<Timeout, units::QuantityError> {
     Ok(Timeout(Some(span).filter(|&span| span > SimSpan::ZERO)))
 }
 
+/// Also `700G`, which is binary, as `df -h` and `-Xmx` mean it.
 fn size(text: &str) -> Result<u64, String> {
-    match units::size(text) {
+    let number = text.strip_suffix(['K', 'M', 'G', 'T', 'k', 'm', 'g', 't']);
+    let is_short = number.is_some_and(|it| it.ends_with(|c: char| c.is_ascii_digit()));
+    let binary = is_short.then(|| text.to_uppercase() + "i");
+    match units::size(binary.as_deref().unwrap_or(text)) {
         Ok(0) => Err("expected a size greater than 0".to_owned()),
         size => size.map_err(|error| error.to_string()),
     }

@@ -15,6 +15,7 @@ mod log_dirs;
 mod outdated;
 pub mod output;
 mod perf_test;
+pub(crate) mod properties;
 pub(super) mod query;
 mod reader;
 mod writer;

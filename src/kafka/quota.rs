@@ -89,6 +89,8 @@ pub fn quota_of<'a>(quotas: &'a [Quota], user: &str, client_id: &str) -> Option<
 #[derive(Clone, Debug)]
 pub struct QuotaSensor {
     rate: Sensor,
+    /// The throttle times that were imposed, in milliseconds.
+    throttles: Sensor,
 }
 
 impl QuotaSensor {
@@ -97,12 +99,29 @@ impl QuotaSensor {
         let window = MetricWindow::new(window_num, u64::from(window_size_seconds) * 1_000);
         Self {
             rate: Sensor::new(window),
+            throttles: Sensor::new(window),
         }
     }
 
     /// A request of so many bytes was handled.
     pub fn record(&mut self, bytes: u32, now_ms: u64) {
         self.rate.record(f64::from(bytes), now_ms);
+    }
+
+    pub(crate) fn record_throttle(&mut self, throttle_ms: u32, now_ms: u64) {
+        if throttle_ms > 0 {
+            self.throttles.record(throttle_ms.into(), now_ms);
+        }
+    }
+
+    /// The broker's `byte-rate` metric.
+    pub(crate) fn byte_rate(&self, now_ms: u64) -> Option<f64> {
+        self.rate.rate(now_ms)
+    }
+
+    /// The broker's `throttle-time` metric: the mean over throttled requests, or 0 without any.
+    pub(crate) fn throttle_time_ms(&self, now_ms: u64) -> f64 {
+        self.throttles.avg(now_ms).unwrap_or(0.0)
     }
 
     /// How long whoever sent the latest bytes is throttled, in milliseconds; 0 within the quota.

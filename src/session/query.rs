@@ -1,5 +1,6 @@
 //! `query EXPR`: evaluates `PromQL` over the scrapes of the run so far.
 
+mod advice;
 mod render;
 
 use std::time::Duration;
@@ -36,7 +37,12 @@ impl Session {
         let mut kind = Kind::Failed;
         let answer = match Query::parse(expr) {
             _ if expr.is_empty() => Err("`query` requires an expression".to_owned()),
-            Ok(query) => self.answer(expr, &query, is_chart, &work),
+            Ok(query) => match self.unknown_series(expr, &query) {
+                Some((text, kind)) => {
+                    return Some(Err(Problem::new(text, start..line.len()).of_kind(kind)));
+                }
+                None => self.answer(expr, &query, is_chart, &work),
+            },
             Err(error) => {
                 if matches!(error, QueryError::Unsupported(_)) {
                     kind = Kind::Unsupported;
@@ -53,6 +59,37 @@ impl Session {
         Some(answer.and_then(|text| paid.map(|()| text)).map_err(problem))
     }
 
+    fn unknown_series(&self, expr: &str, query: &Query) -> Option<(String, Kind)> {
+        let setup = self.insight.monitor().setup();
+        let (name, known) = setup.unknown_series(query)?;
+        let is_shown = |it: &&str| !(self.is_on_call() && it.starts_with(SIMULATOR_PREFIX));
+        let known: Vec<_> = known.iter().map(String::as_str).filter(is_shown).collect();
+        let (text, kind) = advice::unknown(&name, &known);
+        let text = format!("{text} (naming profile: {})", setup.naming.profile);
+        is_shown(&expr).then_some((text, kind))
+    }
+
+    /// Notes on an empty result, or on a total that was selected without a range.
+    fn notes(&self, expr: &str, names: &SortedSet<String>, is_empty: bool) -> String {
+        let profile = self.insight.monitor().setup().naming.profile;
+        match names.first().filter(|_| names.len() == 1) {
+            Some(name) if is_empty => {
+                let series = self.insight.scrape(&self.simulation, &|it| it == name);
+                let note =
+                    "note: no running process has this series, or it is not simulated here\n";
+                if series.is_empty() {
+                    note.to_owned()
+                } else {
+                    String::new()
+                }
+            }
+            Some(name) if !expr.contains('[') => {
+                advice::total_note(name, profile).unwrap_or_default()
+            }
+            _ => String::new(),
+        }
+    }
+
     fn answer(
         &mut self,
         expr: &str,
@@ -61,12 +98,6 @@ impl Session {
         work: &Work,
     ) -> Result<String, String> {
         let setup = self.insight.monitor().setup();
-        if let Some(problem) = setup.unknown_series(query) {
-            return Err(format!(
-                "{problem} (naming profile: {})",
-                setup.naming.profile
-            ));
-        }
         let mut names = setup.inputs(query);
         if self.is_on_call() {
             if expr.contains(SIMULATOR_PREFIX) {
@@ -110,6 +141,7 @@ impl Session {
             query.history(&store, times.take_while(is_running), work)
         };
         let chart = |history: &Matrix| render::charts(history, &|at| monitor.time_of(at));
+        let is_empty = matches!(&value, Value::Vector(it) if it.is_empty());
         let mut text = match value {
             Value::String(text) => render::line(&text),
             Value::Matrix(series) => chart(&series),
@@ -123,7 +155,7 @@ impl Session {
         };
         let interval = SimSpan::from_millis(step_ms as u64);
         text += &render::footer(now, interval, since);
-        Ok(text)
+        Ok(text + &self.notes(expr, &names, is_empty))
     }
 
     /// Starts scraping these metrics, and replays the run for their history if that is quick.

@@ -8,12 +8,16 @@ use crate::command::logs::LogsCommand;
 use crate::command::{CommandProblem, Names, Problem, Reply};
 use crate::logs::Line;
 use crate::logs::processes::Processes;
+use crate::rehearsal::log::{Entry, Kind};
 use crate::secrets::Secrets;
 use crate::shell::{self, Backend, Watch};
 use crate::sim::Simulation;
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
-use crate::sim::operation::Verb;
+use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Operation, Verb};
+use crate::sim::time::SimSpan;
 
 impl Session {
     /// Runs a command now, and returns its output or what it does in a sentence.
@@ -97,6 +101,29 @@ impl Backend for Session {
         let name = host.map(|it| shell_words::quote(&self.names.peer_name(it)).into_owned());
         let line = format!("{tool} {}", name.unwrap_or_default());
         self.record_read(&line, Meaning::read(verb).on(host));
+    }
+
+    fn free_disk(&mut self, broker: BrokerIndex, line: &str) -> Result<(), Problem> {
+        // Like a resize it makes room, so it meets a playbook's `disk resize`.
+        let meaning = Meaning::change(Verb::ResizeDisk).on([Peer::Broker(broker)]);
+        let on_disk = |fault| Operation::from(Command::Broker(broker, fault));
+        let no_steps = Operation {
+            steps: Vec::new(),
+            ..on_disk(BrokerFault::DiskHeal)
+        };
+        self.check_real(&no_steps, line)?;
+        // Healing also restores the disk's throughput, which removing a file does not.
+        let rate = self.simulation.disk_rate(broker);
+        let is_changed = rate != self.simulation.config().brokers[broker.index()].append_rate;
+        let faults = [BrokerFault::DiskHeal].into_iter();
+        let faults = faults.chain(is_changed.then_some(BrokerFault::DiskRate(rate)));
+        Ok(self.submit(Entry {
+            meanings: vec![meaning],
+            scheduled: faults
+                .map(|it| self.after(SimSpan::ZERO, on_disk(it)))
+                .collect(),
+            ..Entry::new(self.now(), line, Kind::Change)
+        })?)
     }
 
     fn logs(&mut self, source: Peer) -> (Vec<Line>, bool) {

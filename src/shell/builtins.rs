@@ -7,20 +7,14 @@ use super::filters::{self, printf};
 use super::input::BYTES_MAX;
 use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, unsupported};
 use super::options::Options;
-use super::{clock, expand, tool, work};
-use crate::command::{Kind, Resembles};
+use super::{absent, clock, expand, tool, work};
 use crate::secrets::Syntax;
 use crate::text::pattern::is_in;
-use crate::text::strings::{append, nearest};
+use crate::text::strings::append;
 
 /// The commands that completion offers.
-const OFFERED: &str = "alias cat df docker du echo export iostat journalctl kubectl service sleep \
-    ssh sudo systemctl tail watch";
-/// Programs that runbooks use and kdrill does not simulate.
-const ABSENT: &str = "ansible apt aws az confluent curl dig dmesg free gcloud helm iptables \
-    jcmd jmap jstack jstat keytool lsof mkfs mount nano nc netstat nslookup openssl ping python \
-    python3 reboot rpk sar shutdown ss tc tcpdump telnet terraform top traceroute ulimit uptime vi \
-    vim vmstat wget yum zkCli.sh";
+pub(super) const OFFERED: &str = "alias cat df dig docker du echo export iostat journalctl kubectl \
+    nc nslookup openssl ping service sleep ssh sudo systemctl tail watch";
 const NUMBERS_MAX: i64 = 10_000;
 /// The cost of a byte of an argument that is parsed, or compared with known names.
 const ARGUMENT_COST: usize = 300;
@@ -86,10 +80,7 @@ impl Machine<'_> {
                 self.dispatch(&[&tool, &arguments[1..]].concat())
             }
             _ if filters::is_filter(name) => self.filter(name, words),
-            _ if is_in(name, ABSENT) => Err(unsupported(format!(
-                "`{name}` is not simulated\n`help shell` lists what works"
-            ))),
-            _ => self.builtin(name, words),
+            _ => absent::refusal(name).map_or_else(|| self.builtin(name, words), Err),
         }
     }
 
@@ -126,6 +117,12 @@ impl Machine<'_> {
                 let text = self.read_file(path)?;
                 self.nested(|it| it.script(&text))
             }
+            "truncate" => match &Options::parse(words, "s,size=")? {
+                it if it.value("s") == Some("0") && it.operands.len() == 1 => {
+                    self.write_file(&it.operands[0], "", false).map(|()| 0)
+                }
+                _ => Err(unsupported("only `truncate -s 0 FILE` is simulated")),
+            },
             "ls" | "rm" | "cp" | "mv" | "touch" => self.manage_files(words),
             _ if !tool::is_tool(name) && words[0].starts_with("./") => {
                 let text = self.read_file(&words[0])?;
@@ -133,7 +130,8 @@ impl Machine<'_> {
             }
             _ => {
                 work::spend(self.source.len(), 4 * work::BYTE)?;
-                self.grammar(words).map_err(|stop| suggest(stop, name))
+                self.grammar(words)
+                    .map_err(|stop| self.unknown(stop, words))
             }
         }
     }
@@ -254,9 +252,8 @@ impl Machine<'_> {
         Ok(u8::from(text.is_empty()))
     }
 
-    /// These see only the files that were written in this run.
     fn manage_files(&mut self, words: &[String]) -> Status {
-        let options = Options::parse(words, "f r R l a h t 1")?;
+        let options = Options::parse(words, "f r R l a h t S v 1")?;
         match (options.command.as_str(), &options.operands[..]) {
             ("ls", []) => {
                 self.note("note: these are the files that were written in this run");
@@ -267,10 +264,7 @@ impl Machine<'_> {
                     .filter(|it| !it.starts_with("/dev/"));
                 self.print(&filters::unlines(names))
             }
-            ("ls", _) => Err(unsupported(
-                "listing a folder is not simulated\n\
-                 `du` and `kafka-log-dirs.sh` show what a broker stores",
-            )),
+            ("ls", _) => self.ls(&options),
             ("touch", paths) => {
                 for path in paths {
                     self.write_file(path, "", true)?;
@@ -282,7 +276,12 @@ impl Machine<'_> {
                 let text = self.remove(from)?;
                 self.write_file(to, &text, false).map(|()| 0)
             }
-            ("rm", paths) => paths.iter().try_fold(0, |_, it| self.remove(it).map(|_| 0)),
+            ("rm", paths) => paths
+                .iter()
+                .try_fold(0, |_, it| match self.remove_filler(it)? {
+                    true => Ok(0),
+                    false => self.remove(it).map(|_| 0),
+                }),
             (command, _) => Err(format!("usage: {command} FROM TO").into()),
         }
     }
@@ -305,20 +304,6 @@ impl Machine<'_> {
             file => file.to_owned(),
         };
         self.write_file(&to, &text, false).map(|()| 0)
-    }
-}
-
-/// Adds the adapter's commands to the suggestions for an unknown one.
-fn suggest(stop: Stop, name: &str) -> Stop {
-    let known = OFFERED.split_whitespace().chain(["grep"]);
-    match (stop, nearest(name, known).filter(|it| it.len() > 3)) {
-        (Stop::Refused(problem), Some(near))
-            if problem.kind == Kind::UnknownCommand(Resembles::Nothing) =>
-        {
-            let problem = problem.hint(format!("did you mean `{near}`?"));
-            Stop::Refused(problem.of_kind(Kind::UnknownCommand(Resembles::Command)))
-        }
-        (stop, _) => stop,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use super::absent::STATIC_CHANGE;
 use super::machine::{Machine, Stop, problem, unsupported};
 use super::{TEXT_BYTES_MAX, expand, host, work};
 use crate::os::input::{self, FileKind};
@@ -25,11 +26,15 @@ pub(super) fn normalized(path: &str) -> &str {
 
 /// Fails for a path whose content would configure a real host, which writing cannot do here.
 pub(super) fn check_writable(path: &str) -> Result<(), Stop> {
-    if base_name(path) == "server.properties" {
-        return Err(unsupported(
-            "editing `server.properties` is not simulated\n\
-             change a broker with `kafka-configs.sh --alter`",
-        ));
+    let (name, folders) = (
+        base_name(path),
+        ["/etc/default/", "/etc/sysconfig/", "/etc/systemd/"],
+    );
+    let is_unit = folders.iter().any(|it| path.starts_with(it));
+    if is_unit || is_in(name, "server.properties kafka-server-start.sh") {
+        return Err(unsupported(format!(
+            "editing `{name}` is not simulated; {STATIC_CHANGE}"
+        )));
     }
     let is_system = ["/dev/tcp/", "/dev/udp/", "/proc/", "/sys/"];
     if path.is_empty() || is_system.iter().any(|it| path.starts_with(it)) {
@@ -43,7 +48,7 @@ impl Machine<'_> {
     pub(super) fn write_file(&mut self, path: &str, text: &str, appends: bool) -> Result<(), Stop> {
         expand::check_set(&[path])?;
         check_writable(path)?;
-        if path == "/dev/null" {
+        if path == "/dev/null" || !appends && !path.ends_with('*') && self.remove_filler(path)? {
             return Ok(());
         }
         let before = if appends { self.stored(path)? } else { None };
@@ -83,6 +88,17 @@ impl Machine<'_> {
         }
         // Runbooks name folders of their own hosts.
         let name = base_name(path);
+        if name == "server.properties" {
+            match self.server_properties() {
+                Err(_) if self.stored(name)?.is_some() => {}
+                found => return Ok(found?),
+            }
+        }
+        if self.filler_at(path).is_some() {
+            return Err(unsupported(format!(
+                "the text of `{name}` is not simulated; use `du`"
+            )));
+        }
         if path.starts_with(['/', '~'])
             && let Some(text) = self.stored(name)?
         {

@@ -6,6 +6,7 @@ mod disk;
 mod docker;
 mod kubectl;
 pub(super) mod logs;
+mod network;
 mod scale;
 mod systemd;
 
@@ -125,6 +126,11 @@ impl Machine<'_> {
             "df" => Self::df,
             "du" => Self::du,
             "iostat" => Self::iostat,
+            "find" => Self::find_files,
+            "ping" => Self::ping,
+            "nc" | "ncat" | "netcat" | "telnet" => Self::nc,
+            "dig" | "nslookup" | "host" | "getent" => Self::look_up,
+            "openssl" => Self::openssl,
             "hostname" => Self::hostname,
             _ => return None,
         };
@@ -136,6 +142,17 @@ impl Machine<'_> {
         let host = self.state.host.clone().ok_or_else(|| self.no_host())?;
         expand::check_set(&[&host])?;
         self.print(&format!("{host}\n"))
+    }
+
+    /// The current broker's `server.properties`.
+    pub(super) fn server_properties(&mut self) -> Result<String, String> {
+        self.backend.settle();
+        let broker = self.current_broker()?;
+        let host = Some(Peer::Broker(broker));
+        (self.backend).inspected("cat server.properties", Verb::DescribeConfigs, host);
+        let all = crate::command::tools::properties::of(self.backend.simulation(), broker);
+        let lines = all.iter().map(|(key, value)| format!("{key}={value}"));
+        Ok(super::filters::unlines(lines))
     }
 
     fn of_peer(&self, peer: Peer) -> Vec<Process> {

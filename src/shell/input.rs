@@ -286,6 +286,19 @@ pub(super) fn has_operator(command: &str) -> bool {
     })
 }
 
+/// Whether a command starts as only a `PromQL` expression does: with a call or a series.
+pub(super) fn is_promql(command: &str) -> bool {
+    let start = pattern!(
+        r"(?x) ^ \s* (?:
+          [a-z][a-z0-9_]* \( \s* [^)\s]
+        | (?: sum|avg|min|max|count|topk|bottomk ) \s+ (?: (?: by|without ) \s* )? \( \s* [^)\s]
+        | (?: up | (?: kafka|jvm|node|librdkafka|kubelet|kdrill ) _ [A-Za-z0-9_]+ )
+          (?: \s*$ | \s* [{\[|] | \s+ [<>=!*/+-]=? \s ) )"
+    );
+    let first = command.trim_start().split('(').next().unwrap_or_default();
+    start.is_match(command) && !is_in(first, "if for while until time query")
+}
+
 /// The expression of a `query` line and the pipeline after it. `PromQL` has no `|` operator.
 pub(crate) fn query(command: &str) -> Option<(&str, &str)> {
     if command.split_whitespace().next()? != "query" {

@@ -460,7 +460,9 @@ fn metadata_shows_a_wrong_advertised_address_and_no_dead_broker() {
     assert!(listed.contains(" 3 brokers:") && listed.contains("broker 2 at localhost:9092"));
     let all = say(session, "kafka-configs.sh --describe --broker 2 --all");
     assert!(
-        all.contains(" advertised.listeners=PLAINTEXT://localhost:9092 "),
+        all.contains(
+            " advertised.listeners=PLAINTEXT://localhost:9092,REPLICATION://broker-2:9091 "
+        ),
         "{all}"
     );
     let versions = say(session, "kafka-broker-api-versions.sh");

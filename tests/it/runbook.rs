@@ -371,7 +371,7 @@ fn a_step_is_ticked_by_a_key_or_by_typing_its_command() {
 #[test]
 fn an_unsupported_command_is_unsupported_without_its_values() {
     let commands = [
-        ("ping <broker-address>", "unsupported"),
+        ("traceroute <broker-address>", "unsupported"),
         (
             "confluent kafka topic describe <topic> --cluster {{ cluster }}",
             "unsupported",

@@ -1,6 +1,7 @@
 //! Commands as runbooks write them, in a run of four brokers of which broker 3 is dead.
 
 mod blocks;
+mod evidence;
 mod filters;
 mod hosts;
 mod markdown;

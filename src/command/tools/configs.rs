@@ -4,6 +4,7 @@ pub(crate) mod brokers;
 mod listing;
 pub(crate) mod output;
 pub(crate) mod quotas;
+mod scram;
 
 use crate::kafka::config::shown;
 use crate::kafka::config::topic;
@@ -118,7 +119,10 @@ impl Resolver<'_> {
         let changes = self.changes(tool)?;
         match entity {
             Entity::Topic(topic) => Ok(self.topic_changes(topic, changes)?.into()),
-            Entity::Quota(entity) => self.quota(&entity, &changes),
+            Entity::Quota(entity) => match self.scram(tool, &entity, &changes)? {
+                Some(renewal) => Ok(renewal),
+                None => self.quota(&entity, &changes),
+            },
         }
     }
 

@@ -1,7 +1,7 @@
 //! `kafka-dump-log.sh` (`DumpLogSegments`). It reads disks, those of dead brokers too.
 //!
-//! Simplifications: timestamps are milliseconds since the run began, and that of a batch whose
-//! records are not stored is its append; `crc` is made of the header alone; generated values have a
+//! Simplifications: the timestamp of a batch whose records are not stored is that of
+//! its append; `crc` is made of the header alone; generated values have a
 //! size and no content. What is left out is said in a line that begins with `# kdrill:`.
 
 use crate::kafka::settings::{CompressionType, TimestampType};
@@ -24,8 +24,7 @@ const FOLDED: &str = "# kdrill: earlier batches are not stored; history = \"batc
 const NO_RECORDS: &str = "# kdrill: records are not stored; history = \"records\" keeps them\n";
 const CLEANED: &str = "# kdrill: compacted segments are not shown\n";
 
-/// A broker's `log.dirs` is this and its id.
-pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
+pub(crate) use crate::sim::simulation::health::LOG_DIR;
 
 /// Flags of `DumpLogSegments`.
 #[derive(Debug, clap::Args)]
@@ -289,7 +288,10 @@ impl Dump<'_> {
             Some(TimestampType::LogAppendTime) => ("LogAppendTime", batch.appended),
             _ => ("CreateTime", created.unwrap_or(batch.appended)),
         };
-        format!("{clock}: {}", at.as_millis())
+        format!(
+            "{clock}: {}",
+            super::common::epoch_ms(self.simulation, at.as_millis())
+        )
     }
 }
 

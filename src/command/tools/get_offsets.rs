@@ -37,7 +37,7 @@ pub(crate) struct KafkaGetOffsets {
     /// Comma-separated list of T, T:0 or T:0-3 (end exclusive)
     #[arg(long, value_name = "T:N-M,…")]
     topic_partitions: Option<String>,
-    /// `latest` (-1), `earliest` (-2), `max-timestamp` (-3), or milliseconds since the run began
+    /// `latest` (-1), `earliest` (-2), `max-timestamp` (-3), or a Unix timestamp in milliseconds
     #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     time: Option<String>,
 }
@@ -51,7 +51,7 @@ impl Resolver<'_> {
             Some(other) => OffsetTime::At(other.parse().map_err(|_| {
                 let message = format!(
                     "Error occurred: Malformed time argument {other}: expected latest (-1), \
-                     earliest (-2), max-timestamp (-3) or milliseconds since the run began"
+                     earliest (-2), max-timestamp (-3) or a timestamp in milliseconds"
                 );
                 Problem::new(message, self.place.of(other)).hint(USAGE)
             })?),

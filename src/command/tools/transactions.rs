@@ -1,5 +1,6 @@
 //! `kafka-transactions.sh`: flags, parser, rendering and output (`TransactionsCommand`).
 
+use crate::kafka::transactions_command::TransactionsAnswer;
 use crate::sim::Simulation;
 use crate::sim::command::{
     AbortTransaction, Command, HangingScope, Inquiry, TransactionToAbort, TransactionsInquiry,
@@ -294,7 +295,21 @@ pub(crate) fn answer(
     inquiry: &TransactionsInquiry,
     simulation: &Simulation,
 ) -> Result<String, String> {
-    let answer = simulation.transactions_answer(inquiry)?;
+    let mut answer = simulation.transactions_answer(inquiry)?;
+    let times: Vec<&mut u64> = match &mut answer {
+        TransactionsAnswer::Listed(_) => Vec::new(),
+        TransactionsAnswer::Described(it) => it.started_ms.iter_mut().map(|it| &mut it.0).collect(),
+        TransactionsAnswer::Producers(all) => {
+            all.iter_mut().map(|it| &mut it.last_timestamp_ms).collect()
+        }
+        TransactionsAnswer::Hanging(all) => {
+            let producers = all.iter_mut().map(|it| &mut it.producer);
+            producers.map(|it| &mut it.last_timestamp_ms).collect()
+        }
+    };
+    for time in times {
+        *time = super::common::epoch_ms(simulation, *time);
+    }
     Ok(answer.table())
 }
 

@@ -21,9 +21,43 @@ const KUBELET: [Alias; 3] = [
     disk(DISK_FREE, "kubelet_volume_stats_available_bytes"),
     disk("kdrill-disk-used-bytes", "kubelet_volume_stats_used_bytes"),
 ];
-const NODE_EXPORTER: [Alias; 2] = [
+const NODE_EXPORTER: [Alias; 4] = [
     disk(DISK_SIZE, "node_filesystem_size_bytes"),
     disk(DISK_FREE, "node_filesystem_avail_bytes"),
+    disk(
+        "kdrill-disk-busy-seconds",
+        "node_disk_io_time_seconds_total",
+    ),
+    disk("kdrill-bytes-appended", "node_disk_written_bytes_total"),
+];
+const HEAP_USED: &str = "kdrill-heap-used-bytes";
+const HEAP_SIZE: &str = "kdrill-heap-size-bytes";
+/// The JMX exporter's names from version 1.0, and before it.
+const JVM: [Alias; 4] = [
+    (
+        Role::Server,
+        Scope::Broker,
+        HEAP_USED,
+        "jvm_memory_used_bytes",
+    ),
+    (
+        Role::Server,
+        Scope::Broker,
+        HEAP_SIZE,
+        "jvm_memory_max_bytes",
+    ),
+    (
+        Role::Server,
+        Scope::Broker,
+        HEAP_USED,
+        "jvm_memory_bytes_used",
+    ),
+    (
+        Role::Server,
+        Scope::Broker,
+        HEAP_SIZE,
+        "jvm_memory_bytes_max",
+    ),
 ];
 const BURROW: [Alias; 2] = [
     (
@@ -97,6 +131,10 @@ impl Family {
         self.scope.metric(subject, self.index)
     }
 
+    pub(crate) fn definition(&self) -> &'static Definition {
+        &self.scope.definitions()[self.index]
+    }
+
     /// The labels of one series, without those of its target.
     pub(crate) fn labels(
         &self,
@@ -123,6 +161,9 @@ impl Family {
         match self.scope {
             Scope::Java | Scope::JavaTopic | Scope::JavaNode => {
                 labels.push(("client_type", "producer".to_owned()));
+            }
+            Scope::Broker if matches!(self.definition().name, HEAP_USED | HEAP_SIZE) => {
+                labels.push(("area", "heap".to_owned()));
             }
             Scope::Member => labels.push(("client_type", "consumer".to_owned())),
             _ => {}
@@ -166,6 +207,7 @@ impl Profile {
             Self::Jmx | Self::Wikimedia => aliases.extend(NODE_EXPORTER.into_iter().chain(BURROW)),
         }
         aliases.extend((self == Self::Jmx).then_some(CONTROL_PLANE_IDLE));
+        aliases.extend(JVM.into_iter().filter(|_| self != Self::Kdrill));
         let mut families = Vec::new();
         for &scope in Scope::VARIANTS {
             for (index, definition) in scope.definitions().iter().enumerate() {
@@ -188,7 +230,13 @@ impl Profile {
                     .iter()
                     .filter(|it| (it.1, it.2) == (scope, definition.name))
                 {
-                    add(alias.0, (alias.3.to_owned(), Kind::Gauge));
+                    let is_counter = alias.3.ends_with("_total");
+                    let kind = if is_counter {
+                        Kind::Counter
+                    } else {
+                        Kind::Gauge
+                    };
+                    add(alias.0, (alias.3.to_owned(), kind));
                 }
             }
         }

@@ -12,6 +12,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex, TopicPartition};
+use crate::sim::simulation::health::LOG_DIR;
 use crate::sim::simulation::monitoring::{Meters, Voter};
 use crate::sim::view::{ProcessState, RdkafkaFigure};
 
@@ -30,7 +31,7 @@ pub(crate) enum Target {
     Consumer(ConsumerIndex),
     KafkaExporter,
     Burrow,
-    /// A broker's disk that has a size.
+    /// A broker's disk. The kubelet reports only one that has a size.
     #[strum(serialize = "node")]
     Disk(BrokerIndex),
     #[strum(serialize = "kdrill")]
@@ -80,10 +81,10 @@ impl Target {
             all.push((Self::Burrow, true));
         }
         if profile != Profile::Kdrill {
-            let sized = config
+            let disks = config
                 .broker_indices()
-                .filter(|&it| simulation.disk_size(it).is_some());
-            all.extend(sized.map(|it| (Self::Disk(it), true)));
+                .filter(|&it| profile != Profile::Strimzi || simulation.disk_size(it).is_some());
+            all.extend(disks.map(|it| (Self::Disk(it), true)));
         }
         all.push((Self::Simulator, true));
         all
@@ -134,6 +135,10 @@ impl Target {
                 topics
                     .map(|topic| Subject::BrokerTopic(it, topic))
                     .collect()
+            }
+            (Self::Broker(it), Scope::Quota) => {
+                let holders = simulation.quota_holders(it).into_iter();
+                holders.map(|holder| Subject::Quota(it, holder)).collect()
             }
             (Self::Broker(it), Scope::Replica) => {
                 let replicas = simulation.replicas_of(it).iter();
@@ -198,7 +203,12 @@ impl Target {
                 }
                 match self {
                     Self::Burrow => add("cluster", CLUSTER),
-                    Self::Disk(_) => add("mountpoint", "/var/lib/kafka"),
+                    Self::Disk(it) => {
+                        add(
+                            "mountpoint",
+                            &format!("{LOG_DIR}{}", names::broker(config, it)),
+                        );
+                    }
                     _ => {}
                 }
             }

@@ -196,6 +196,7 @@ impl MetricId {
             Subject::Transaction(_)
             | Subject::Controller(_)
             | Subject::BrokerTopic(..)
+            | Subject::Quota(..)
             | Subject::GroupTopic(..)
             | Subject::GroupPartition(..)
             | Subject::Replica(..) => return None,

@@ -187,6 +187,13 @@ fn of_broker(path: &str, config: &Config) -> Resolved {
             let subject = Subject::BrokerTopic(broker, topic);
             find("broker topic", Scope::BrokerTopic.metrics(subject), name)
         }),
+        ("producer", rest) => {
+            let producers = config.producers.iter().map(|it| Some(it.name.as_str()));
+            named("producer", producers, rest, |index, name| {
+                let subject = Subject::Quota(broker, ProducerIndex(index));
+                find("quota", Scope::Quota.metrics(subject), name)
+            })
+        }
         _ => find(
             "broker",
             Scope::Broker.metrics(Subject::Broker(broker)),

@@ -31,6 +31,8 @@ pub(crate) enum Subject {
     GroupTopic(GroupIndex, TopicIndex),
     GroupPartition(GroupIndex, TopicPartition),
     Replica(BrokerIndex, TopicPartition),
+    /// The quota that a broker applies to a producer.
+    Quota(BrokerIndex, ProducerIndex),
 }
 
 /// An object in librdkafka's statistics JSON.
@@ -91,6 +93,7 @@ impl Subject {
             Self::Transaction(it) => path(&["txn", transactional_id(config, it).unwrap_or("?")]),
             Self::Controller(_) => path(&["controller"]),
             Self::BrokerTopic(it, index) => nested(Self::Broker(it), Self::Topic(index)),
+            Self::Quota(it, producer) => nested(Self::Broker(it), Self::Producer(producer)),
             Self::GroupTopic(it, index) => nested(Self::Group(it), Self::Topic(index)),
             Self::GroupPartition(it, name) => nested(Self::Group(it), Self::Partition(name)),
             Self::Replica(it, partition) => {
@@ -131,6 +134,7 @@ impl Subject {
             Self::GroupTopic(it, index) => joined(group(it), [topic(index)]),
             Self::GroupPartition(it, name) => joined(group(it), partition(name)),
             Self::BrokerTopic(it, index) => joined(broker(it), [topic(index)]),
+            Self::Quota(it, producer) => client(producer, broker(it)),
             Self::Replica(it, name) => joined(broker(it), partition(name)),
             Self::Member(it) => vec![("member", names::consumer(config, it))],
             Self::Ledger | Self::Controller(_) => Vec::new(),

@@ -96,10 +96,10 @@ impl Setup {
             .collect()
     }
 
-    /// Why a query can have no result in any scenario.
-    pub(crate) fn unknown_series(&self, query: &Query) -> Option<String> {
+    /// The series for lack of which a query has no result in any scenario, and all known names.
+    pub(crate) fn unknown_series(&self, query: &Query) -> Option<(String, SortedSet<String>)> {
         let known = known_names(&self.groups, &self.naming);
-        missing(query, &known).map(|it| unknown_series(it, Some(&known)))
+        Some((written(missing(query, &known)?), known))
     }
 
     /// Why a rule that compares the samples of a range never has two of them.
@@ -204,9 +204,13 @@ fn missing<'a>(query: &'a Query, known: &SortedSet<String>) -> Option<&'a Select
     })
 }
 
+fn written(selector: &Selector) -> String {
+    (selector.name()).map_or_else(|| selector.to_string(), str::to_owned)
+}
+
 /// Suggests the nearest of the `known` names.
 fn unknown_series(selector: &Selector, known: Option<&SortedSet<String>>) -> String {
-    let name = (selector.name()).map_or_else(|| selector.to_string(), str::to_owned);
+    let name = written(selector);
     match known.and_then(|known| nearest(&name, known.iter().map(String::as_str))) {
         Some(near) => format!("unknown series `{name}`; did you mean `{near}`?"),
         None => format!("unknown series `{name}`"),

@@ -1,17 +1,19 @@
-//! `df`, `du` and `iostat` for a broker's log directory.
+//! `df`, `du`, `ls`, `find` and `iostat` for a broker's log directory.
 
 use super::{row, table};
 use crate::command::tools::dump_log::LOG_DIR;
 use crate::compact::Sort;
 use crate::shell::expand;
 use crate::shell::files::base_name;
-use crate::shell::machine::{Machine, Status};
+use crate::shell::machine::{Machine, Status, Stop, unsupported};
 use crate::shell::options::Options;
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::Verb;
 use crate::text::strings::append;
 
+/// The file that `disk full` leaves in the log directory.
+const FILLER: &str = "debug.log";
 const DEVICE: &str = "sdb";
 /// The free space that is shown for a disk without `disk-size`.
 const UNLIMITED_BYTES: u64 = 1 << 40;
@@ -39,17 +41,160 @@ fn size(bytes: u64, options: &Options) -> String {
     }
 }
 
+/// Whether a name fits a pattern with at most one `*`.
+fn matches(pattern: &str, name: &str) -> bool {
+    match pattern.split_once('*') {
+        Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
+        None => name == pattern,
+    }
+}
+
 impl Machine<'_> {
-    /// The current host's broker, or the one whose log directory is named, and that directory.
+    /// The broker whose log directory a path is in, or else that of the current host.
+    fn broker_of(&self, path: &str) -> Result<BrokerIndex, String> {
+        let id = path
+            .strip_prefix(LOG_DIR)
+            .and_then(|it| it.split('/').next());
+        let named = id.and_then(|it| self.backend.names().broker(it));
+        named.map_or_else(|| self.current_broker(), Ok)
+    }
+
+    fn filler_bytes(&self, broker: BrokerIndex) -> Option<u64> {
+        let simulation = self.backend.simulation();
+        let bytes = simulation.disk_filler(broker)?;
+        Some(
+            simulation
+                .disk_size(broker)
+                .map_or(UNLIMITED_BYTES, |_| bytes),
+        )
+    }
+
+    /// The names and sizes in a broker's log directory.
+    fn entries(&self, broker: BrokerIndex) -> Vec<(String, u64)> {
+        let simulation = self.backend.simulation();
+        let replicas = simulation.replica_sizes(broker);
+        let mut entries: Vec<_> = replicas
+            .map(|(it, bytes)| (simulation.partition_name(it), bytes))
+            .chain(self.filler_bytes(broker).map(|it| (FILLER.to_owned(), it)))
+            .collect();
+        entries.stable_sort();
+        entries
+    }
+
+    /// The broker, if a path names the file that fills its disk.
+    pub(in crate::shell) fn filler_at(&self, path: &str) -> Option<BrokerIndex> {
+        let name = base_name(path);
+        let is_named = name != "*" && matches(name, FILLER) && !path.starts_with("/var/log");
+        let broker = is_named.then(|| self.broker_of(path).ok())??;
+        self.filler_bytes(broker).map(|_| broker)
+    }
+
+    /// Removes the file that fills a disk, and says whether the path named it.
+    pub(in crate::shell) fn remove_filler(&mut self, path: &str) -> Result<bool, Stop> {
+        let Some(broker) = self.filler_at(path) else {
+            return Ok(false);
+        };
+        let id = self.backend.names().broker_name(broker);
+        let line = format!("rm {LOG_DIR}{id}/{FILLER}");
+        self.backend
+            .free_disk(broker, &line)
+            .map_err(Stop::Failed)?;
+        self.backend.settle();
+        Ok(true)
+    }
+
+    /// Lists the log directory, or some of its entries.
+    pub(in crate::shell) fn ls(&mut self, options: &Options) -> Status {
+        let path = options.operands[0].trim_end_matches('/').to_owned();
+        let last = base_name(&path);
+        let is_data = path.starts_with(LOG_DIR) || path.contains("lib/kafka") || last == FILLER;
+        if !is_data || options.operands.len() > 1 || self.backend.names().partition(last).is_some()
+        {
+            return Err(unsupported(format!(
+                "listing `{path}` is not simulated; use `ls {LOG_DIR}ID`, `cat server.properties` \
+                 or `tail server.log`"
+            )));
+        }
+        self.backend.settle();
+        let (broker, _) = self.inspect_disk("df", Verb::DiskUsage, Some(&path))?;
+        let mut entries = self.entries(broker);
+        entries.retain(|it| last != FILLER && !last.contains('*') || matches(last, &it.0));
+        let mut rows = Vec::new();
+        for (name, bytes) in entries {
+            let (mode, bytes) = match name.as_str() {
+                FILLER => ("-rw-r--r--", bytes),
+                _ => ("drwxr-xr-x", 4096),
+            };
+            let shown = if options.has("h") {
+                size(bytes, options)
+            } else {
+                bytes.to_string()
+            };
+            let cells = [mode, "1", "kafka", "kafka", &shown, &name];
+            rows.push(row(if options.has("l") {
+                &cells
+            } else {
+                &cells[5..]
+            }));
+        }
+        self.print(&crate::shell::filters::aligned(&rows, " "))
+    }
+
+    /// `find -size +N`, which sees every large file except log segments.
+    pub(super) fn find_files(&mut self, words: &[String]) -> Status {
+        let usage = || unsupported("only `find PATH -size +N` is simulated; or use `du`");
+        let (mut least, mut name, mut action) = (None, "*", &[][..]);
+        let path = words
+            .get(1)
+            .filter(|it| !it.starts_with(['-']) && !it.starts_with("/var/log"));
+        let mut rest = &words[1 + usize::from(path.is_some())..];
+        while let [flag, others @ ..] = rest {
+            let value = others.first().map_or("", String::as_str);
+            let used = match (flag.as_str(), value) {
+                ("-xdev" | "-print", _) => 0,
+                ("-type", "f") => 1,
+                ("-name", _) if !value.is_empty() => {
+                    name = value;
+                    1
+                }
+                ("-size", _) => {
+                    let amount = value.strip_prefix('+').ok_or_else(usage)?.to_uppercase();
+                    least = crate::command::units::size(&format!("{amount}i")).ok();
+                    1
+                }
+                ("-delete" | "-ls" | "-exec", _) => {
+                    action = rest;
+                    others.len()
+                }
+                _ => return Err(usage()),
+            };
+            rest = &others[used..];
+        }
+        let least = least.ok_or_else(usage)?;
+        let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
+        self.note("note: log segments are not listed");
+        if self.filler_bytes(broker).is_none_or(|it| it <= least) || !matches(name, FILLER) {
+            return Ok(0);
+        }
+        let file = format!("{directory}/{FILLER}");
+        let command = match action {
+            [] => return self.print(&format!("{file}\n")),
+            [only] if only == "-delete" => row(&["rm", &file]),
+            [only] if only == "-ls" => row(&["ls", "-l", &file]),
+            [_, command @ .., _] => command.iter().map(|it| it.replace("{}", &file)).collect(),
+            [_] => return Err(usage()),
+        };
+        self.nested(|it| it.dispatch(&command))
+    }
+
+    /// [`Self::broker_of`], and its log directory.
     fn inspect_disk(
         &mut self,
         tool: &str,
         verb: Verb,
         path: Option<&String>,
     ) -> Result<(BrokerIndex, String), String> {
-        let id = path.and_then(|it| it.strip_prefix(LOG_DIR)?.split('/').next());
-        let named = id.and_then(|it| self.backend.names().broker(it));
-        let broker = named.map_or_else(|| self.current_broker(), Ok)?;
+        let broker = self.broker_of(path.map_or("", |it| it))?;
         let id = self.backend.names().broker_name(broker);
         self.backend
             .inspected(tool, verb, Some(Peer::Broker(broker)));
@@ -61,7 +206,7 @@ impl Machine<'_> {
         let path = options.operands.first().filter(|it| !expand::is_unset(it));
         let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
         let simulation = self.backend.simulation();
-        let stored = simulation.disk_used(broker);
+        let stored = simulation.volume_used(broker);
         let total = simulation.disk_size(broker);
         let total = total
             .unwrap_or(stored.saturating_add(UNLIMITED_BYTES))
@@ -89,51 +234,44 @@ impl Machine<'_> {
                 "Use%",
                 "Mounted on",
             ]),
-            row(&[
-                &device,
-                "xfs",
-                &total,
-                &used,
-                &rest,
-                &share,
-                path.unwrap_or(&directory),
-            ]),
+            row(&[&device, "xfs", &total, &used, &rest, &share, &directory]),
         ];
         if !options.has("T") {
             for row in &mut rows {
                 row.remove(1);
             }
         }
+        if path.is_some_and(|it| it.starts_with("/var/log") || it == "/") {
+            self.note("note: only the data volume is simulated");
+        }
         self.print(&table(&rows))
     }
 
     /// Every path stands for the log directory, or for partitions in it.
     pub(super) fn du(&mut self, words: &[String]) -> Status {
-        const OPTIONS: &str = "h,human-readable k m s,summarize x d,max-depth=";
+        const OPTIONS: &str = "h,human-readable k m s,summarize a,all x d,max-depth=";
         let options = Options::parse(words, OPTIONS)?;
         let path = options.operands.first();
         if options.operands.len() > 1 || path.is_some_and(|it| it.starts_with("/var/log")) {
             return Err("du: only one path, in the broker's data directory, is simulated".into());
         }
         let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
-        let path = path.map_or(directory, |it| expand::shown(it.trim_end_matches('/')));
+        let is_inside =
+            |it: &&String| !directory.starts_with(it.trim_end_matches('*')) || *it == "*";
+        let path = path
+            .filter(is_inside)
+            .map(|it| expand::shown(it.trim_end_matches('/')));
+        let path = path.unwrap_or(directory);
         let simulation = self.backend.simulation();
-        let replicas = simulation.replica_sizes(broker);
-        let mut replicas: Vec<_> = replicas
-            .map(|(it, bytes)| (simulation.partition_name(it), bytes))
-            .collect();
-        replicas.stable_sort();
+        let replicas = self.entries(broker);
         let (last, mut text) = (base_name(&path), String::new());
-        let is_named = |name: &str| match last.strip_suffix('*') {
-            Some(prefix) => name.starts_with(prefix),
-            None => name == last,
-        };
-        let is_directory = !last.contains('*') && self.backend.names().partition(last).is_none();
+        let is_directory =
+            !last.contains('*') && last != FILLER && self.backend.names().partition(last).is_none();
         let lists = !options.has("s") && options.value("d") != Some("0");
         for (name, bytes) in &replicas {
             let folder = match is_directory {
                 true if lists => format!("{path}/"),
-                false if is_named(name) => path[..path.len() - last.len()].to_owned(),
+                false if matches(last, name) => path[..path.len() - last.len()].to_owned(),
                 _ => continue,
             };
             append(
@@ -141,7 +279,7 @@ impl Machine<'_> {
                 format_args!("{}\t{folder}{name}\n", size(*bytes, &options)),
             );
         }
-        let used = simulation.disk_used(broker);
+        let used = simulation.disk_used(broker) + self.filler_bytes(broker).unwrap_or(0);
         let others = used.saturating_sub(replicas.iter().map(|it| it.1).sum());
         if is_directory {
             append(
@@ -149,7 +287,7 @@ impl Machine<'_> {
                 format_args!("{}\t{path}\n", size(used, &options)),
             );
         } else if text.is_empty() {
-            return Err(format!("du: {path}: no such partition on this broker").into());
+            return Err(format!("du: {path}: no such file on this broker").into());
         } else if last == "*" && others > 0 {
             let others = crate::text::number::bytes(others);
             self.note(&format!("note: {others} of older data are not listed"));

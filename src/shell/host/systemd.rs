@@ -141,7 +141,7 @@ impl Machine<'_> {
     pub(super) fn server_script(&mut self, words: &[String]) -> Status {
         let starts = base_name(&words[0]).contains("start");
         if words.iter().any(|it| it.starts_with("--")) {
-            let hint = "change a broker with `kafka-configs.sh --alter`";
+            let hint = crate::shell::absent::STATIC_CHANGE;
             return Err(unsupported(format!(
                 "options of the server scripts are not supported\n{hint}"
             )));

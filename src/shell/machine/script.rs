@@ -76,7 +76,10 @@ impl Machine<'_> {
 
     fn complete_command(&mut self, command: &str) -> Status {
         match self.parse(command)? {
-            Parsed::Line(line) => self.execute(&line),
+            Parsed::Line(line) => {
+                self.state.status = self.execute(&line)?;
+                Ok(self.state.status)
+            }
             Parsed::Lists(lists) => lists.iter().try_fold(0, |_, it| self.list(it)),
         }
     }
@@ -84,7 +87,12 @@ impl Machine<'_> {
     fn parse(&mut self, command: &str) -> Result<Parsed, Stop> {
         let is_set = |name: &str| self.state.variables.contains_key(name);
         let is_own = |name| self.state.aliases.contains_key(name);
-        let is_alias = command.split_whitespace().next().is_some_and(is_own);
+        let first = command.split_whitespace().next();
+        let is_alias = first.is_some_and(is_own);
+        let is_function = first.is_some_and(|it| self.state.functions.contains_key(it));
+        if !is_alias && !is_function && input::is_promql(command) {
+            return self.parse(&format!("query {command}"));
+        }
         if !is_alias && input::is_plain(command, self.backend.names(), is_set) {
             return Ok(Parsed::Line(command.to_owned()));
         }

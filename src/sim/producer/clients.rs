@@ -66,7 +66,7 @@ impl Producer {
         self.next_client == NextClient::NoneAfterFailedSend
     }
 
-    fn thread_time(&self, config: &Config) -> ThreadTime {
+    fn thread_time(&self, config: &Config, created: SimTime) -> ThreadTime {
         let loads = &config.producers[self.me.index()].loads;
         let times = self
             .work
@@ -74,6 +74,7 @@ impl Producer {
             .map(|(&load, work)| (loads[load].topic, work.callback_time));
         ThreadTime {
             callback_times: times.filter(|(_, time)| *time > SimSpan::ZERO).collect(),
+            created,
             ..ThreadTime::default()
         }
     }
@@ -97,7 +98,7 @@ impl Producer {
         }
         let parts = (
             ClientTransport::of(self.settings.component(), &self.given),
-            self.thread_time(ctx.config),
+            self.thread_time(ctx.config, ctx.now),
         );
         let earlier = self.client.take();
         if let Some(earlier) = &earlier {

@@ -14,6 +14,10 @@ pub struct ThreadTime {
     pub(super) callbacks_until: SimTime,
     pub(super) callbacks: Utilization,
     pub(super) compression: BusyThreads,
+    /// When the client was created.
+    pub(super) created: SimTime,
+    /// The time that all callbacks take, including those that are still running.
+    pub(super) callback_total: SimSpan,
 }
 
 impl ThreadTime {
@@ -24,12 +28,26 @@ impl ThreadTime {
             let took = each.times(records.into());
             self.callbacks_until = self.callbacks_until.max(now) + took;
             self.callbacks.add(now, took);
+            self.callback_total += took;
         }
     }
 
     #[inline]
     pub(super) fn is_in_callback(&self, now: SimTime) -> bool {
         now < self.callbacks_until
+    }
+
+    /// The client's age, less the time spent in callbacks.
+    pub(super) fn outside_callbacks(&self, now: SimTime) -> SimSpan {
+        (now.max(self.callbacks_until)).since(self.created + self.callback_total)
+    }
+
+    /// The recent share of time outside callbacks.
+    pub(super) fn share_outside_callbacks(&self, now: SimTime) -> f64 {
+        if self.callback_total == SimSpan::ZERO {
+            return 1.0;
+        }
+        (1.0 - self.callbacks.share(now)).max(0.0)
     }
 
     /// Accounts for compressing a batch, and returns how long that takes.

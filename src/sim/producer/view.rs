@@ -14,7 +14,7 @@ use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::idempotence::ProducerIdState;
 use crate::sim::protocol::request::Requests;
 use crate::sim::runtime::network::Network;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::queues::PartitionQueue;
 use crate::sim::view::{
     BufferView, ConnectionState, ConnectionView, ProcessState, ProducerTotals, ProducerView,
@@ -135,6 +135,12 @@ impl Producer {
         self.live_client()?.java()?.metric(metric, now)
     }
 
+    /// `io-waittime-total`, which Kafka 4.0 removed.
+    pub(crate) fn legacy_io_wait(&self, now: SimTime) -> Option<SimSpan> {
+        let client = self.live_client()?.java()?;
+        (!client.settings.version.at_least(4, 0)).then(|| client.time.outside_callbacks(now))
+    }
+
     /// `bufferpool-wait-ratio` as it would read if all waits ended now.
     pub fn true_wait_ratio(&self, now: SimTime) -> Option<f64> {
         let client = self.java_client()?;
@@ -234,6 +240,14 @@ impl Client {
                 };
                 Some(self.connections.iter().filter(open).count() as f64)
             }
+            M::IoWaitRatio => Some(self.time.share_outside_callbacks(now)),
+            M::IoRatio => Some(0.0),
+            // KIP-773 added these names.
+            M::IoWaitTimeNsTotal | M::IoTimeNsTotal if !self.settings.version.at_least(3, 1) => {
+                None
+            }
+            M::IoWaitTimeNsTotal => Some(self.time.outside_callbacks(now).as_nanos() as f64),
+            M::IoTimeNsTotal => Some(0.0),
             metric => self.metrics.read(metric, now.as_millis()),
         }
     }

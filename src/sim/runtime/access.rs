@@ -15,11 +15,12 @@ use crate::kafka::acl::{self, AclOperation, Authorizer, ResourceType};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
-use crate::kafka::transport::ClientTransport;
+use crate::kafka::transport::{ClientTransport, Mechanism};
 use crate::sim::config::{Config, Peer};
 use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex};
 use crate::sim::operation::{Address, AddressFault, Credential, Validity};
+use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug)]
 pub struct Access {
@@ -31,6 +32,8 @@ pub struct Access {
     listeners: Arc<[Listeners]>,
     /// In command order; the last rule that matches applies.
     addresses: Vec<(Address, Peer, Option<AddressFault>)>,
+    /// The last expiry or renewal of each credential, oldest first.
+    changes: Vec<(Credential, Validity, SimTime)>,
     pub(crate) authorizer: Option<Authorizer>,
 }
 
@@ -80,6 +83,7 @@ impl Access {
                 .map(|it| Listeners::of(&it.given))
                 .collect(),
             addresses: Vec::new(),
+            changes: Vec::new(),
             authorizer: environment
                 .acls
                 .as_ref()
@@ -107,6 +111,23 @@ impl Access {
     /// With its type: `User:app`.
     pub(crate) fn principal(&self, client: ClientIndex) -> &Arc<str> {
         &self.clients[&client].principal
+    }
+
+    /// `None` for a clone or a tool that has not started.
+    pub(crate) fn known_principal(&self, client: ClientIndex) -> Option<&Arc<str>> {
+        Some(&self.clients.get(&client)?.principal)
+    }
+
+    /// Whether a client logs in as this principal with this mechanism.
+    pub(crate) fn has_login(&self, principal: &str, mechanism: Mechanism) -> bool {
+        let mut clients = self.clients.values();
+        clients.any(|it| *it.principal == *principal && it.transport.sasl == Some(mechanism))
+    }
+
+    /// When one of these credentials last expired or was renewed.
+    pub(crate) fn last_change(&self, of: &[Credential]) -> Option<(Validity, SimTime)> {
+        let (_, validity, at) = self.changes.iter().rfind(|it| of.contains(&it.0))?;
+        Some((*validity, *at))
     }
 
     /// Whether the ACLs allow an operation. Without an authorizer, everything is allowed.
@@ -188,7 +209,14 @@ impl Access {
         })
     }
 
-    pub(crate) fn set_credential(&mut self, credential: &Credential, validity: Validity) {
+    pub(crate) fn set_credential(
+        &mut self,
+        credential: &Credential,
+        validity: Validity,
+        at: SimTime,
+    ) {
+        self.changes.retain(|it| it.0 != *credential);
+        self.changes.push((credential.clone(), validity, at));
         let affected = self
             .clients
             .values_mut()

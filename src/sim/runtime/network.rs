@@ -374,6 +374,11 @@ impl Network {
         self.links[link.0 as usize].now.latency
     }
 
+    /// The share of packets that a link loses, in parts per million.
+    pub(crate) fn loss_ppm(&self, link: LinkIndex) -> u32 {
+        self.links[link.0 as usize].now.loss_ppm
+    }
+
     /// What becomes of a message that is due to arrive now.
     #[inline]
     pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {

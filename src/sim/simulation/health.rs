@@ -1,18 +1,24 @@
 //! Views of sockets, hosts, threads, disks, heaps and logins.
 
+use crate::compact::SortedSet;
 use crate::kafka::acl::Authorizer;
-use crate::sim::config::Config;
+use crate::kafka::quota::QuotaSensor;
+use crate::kafka::transport::Mechanism;
+use crate::sim::config::{Config, Peer};
 use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
-use crate::sim::operation::Credential;
+use crate::sim::operation::{Address, AddressFault, Credential, Validity};
 use crate::sim::runtime::access::Access;
 use crate::sim::runtime::network::Way;
 use crate::sim::simulation::Simulation;
 use crate::sim::symptom::{Logins, Seen, SymptomKind};
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::Abort;
 
 pub(crate) use super::operations::NO_AUTHORIZER;
+
+/// A broker's `log.dirs`, and the mount point of its volume, is this and its id.
+pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
 
 /// Shares of recent time, from 0 to about 1.
 #[derive(Clone, Copy, Debug, Default)]
@@ -77,6 +83,53 @@ impl Simulation {
     /// Fails if no client depends on this credential.
     pub(crate) fn check_credential(&self, credential: &Credential) -> Result<(), String> {
         self.access.check(credential)
+    }
+
+    pub(crate) fn has_login(&self, principal: &str, mechanism: Mechanism) -> bool {
+        self.access.has_login(principal, mechanism)
+    }
+
+    /// The principal of a client that has started.
+    pub(crate) fn principal_of(&self, client: ClientIndex) -> Option<&str> {
+        self.access.known_principal(client).map(|it| &**it)
+    }
+
+    /// When one of these credentials last expired or was renewed.
+    pub(crate) fn credential_change(&self, of: &[Credential]) -> Option<(Validity, SimTime)> {
+        self.access.last_change(of)
+    }
+
+    /// What a client's new connection to an address meets.
+    pub(crate) fn address_fault(&self, client: Peer, address: Address) -> Option<AddressFault> {
+        self.access.address_fault(client, address)
+    }
+
+    /// The round-trip time and the loss, in parts per million, of the link between two hosts.
+    pub(crate) fn link_quality(&self, a: Peer, b: Peer) -> Option<(SimSpan, u32)> {
+        let link = *self.network.between(a, b).first()?;
+        let round_trip = self.network.latency(link).times(2);
+        Some((round_trip, self.network.loss_ppm(link)))
+    }
+
+    /// What a running broker measures for the quota that applies to a producer.
+    pub(crate) fn quota_sensor(&self, ends: (BrokerIndex, ProducerIndex)) -> Option<&QuotaSensor> {
+        self.meters(ends.0)?;
+        Some(self.cluster.quota_sensor(ends, &self.access)?.1)
+    }
+
+    /// The first producer of each quota that a broker measures.
+    pub(crate) fn quota_holders(&self, broker: BrokerIndex) -> Vec<ProducerIndex> {
+        let mut seen = SortedSet::new();
+        let is_first = |producer: &ProducerIndex| {
+            let sensor = self.cluster.quota_sensor((broker, *producer), &self.access);
+            sensor.is_some_and(|(key, _)| seen.insert(key))
+        };
+        self.config.producer_indices().filter(is_first).collect()
+    }
+
+    /// The time that a Java client before 4.0 reports as `io-waittime-total`.
+    pub(crate) fn legacy_io_wait(&self, producer: ProducerIndex) -> Option<SimSpan> {
+        self.producers[producer.index()].legacy_io_wait(self.now)
     }
 
     pub(crate) fn logins(&self, producer: ProducerIndex) -> Logins {
@@ -149,6 +202,20 @@ impl Simulation {
         self.cluster.disk_used(broker)
     }
 
+    /// The size of the file that `disk full` has left; 0 on a disk without a size.
+    pub(crate) fn disk_filler(&self, broker: BrokerIndex) -> Option<u64> {
+        self.cluster.disk_filler(broker)
+    }
+
+    /// Kafka's data and that file.
+    pub(crate) fn volume_used(&self, broker: BrokerIndex) -> u64 {
+        self.disk_used(broker) + self.disk_filler(broker).unwrap_or(0)
+    }
+
+    pub(crate) fn disk_busy_time(&self, broker: BrokerIndex) -> SimSpan {
+        self.cluster.disk_busy_time(broker, self.now)
+    }
+
     /// Bytes that a broker has written in this run.
     pub(crate) fn disk_written(&self, broker: BrokerIndex) -> u64 {
         self.cluster.broker(broker).bytes_appended()
@@ -186,6 +253,11 @@ impl Simulation {
 
     pub(crate) fn producer_id_count(&self, broker: BrokerIndex) -> u64 {
         self.cluster.producer_id_count(broker)
+    }
+
+    /// The bytes of live data, and `heap-size`.
+    pub(crate) fn heap_bytes(&self, broker: BrokerIndex) -> Option<(u64, u64)> {
+        self.cluster.heap_bytes(broker)
     }
 
     /// Live data as a share of `heap-size`.

@@ -104,7 +104,7 @@ impl Simulation {
             }
             Step::Credential(ref credential, validity) => {
                 self.access.check(credential)?;
-                self.access.set_credential(credential, validity);
+                self.access.set_credential(credential, validity, at);
             }
             Step::Deploy(ref deploy) => self.deploy(at, deploy)?,
             Step::Produce(ref tool) => self.start_tool(at, tool),

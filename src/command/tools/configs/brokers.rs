@@ -64,7 +64,10 @@ impl Resolver<'_> {
         dynamic::check(&changes).map_err(|refused| {
             let message = format!("{ERROR}InvalidRequestException: {}", refused.text);
             let problem = Problem::new(message, 0..self.place.end);
-            refused.hint.into_iter().fold(problem, Problem::hint)
+            let is_static = crate::kafka::config::broker::find(&refused.key).is_some()
+                && dynamic::keys().all(|it| it.name != refused.key);
+            let hint = is_static.then(|| "in a rehearsal, `escalate platform` for it".to_owned());
+            (refused.hint.or(hint).into_iter()).fold(problem, Problem::hint)
         })?;
         Ok(Command::SetBroker { broker, changes })
     }

@@ -6,8 +6,8 @@ use crate::command::names::Names;
 use crate::command::parse::Resolver;
 use crate::command::problem::Problem;
 use crate::command::reply::Reply;
-use crate::command::tools::common::{address, broker_id, existing_topics, listed_brokers};
-use crate::command::tools::dump_log::LOG_DIR;
+use crate::command::tools::common::{broker_id, existing_topics, listed_brokers};
+use crate::command::tools::properties;
 use crate::command::tools::query::Query;
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::config::catalog::Component;
@@ -20,6 +20,7 @@ use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::escaped;
 
+const STATIC: &str = "STATIC_BROKER_CONFIG";
 /// The defaults of the topic keys that the simulation does not read.
 const OTHER_TOPIC_DEFAULTS: [(&str, &str); 9] = [
     ("follower.replication.throttled.replicas", ""),
@@ -228,26 +229,17 @@ fn broker_keys(broker: BrokerIndex, simulation: &Simulation) -> Result<String, S
     let id = broker_id(simulation, broker);
     let mut text = format!("All configs for broker {id} are:\n");
     let keys: SortedSet<_> = Component::Broker.keys().map(|(name, _)| name).collect();
+    let file = properties::of(simulation, broker);
     for key in keys {
         let mut all = synonyms(key, broker, simulation);
-        let rack = simulation.config().brokers[broker.index()].rack.as_ref();
-        let own = match key {
-            "node.id" | "broker.id" => Some(id.to_string()),
-            "advertised.listeners"
-                if all.is_empty() || simulation.advertises_wrong_address(broker) =>
-            {
-                Some(format!("PLAINTEXT://{}", address(simulation, broker)))
-            }
-            "log.dirs" => Some(format!("{LOG_DIR}{id}")),
-            "broker.rack" => rack.map(|it| escaped(it)),
-            _ => None,
-        };
-        if let Some(value) = own.as_deref() {
-            all = vec![("STATIC_BROKER_CONFIG", key, value)];
+        if let Some(value) = file.get(if key == "broker.id" { "node.id" } else { key }) {
+            all.retain(|it| it.0 != STATIC);
+            let dynamic = all.iter().filter(|it| it.0 != "DEFAULT_CONFIG").count();
+            all.insert(dynamic, (STATIC, key, value));
         }
         if let Some((.., value)) = all.first() {
             entry(&mut text, key, value, &all);
         }
     }
-    Ok(text)
+    Ok(crate::text::strings::escaped_lines(&text))
 }

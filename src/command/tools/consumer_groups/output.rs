@@ -1,14 +1,14 @@
 //! `kafka-consumer-groups.sh`: output (`ConsumerGroupCommand`).
 //!
-//! Simplifications: groups come in the order of the scenario; a simulated machine has no address,
-//! so each is 127.0.0.1, with the ports 19091, 19092 and so on; a member's id ends with its number.
+//! Simplifications: groups come in the order of the scenario; all clients have one address; a
+//! member's id ends with its number.
 
-use crate::command::tools::common::{joined, topic_name};
+use crate::command::tools::common::{address, joined, topic_name};
 use crate::compact::Sort;
 use crate::kafka::settings::Assignor;
 use crate::sim::Simulation;
 use crate::sim::command::{DryRun, GroupDetail, GroupScope, GroupsInquiry, ResetOffsets};
-use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::view::{GroupMemberView, GroupState, GroupView};
 
 use crate::text::strings::append;
@@ -24,8 +24,8 @@ const NAME_CELLS: usize = 15;
 const INSTANCE_HEADER: &str = "GROUP-INSTANCE-ID";
 /// Cells of assignments at least.
 const ASSIGNMENT_CELLS: usize = 20;
-/// The port of the first broker.
-const FIRST_PORT: usize = 19_091;
+/// The address of every client, as in the logs.
+const HOST: &str = "/10.0.1.1";
 
 /// What the tool shows, or why it does not.
 pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result<String, String> {
@@ -76,10 +76,6 @@ fn topic(simulation: &Simulation, partition: PartitionIndex) -> &str {
 pub(super) fn width(names: impl IntoIterator<Item: AsRef<str>>) -> usize {
     let lengths = names.into_iter().map(|it| it.as_ref().len());
     lengths.fold(NAME_CELLS, usize::max)
-}
-
-fn address(broker: BrokerIndex) -> String {
-    format!("127.0.0.1:{}", FIRST_PORT + broker.index())
 }
 
 pub(crate) fn planned(reset: &ResetOffsets, simulation: &Simulation) -> Result<String, String> {
@@ -254,7 +250,7 @@ fn offsets(
                 read.high_watermark,
                 number(lag),
                 owner.map_or("-".to_owned(), |it| member_id(simulation, it)),
-                owner.map_or("-", |_| "/127.0.0.1"),
+                owner.map_or("-", |_| HOST),
                 owner.map_or("-", |owner| owner.client_id.as_str()),
             ),
         );
@@ -264,7 +260,7 @@ fn offsets(
 fn state(simulation: &Simulation, (name, view): (&str, &GroupView), text: &mut String) {
     let coordinator = view.coordinator.map_or("-".to_owned(), |broker| {
         let id = simulation.config().brokers[broker.index()].id;
-        format!("{}  ({id})", address(broker))
+        format!("{}  ({id})", address(simulation, broker))
     });
     let strategy = match (view.state, view.assignor) {
         (GroupState::Empty, _) | (_, None) => "-",
@@ -320,7 +316,7 @@ fn members_table(
                 "\n{name:<15} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{}",
                 member_id(simulation, member),
                 instance_cell(instance(member).unwrap_or("")),
-                "/127.0.0.1",
+                HOST,
                 member.client_id,
                 member.assigned.len(),
                 rest(member),

@@ -54,11 +54,23 @@ table! {
             "Time that the newest queued request still waits for a request handler."
             => value(|run, it| Some(millis(run.simulation.handlers(it.index).queue_time)));
         "kdrill-disk-used-bytes" Bytes
-            "Bytes in the log directory, including `disk-used`."
-            => value(|run, it| Some(run.simulation.disk_used(it.index) as f64));
+            "Bytes in the log directory, including `disk-used` and the file of `disk full`."
+            => value(|run, it| Some(run.simulation.volume_used(it.index) as f64));
         "kdrill-disk-used-ratio" Ratio
             "Share of `disk-size` in use."
-            => value(|run, it| run.simulation.disk_share(it.index));
+            => value(|run, it| {
+                let size = run.simulation.disk_size(it.index)?;
+                Some(run.simulation.volume_used(it.index) as f64 / size as f64)
+            });
+        "kdrill-disk-busy-seconds" Seconds
+            "Total time that the disk has spent writing; at 1 GB/s if it has no limit."
+            => value(|run, it| Some(run.simulation.disk_busy_time(it.index).as_seconds()));
+        "kdrill-heap-used-bytes" Bytes
+            "Live data in a heap that has a `heap-size`."
+            => value(|run, it| Some(run.simulation.heap_bytes(it.index)?.0 as f64));
+        "kdrill-heap-size-bytes" Bytes
+            "`heap-size`."
+            => value(|run, it| Some(run.simulation.heap_bytes(it.index)?.1 as f64));
         "kdrill-heap-used-ratio" Ratio
             "Live data as a share of `heap-size`."
             => value(|run, it| run.simulation.heap_share(it.index));
@@ -72,7 +84,7 @@ table! {
             "Bytes of `disk-size` not in use; 0 after `disk full`."
             => value(|run, it| {
                 let size = run.simulation.disk_size(it.index)?;
-                let free = size.saturating_sub(run.simulation.disk_used(it.index));
+                let free = size.saturating_sub(run.simulation.volume_used(it.index));
                 Some(if run.simulation.is_disk_full(it.index) { 0.0 } else { free as f64 })
             });
         "kdrill-up" Count

@@ -1,4 +1,4 @@
-//! Producer metrics that kdrill measures itself, and the Java client's authentication counters.
+//! Producer metrics that kdrill measures itself, and the Java client's later additions.
 
 use super::{Derivation, MetricId, MetricUnit, derived, millis, rate, served, value};
 use crate::insight::metrics::subject::Subject;
@@ -7,7 +7,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 
 table! {
-    JAVA_LOGINS: ProducerIndex;
+    JAVA: ProducerIndex;
     added {
         "failed-authentication-total" Count
             "Connections whose authentication failed."
@@ -23,6 +23,12 @@ table! {
             => value(|run, &it| {
                 Some(run.simulation.logins(it).reauthentication.successful as f64)
             });
+        "io-waittime-total" Nanoseconds
+            "The name of `io-wait-time-ns-total` in clients before 4.0."
+            => value(|run, &it| Some(run.simulation.legacy_io_wait(it)?.as_nanos() as f64));
+        "iotime-total" Nanoseconds
+            "The name of `io-time-ns-total` in clients before 4.0."
+            => value(|run, &it| run.simulation.legacy_io_wait(it).map(|_| 0.0));
     }
 }
 

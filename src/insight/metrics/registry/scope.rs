@@ -38,6 +38,7 @@ pub(crate) enum Scope {
     GroupTopic,
     GroupPartition,
     Replica,
+    Quota,
 }
 
 impl Scope {
@@ -83,6 +84,7 @@ impl Scope {
             Self::GroupTopic => ("Consumer group by topic", "consumer.GROUP.topic.T"),
             Self::GroupPartition => ("Consumer group by partition", "consumer.GROUP.topic.T.P"),
             Self::Replica => ("Replica", "replica.N.T.P"),
+            Self::Quota => ("Broker by producer quota", "broker.N.producer.NAME"),
         }
     }
 
@@ -109,6 +111,7 @@ impl Scope {
             Self::BrokerTopic => "kdrill_broker_topic",
             Self::GroupTopic | Self::GroupPartition => "kafka_consumergroup",
             Self::Replica => "kdrill_replica",
+            Self::Quota => "kdrill_quota",
         };
         let name = name.trim_start_matches("kdrill-").replace(['-', '.'], "_");
         format!("{prefix}_{}", name.to_lowercase())
@@ -131,6 +134,7 @@ impl Scope {
                 | Self::GroupTopic
                 | Self::GroupPartition
                 | Self::Replica
+                | Self::Quota
         )
     }
 
@@ -164,6 +168,9 @@ impl Scope {
             Self::Broker => server::broker_definitions(),
             Self::BrokerTopic => view!(server::TRAFFIC, |run, Subject::BrokerTopic(it, topic)| {
                 run.simulation.meters(it)?.topic(topic)?
+            }),
+            Self::Quota => view!(server::QUOTA, |run, Subject::Quota(it, producer)| {
+                run.simulation.quota_sensor((it, producer))?
             }),
             Self::Replica => define(self, server::REPLICA, |read, run, subject| match subject {
                 Subject::Replica(it, name) => read(run, &run.simulation.replica_state(it, name)?),
@@ -223,15 +230,12 @@ impl Scope {
                     client!(ProducerMetric::ALL, |run, metric, Subject::Producer(it)| {
                         run.simulation.producer_metric(run.existing(it)?, *metric)
                     });
-                all.extend(view!(
-                    producer::JAVA_LOGINS,
-                    |run, Subject::Producer(it)| {
-                        // They exist while the client's other metrics do.
-                        let other = ProducerMetric::BufferTotalBytes;
-                        run.simulation.producer_metric(run.existing(it)?, other)?;
-                        &it
-                    }
-                ));
+                all.extend(view!(producer::JAVA, |run, Subject::Producer(it)| {
+                    // They exist while the client's other metrics do.
+                    let other = ProducerMetric::BufferTotalBytes;
+                    run.simulation.producer_metric(run.existing(it)?, other)?;
+                    &it
+                }));
                 all
             }
             Self::JavaTopic => {

@@ -1,10 +1,11 @@
-//! Metrics of a broker's requests, topics and replicas, and of the controller.
+//! Metrics of a broker's requests, topics, quotas and replicas, and of the controller.
 
 use super::{
     Attribute, Definition, MetricUnit, Origin, Scope, cluster, count, define, gauge, rate, renamed,
 };
 use crate::insight::metrics::reading::Reading;
 use crate::insight::metrics::subject::Subject;
+use crate::kafka::quota::QuotaSensor;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::simulation::monitoring::{
     LeaderState, Meters, ReplicaState, Timer, Traffic, Voter,
@@ -48,6 +49,22 @@ table! {
             "The same since the process started."
             => count("server_BrokerTopicMetrics_FailedProduceRequestsPerSec", |_, it| {
                 Some(it.failed_produce_requests as f64)
+            });
+    }
+}
+
+table! {
+    QUOTA: QuotaSensor;
+    added {
+        "byte-rate" BytesPerSecond
+            "Produced bytes that count towards the producer's quota; absent without a quota."
+            => gauge("server_Produce_byte_rate", |run, it| {
+                it.byte_rate(run.simulation.now().as_millis())
+            });
+        "throttle-time" Milliseconds
+            "Mean throttle time of the requests that this quota has recently throttled."
+            => gauge("server_Produce_throttle_time", |run, it| {
+                Some(it.throttle_time_ms(run.simulation.now().as_millis()))
             });
     }
 }

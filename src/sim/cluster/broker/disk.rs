@@ -36,6 +36,12 @@ pub struct Disk {
     /// Bytes that can be written before usage has to be summed up again.
     headroom: u64,
     recovery_rate: u64,
+    /// The size of the file that `disk full` has left. It is only reported, and refuses no write.
+    filler: Option<u64>,
+    /// The time that all writes take, including those that are queued.
+    busy: SimSpan,
+    /// When the last uninterrupted run of writes begins.
+    busy_from: SimTime,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,15 +61,41 @@ impl Disk {
             capacity: host.disk,
             headroom: 0,
             recovery_rate: host.recovery_rate.unwrap_or(RECOVERY_RATE),
+            filler: None,
+            busy: SimSpan::ZERO,
+            busy_from: SimTime::ZERO,
         }
     }
 
     /// Takes `bytes`, not before `ready`; gives the moment when they are written.
     pub(super) fn write(&mut self, ready: SimTime, bytes: u64) -> SimTime {
         self.bytes += bytes;
-        let Some(rate) = self.rate else { return ready };
-        self.free_at = self.free_at.max(ready) + transfer_time(bytes, rate);
+        let Some(rate) = self.rate else {
+            // A disk without a limit reports its load against 1 GB/s.
+            self.busy += SimSpan::from_nanos(bytes);
+            return ready;
+        };
+        if self.free_at < ready {
+            (self.free_at, self.busy_from) = (ready, ready);
+        }
+        let took = transfer_time(bytes, rate);
+        self.busy += took;
+        self.free_at += took;
         self.free_at
+    }
+
+    /// The time spent writing so far. It never decreases.
+    fn busy_time(&self, now: SimTime) -> SimSpan {
+        let queued = self.free_at.since(now.max(self.busy_from));
+        SimSpan::from_nanos(self.busy.as_nanos().saturating_sub(queued.as_nanos()))
+    }
+
+    pub(super) fn drop_queued_writes(&mut self, now: SimTime) {
+        (self.busy, self.free_at) = (self.busy_time(now), now);
+    }
+
+    pub(super) fn free(&mut self) {
+        (self.space, self.filler) = (Space::Free, None);
     }
 }
 
@@ -79,6 +111,28 @@ impl Cluster {
         let replicas = broker.replica_of.iter();
         let logs = replicas.map(|index| self.partitions[index.index()].replica_bytes(at));
         logs.fold(broker.disk.capacity.used, u64::saturating_add)
+    }
+
+    /// The size of the file that `disk full` has left, up to what the logs leave of the disk.
+    /// It is 0 on a disk without a size.
+    pub(crate) fn disk_filler(&self, at: BrokerIndex) -> Option<u64> {
+        let disk = &self.brokers[at.index()].disk;
+        let (filler, size) = (disk.filler?, disk.capacity.size.unwrap_or(0));
+        let room = size.saturating_sub(self.disk_used(at));
+        Some(match disk.space {
+            Space::Full => room,
+            Space::Free => room.min(filler),
+        })
+    }
+
+    pub(crate) fn disk_busy_time(&self, at: BrokerIndex, now: SimTime) -> SimSpan {
+        self.brokers[at.index()].disk.busy_time(now)
+    }
+
+    /// `disk full`: a file takes all free space.
+    pub(super) fn write_filler(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+        self.brokers[at.index()].disk.filler = Some(0);
+        self.fill_disk(ctx, at);
     }
 
     /// Says whether `bytes` more fit. If not, the log directory fails.
@@ -107,7 +161,7 @@ impl Cluster {
 
     /// Writes fail from now on. The metadata log shares the directory, so even an idle broker soon
     /// notices.
-    pub(super) fn fill_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
+    fn fill_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex) {
         let broker = &mut self.brokers[at.index()];
         broker.disk.space = Space::Full;
         if !matches!(broker.process, Process::Down | Process::Starting) {
@@ -149,7 +203,10 @@ impl Cluster {
 
     pub(crate) fn resize_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, size: u64) {
         let is_full = size <= self.disk_used(at);
+        let filler = self.disk_filler(at);
         let disk = &mut self.brokers[at.index()].disk;
+        // A volume can only grow. Any other size stands for a new one, with only Kafka's data.
+        disk.filler = filler.filter(|_| disk.capacity.size.is_some_and(|it| it < size));
         (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
         self.has_exit_causes = true;
         if is_full {

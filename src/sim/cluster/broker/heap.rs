@@ -28,13 +28,19 @@ impl Cluster {
             .sum()
     }
 
-    /// Live data as a share of the heap, if the heap has a size.
-    pub(crate) fn heap_share(&self, at: BrokerIndex) -> Option<f64> {
+    /// The bytes of live data and of the heap, if the heap has a size.
+    pub(crate) fn heap_bytes(&self, at: BrokerIndex) -> Option<(u64, u64)> {
         let heap = self.brokers[at.index()].heap;
         let size = heap.size?;
         let live = heap
             .used
             .saturating_add(self.producer_id_count(at) * PRODUCER_ID_BYTES);
+        Some((live, size))
+    }
+
+    /// Live data as a share of the heap, if the heap has a size.
+    pub(crate) fn heap_share(&self, at: BrokerIndex) -> Option<f64> {
+        let (live, size) = self.heap_bytes(at)?;
         Some(live as f64 / size as f64)
     }
 

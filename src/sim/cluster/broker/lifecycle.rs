@@ -7,7 +7,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::handler::send_reset;
 use crate::sim::cluster::broker::isr::IsrRequests;
 use crate::sim::cluster::broker::meters::Meters;
-use crate::sim::cluster::broker::{Fencing, Heartbeats, LastEnd, Process, Space};
+use crate::sim::cluster::broker::{Fencing, Heartbeats, LastEnd, Process};
 use crate::sim::cluster::controller::election::Retirement;
 use crate::sim::cluster::controller::quorum::NO_CONTROLLER;
 use crate::sim::cluster::transaction::schedule_scan;
@@ -39,10 +39,10 @@ impl Cluster {
         let broker = &mut self.brokers[at.index()];
         match (fault, broker.process) {
             (BrokerFault::DiskRate(rate), _) => broker.disk.rate = rate.map(|rate| rate.max(1)),
-            (BrokerFault::DiskFull, _) => self.fill_disk(ctx, at),
+            (BrokerFault::DiskFull, _) => self.write_filler(ctx, at),
             (BrokerFault::DiskHeal, _) => {
                 broker.disk.rate = ctx.config.brokers[at.index()].append_rate;
-                broker.disk.space = Space::Free;
+                broker.disk.free();
             }
             (BrokerFault::Slow(by), _) => broker.slowed_by = by,
             (BrokerFault::Start, Process::Down) => self.start(ctx, at),
@@ -117,7 +117,7 @@ impl Cluster {
         broker.requests = 0;
         broker.is_halting = false;
         broker.handlers.clear(ctx.now);
-        broker.disk.free_at = ctx.now;
+        broker.disk.drop_queued_writes(ctx.now);
         broker.isr_requests = IsrRequests::default();
         broker.heartbeats = Heartbeats::Regular;
         for message in std::mem::take(&mut broker.stalled) {

@@ -14,6 +14,7 @@ use crate::sim::config::Config;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::protocol::request::{ApiKey, RequestId};
+use crate::sim::runtime::access::Access;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimSpan;
 
@@ -52,6 +53,20 @@ impl Quotas {
         self.client_ids.resize(producers, Arc::default());
     }
 
+    /// The quota that applies to a producer, and who shares it.
+    fn of(&self, producer: ProducerIndex, access: &Access) -> Option<(&Quota, ShareKey)> {
+        let client_id = self.client_ids.get(producer.index())?;
+        let principal = access.known_principal(ClientIndex::Producer(producer))?;
+        let user = principal.strip_prefix("User:").unwrap_or(principal);
+        let quota = quota_of(&self.given, user, client_id)?;
+        let key = ShareKey {
+            principal: quota.entity.user.is_some().then(|| Arc::clone(principal)),
+            client_id: (quota.entity.share() == QuotaShare::ClientId)
+                .then(|| Arc::clone(client_id)),
+        };
+        Some((quota, key))
+    }
+
     /// Another limit for an entity, or none any more.
     fn set(&mut self, entity: &QuotaEntity, producer_byte_rate: Option<u64>) {
         self.given.retain(|quota| quota.entity != *entity);
@@ -79,24 +94,24 @@ impl Cluster {
         self.quotas.client_ids[producer.index()] = client_id.into();
     }
 
+    /// What a broker measures for a producer's quota, and who shares that.
+    pub(crate) fn quota_sensor(
+        &self,
+        (at, producer): (BrokerIndex, ProducerIndex),
+        access: &Access,
+    ) -> Option<(&ShareKey, &QuotaSensor)> {
+        let (_, key) = self.quotas.of(producer, access)?;
+        self.brokers[at.index()].quota_sensors.get_key_value(&key)
+    }
+
     /// Counts a produce request that is done, and says how long its client is throttled for it.
     pub(crate) fn throttle_ms(&mut self, ctx: &Context<'_>, at: BrokerIndex, id: RequestId) -> u32 {
         let request = ctx.requests.get(id);
         if self.quotas.given.is_empty() || request.api != ApiKey::Produce {
             return 0;
         }
-        let client_id = &self.quotas.client_ids[request.channel.producer.index()];
-        let principal = ctx
-            .access
-            .principal(ClientIndex::Producer(request.channel.producer));
-        let user = principal.strip_prefix("User:").unwrap_or(principal);
-        let Some(quota) = quota_of(&self.quotas.given, user, client_id) else {
+        let Some((quota, key)) = self.quotas.of(request.channel.producer, ctx.access) else {
             return 0;
-        };
-        let key = ShareKey {
-            principal: quota.entity.user.is_some().then(|| Arc::clone(principal)),
-            client_id: (quota.entity.share() == QuotaShare::ClientId)
-                .then(|| Arc::clone(client_id)),
         };
         let broker = &mut self.brokers[at.index()];
         let windows = broker.settings.requests;
@@ -106,6 +121,7 @@ impl Cluster {
         let now_ms = ctx.now.as_millis();
         sensor.record(request.bytes.saturating_sub(LENGTH_BYTES), now_ms);
         let throttle_ms = sensor.throttle_ms(quota.producer_byte_rate, now_ms);
+        sensor.record_throttle(throttle_ms, now_ms);
         broker.throttled += SimSpan::from_millis(u64::from(throttle_ms));
         throttle_ms
     }

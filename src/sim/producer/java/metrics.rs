@@ -2,8 +2,8 @@
 //!
 //! Reading never changes a sensor; a look of the run's own monitoring agent does. Source:
 //! `SenderMetricsRegistry`, `KafkaProducerMetrics`, `BufferPool`, `Selector`. Simplification: the
-//! sender thread costs no time, so its `select` and `io` metrics have nothing to show and read as
-//! absent.
+//! sender thread spends time only in callbacks, and waits otherwise. Its selects are not counted,
+//! so `select-*` and the `io` averages read as absent.
 
 use crate::kafka::metric_name::{ProducerMetric, ProducerNodeMetric, ProducerTopicMetric};
 use crate::kafka::metric_window::{Figures, Group, MetricWindow, Sensor};

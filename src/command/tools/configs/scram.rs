@@ -1,0 +1,63 @@
+//! Setting a SCRAM password with `kafka-configs.sh`, which renews the user's credential.
+
+use super::KafkaConfigs;
+use crate::command::parse::{Parsed, Resolver};
+use crate::command::problem::Problem;
+use crate::kafka::acl;
+use crate::kafka::quota::{QuotaEntity, QuotaName};
+use crate::kafka::transport::Mechanism;
+use crate::sim::Simulation;
+use crate::sim::operation::{Credential, Operation, Step, Validity};
+use crate::text::strings::escaped;
+
+fn mechanism(key: &str) -> Option<Mechanism> {
+    let is_scram = |it: &_| matches!(it, Mechanism::ScramSha256 | Mechanism::ScramSha512);
+    key.parse().ok().filter(is_scram)
+}
+
+impl Resolver<'_> {
+    /// `None` if no key is a SCRAM mechanism.
+    pub(super) fn scram(
+        &self,
+        tool: &KafkaConfigs,
+        entity: &QuotaEntity,
+        changes: &[(String, Option<String>)],
+    ) -> Result<Option<Parsed>, Problem> {
+        let mechanisms: Vec<_> = changes.iter().filter_map(|it| mechanism(&it.0)).collect();
+        let whole = 0..self.place.end;
+        let user = match (&entity.user, &entity.client_id) {
+            _ if mechanisms.is_empty() => return Ok(None),
+            (Some(QuotaName::Of(user)), None) if mechanisms.len() == changes.len() => user.clone(),
+            _ => return Err(self.misused("SCRAM credentials need one named user, and no quota")),
+        };
+        if tool.delete_config.is_some() {
+            let message = "deleting a SCRAM credential is not simulated; use `kafka-acls.sh`";
+            return Err(Problem::unsupported(message, whole));
+        }
+        if !tool.add_config.iter().any(|it| it.contains("password=")) {
+            return Err(Problem::new("expected a value with a password", whole));
+        }
+        let principal = acl::principal(&user);
+        let credential = Credential::Sasl(Some(principal.clone()));
+        // The typed line has the password, so it is not stored.
+        let operation = Operation {
+            line: format!("credentials renew {}", shell_words::quote(&principal)),
+            steps: vec![Step::Credential(credential, Validity::Valid)],
+            duration: None,
+        };
+        let output = move |simulation: &Simulation| {
+            let (is_used, user) = (
+                |it: &_| simulation.has_login(&principal, *it),
+                escaped(&user),
+            );
+            if !mechanisms.iter().any(is_used) {
+                let used = mechanisms[0];
+                return Err(format!(
+                    "no client logs in as {user} with {used}; new credentials are not simulated"
+                ));
+            }
+            Ok(format!("Completed updating config for user {user}.\n").into())
+        };
+        Ok(Some(Parsed::Operation(operation, Some(Box::new(output)))))
+    }
+}
