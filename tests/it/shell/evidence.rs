@@ -65,7 +65,7 @@ disk-slow ~ disk slow 2 2KB/s ~ query rate(node_disk_io_time_seconds_total[20s])
 duplicate-transactional-id ~ @fighting-replicas ~ logs all ~ enced
 hanging-transaction ~ @stuck-payroll ~ query kafka_cluster_partition_laststableoffsetlag > 200 ~ VALUE
 hot-partition ~ @one-lagging-reader ~ query max(kafka_consumergroup_lag) > 1000 + 2 * avg(kafka_consumergroup_lag) ~ VALUE
-idempotence-disabled ~ deploy app enable.idempotence=false; responses swallow 1 3 ~ kcat -C -t t -e -f '%T %k\n' | sort | uniq -d | sed 's/^/twice /' ~ twice
+idempotence-disabled ~ deploy app enable.idempotence=false; responses swallow 1 --count 3 ~ kcat -C -t t -e -f '%T %k\n' | sort | uniq -d | sed 's/^/twice /' ~ twice
 idle-connections-dropped ~ link idle-timeout rare * 2s ~ kubectl exec rare -- nc -z bootstrap 9092 && logs rare ~ due to request timeout
 network-partition ~ link cut app 2 ~ kubectl exec app -- ping -c 3 broker-2 ~ 100% packet loss
 not-enough-replicas ~ broker stop 2; broker stop 3 ~ logs app ~ NOT_ENOUGH_REPLICAS
@@ -126,7 +126,7 @@ fn the_file_that_fills_a_disk_survives_a_resize() {
         .shows("ls -lh /tmp/kafka-logs-2", "40G  debug.log")
         .shows("disk resize 2 200G", "30s")
         .pass(31)
-        .shows("df -h", "200G   100G")
+        .shows("df -h", "100G    51%")
         .prints("truncate -s 0 /tmp/kafka-logs-2/debug.log", "")
         .shows("df -h", "200G   61G");
 }
