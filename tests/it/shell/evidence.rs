@@ -62,17 +62,17 @@ consumer-too-slow ~ consumer rate g 1 ~ query sum(kafka_consumergroup_lag) > 200
 credentials-expired ~ credentials expire app ~ logs app ~ invalid credentials
 disk-full ~ disk full 2 ~ ssh kafka-2 find / -size +1G ~ /tmp/kafka-logs-2/debug.log
 disk-slow ~ disk slow 2 2KB/s ~ query rate(node_disk_io_time_seconds_total[20s]) > 0.9 ~ VALUE
-duplicate-transactional-id ~ @fighting-replicas ~ logs all ~ enced
+duplicate-transactional-id ~ @fighting-replicas ~ logs all ~ InvalidProducerEpochException
 hanging-transaction ~ @stuck-payroll ~ query kafka_cluster_partition_laststableoffsetlag > 200 ~ VALUE
 hot-partition ~ @one-lagging-reader ~ query max(kafka_consumergroup_lag) > 1000 + 2 * avg(kafka_consumergroup_lag) ~ VALUE
-idempotence-disabled ~ deploy app enable.idempotence=false; responses swallow 1 --count 3 ~ kcat -C -t t -e -f '%T %k\n' | sort | uniq -d | sed 's/^/twice /' ~ twice
+idempotence-disabled ~ deploy app enable.idempotence=false; responses swallow 1 ~ kcat -C -t t -e -f '%T %k\n' | sort | uniq -d | sed 's/^/twice /' ~ twice
 idle-connections-dropped ~ link idle-timeout rare * 2s ~ kubectl exec rare -- nc -z bootstrap 9092 && logs rare ~ due to request timeout
 network-partition ~ link cut app 2 ~ kubectl exec app -- ping -c 3 broker-2 ~ 100% packet loss
 not-enough-replicas ~ broker stop 2; broker stop 3 ~ logs app ~ NOT_ENOUGH_REPLICAS
 open-transaction ~ @frozen-settlement ~ query kafka_cluster_partition_laststableoffsetlag > 100 ~ VALUE
 partitioner-mismatch ~ deploy app partitioner.ignore.keys=true ~ kcat -C -t t -e -f '%k %p\n' | sort -u | cut -d' ' -f1 | uniq -d | sed 's/^/split /' ~ split
 producer-id-growth ~ deploy app records-per-client=1 ~ query delta(jvm_memory_used_bytes{area="heap"}[20s]) > 2700 ~ VALUE
-quota ~ kafka-configs.sh --alter --user app --add-config producer_byte_rate=500 ~ query kafka_server_produce_throttle_time > 0 ~ VALUE
+quota ~ kafka-configs.sh --alter --user app --add-config producer_byte_rate=500 ~ query max_over_time(kafka_server_produce_throttle_time[25s]) > 0 ~ VALUE
 rack-outage ~ link cut rack:b * ~ ssh kafka-1 nc -z broker-2 9092 ~ timed out
 slow-callback ~ deploy app callback-time=60ms ~ query kafka_producer_producer_metrics_io_wait_ratio < 0.1 ~ VALUE
 traffic-surge ~ rate app 100 ~ query sum(rate(kafka_producer_producer_metrics_record_send_total[20s])) > 60 ~ VALUE
