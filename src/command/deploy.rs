@@ -1,10 +1,10 @@
-//! `deploy NAME KEY=VALUE...`: names and keys. The engine validates the settings together.
+//! `deploy NAME KEY=VALUE...` and `rollback NAME`: names and keys. The engine validates the settings together.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::shown;
 use crate::sim::config::Peer;
-use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
+use crate::sim::deploy::{ApplicationChanges, Deploy, Rollback, Target};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::operation::{Operation, Step};
 use crate::sim::time::SimSpan;
@@ -53,7 +53,34 @@ pub(super) struct DeployArgs {
     pub(super) changes: Vec<String>,
 }
 
+#[derive(Debug, clap::Args)]
+pub(super) struct RollbackArgs {
+    /// A producer, all instances of one with a `count`, or a consumer group
+    #[arg(value_name = "NAME")]
+    application: String,
+    /// Revision to restore, from 1; by default the previous one
+    #[arg(long, value_name = "N", value_parser = super::grammar::whole::<usize>)]
+    to_revision: Option<usize>,
+}
+
 impl Resolver<'_> {
+    pub(super) fn rollback(&self, args: &RollbackArgs) -> Result<Parsed, Problem> {
+        let (mut deploy, _) = self.deploy_with_line(&args.application, &[])?;
+        let line = format!("rollback {}", shell_words::quote(&args.application));
+        // As in kubectl, revision 0 is the previous one.
+        let (rollback, line) = match args.to_revision {
+            None | Some(0) => (Rollback::Previous, line),
+            Some(it) => (Rollback::To(it), format!("{line} --to-revision {it}")),
+        };
+        deploy.rollback = Some(rollback);
+        let operation = Operation {
+            line,
+            steps: vec![Step::Deploy(deploy)],
+            duration: None,
+        };
+        Ok(Parsed::Operation(operation, None))
+    }
+
     pub(super) fn deploy(&self, name: &str, changes: &[String]) -> Result<Parsed, Problem> {
         let (deploy, line) = self.deploy_with_line(name, changes)?;
         let operation = Operation {
@@ -111,6 +138,7 @@ impl Resolver<'_> {
             target,
             settings: settings.into_iter().collect(),
             application,
+            rollback: None,
         };
         Ok((deploy, words.join(" ")))
     }
@@ -173,7 +201,8 @@ pub(crate) fn hosts(name: &str, names: &Names) -> Option<Vec<Peer>> {
     one.or_else(|| Some(target(name, names)?.hosts()))
 }
 
-fn target(name: &str, names: &Names) -> Option<Target> {
+/// The clients that `deploy NAME` restarts.
+pub(crate) fn target(name: &str, names: &Names) -> Option<Target> {
     if let Some(producer) = names.producer(name) {
         return Some(Target::Producers(vec![producer]));
     }

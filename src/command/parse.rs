@@ -300,6 +300,7 @@ impl Resolver<'_> {
             Verb::Producer(verb) => return self.producer_verb(verb),
             Verb::Consumer(verb) => return self.consumer_verb(verb),
             Verb::Deploy(args) => return self.deploy(&args.application, &args.changes),
+            Verb::Rollback(args) => return self.rollback(&args),
             Verb::Set(SetVerb::Producer { producer, setting }) => {
                 return self.set_producer(&producer, setting);
             }

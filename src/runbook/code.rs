@@ -45,7 +45,7 @@ static COMMAND: LazyLock<Regex> = LazyLock::new(|| {
         | (?: credentials|certificate ) \s+ renew (?-u:\b)
         | (?: topic \s+ config | set \s+ producer | disk \s+ resize ) \s+ \S
         | deploy \s+ \S+ \s+ \S+=
-        | (?: logs|query|escalate|diagnose ) \s+ \S
+        | (?: logs|query|escalate|diagnose|rollback ) \s+ \S
         )"#,
     )
 });

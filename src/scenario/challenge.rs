@@ -88,6 +88,7 @@ impl Challenge {
         let is_of_settings = |it: &Deploy| {
             matches!(it.target, Target::Producers(_))
                 && it.application == ApplicationChanges::default()
+                && it.rollback.is_none()
         };
         let deploys = operation.client_changes();
         let is_listed = |typed: &Meaning| {

@@ -62,7 +62,8 @@ impl Session {
     }
 
     /// An operation after a delay, with its canonical line.
-    pub(super) fn after(&self, delay: SimSpan, operation: Operation) -> Scheduled {
+    pub(super) fn after(&self, delay: SimSpan, mut operation: Operation) -> Scheduled {
+        self.simulation.pin_rollback(&mut operation);
         Scheduled {
             at: self.now() + delay,
             line: render_action(&operation, &self.names),

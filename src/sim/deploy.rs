@@ -21,11 +21,24 @@ pub(crate) struct Deploy {
     /// Client settings, sorted by key, with secrets masked. `None` removes one.
     pub(crate) settings: Vec<(String, Option<String>)>,
     pub(crate) application: ApplicationChanges,
+    /// Set if it restores a revision instead.
+    pub(crate) rollback: Option<Rollback>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Rollback {
+    Previous,
+    /// Revisions count from 1.
+    To(usize),
+}
+
+impl Rollback {
+    pub(crate) const NO_HISTORY: &str = "there is no previous revision to roll back to";
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Target {
-    /// One producer, or all instances of a `count`.
+    /// One producer, or all instances of a `count`, in ascending order.
     Producers(Vec<ProducerIndex>),
     Group(GroupIndex),
 }
@@ -36,6 +49,16 @@ impl Target {
             Self::Producers(all) => all.iter().copied().map(Peer::Producer).collect(),
             Self::Group(group) => vec![Peer::Group(*group)],
         }
+    }
+
+    /// The clients that it shares with another target, if any.
+    pub(crate) fn within(&self, other: &Self) -> Option<Self> {
+        let (Self::Producers(own), Self::Producers(others)) = (self, other) else {
+            return (self == other).then(|| self.clone());
+        };
+        let common = own.iter().filter(|it| others.binary_search(it).is_ok());
+        let common: Vec<_> = common.copied().collect();
+        (!common.is_empty()).then_some(Self::Producers(common))
     }
 }
 
@@ -55,6 +78,18 @@ pub(crate) struct ApplicationChanges {
     pub(crate) members: Option<u16>,
     /// `members` was given as `replicas`, which is no reason to restart a member.
     pub(crate) is_scaling: bool,
+}
+
+impl ApplicationChanges {
+    /// Whether a real application would need another build for them.
+    pub(crate) fn changes_code(self) -> bool {
+        let scaling = Self {
+            members: self.members,
+            is_scaling: self.is_scaling,
+            ..Self::default()
+        };
+        self != scaling
+    }
 }
 
 /// The slots of a group's members, in order.
@@ -103,6 +138,16 @@ fn add_members(
 }
 
 impl Deploy {
+    /// A `set producer` in the form of a deploy.
+    pub(crate) fn of_setting(producer: ProducerIndex, key: &str, value: &str) -> Self {
+        Self {
+            target: Target::Producers(vec![producer]),
+            settings: vec![(key.to_owned(), Some(value.to_owned()))],
+            application: ApplicationChanges::default(),
+            rollback: None,
+        }
+    }
+
     /// Applies the changed settings to a client's properties.
     pub(crate) fn change(&self, component: Component, given: &mut Vec<(String, String)>) {
         // librdkafka has aliases.

@@ -11,7 +11,7 @@ use crate::kafka::api::Api;
 use crate::kafka::quota::QuotaEntity;
 use crate::sim::command::{BrokerFault, Command, LinkFault, TransactionsInquiry};
 use crate::sim::config::{Config, Peer};
-use crate::sim::deploy::{self, ApplicationChanges, Deploy};
+use crate::sim::deploy::{self, Deploy};
 use crate::sim::ids::{BrokerIndex, GroupIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tool::{GroupReset, Report, ToolProducer};
@@ -24,6 +24,8 @@ const CLIENT_START: SimSpan = SimSpan::from_seconds(10);
 const ROLLOUT: SimSpan = SimSpan::from_seconds(30);
 /// The setting that `rate` and `deploy` share.
 const RATE: &str = "rate";
+/// The setting that a rollback changes, which no other deploy has.
+const REVISION: &str = "revision";
 
 /// One command line, resolved to steps that are applied at the same instant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -253,11 +255,7 @@ impl Operation {
                 producer,
                 key,
                 value,
-            }) => Some(Deploy {
-                target: deploy::Target::Producers(vec![*producer]),
-                settings: vec![(key.clone(), Some(value.clone()))],
-                application: ApplicationChanges::default(),
-            }),
+            }) => Some(Deploy::of_setting(*producer, key, value)),
             _ => None,
         };
         self.steps.iter().filter_map(deploy).collect()
@@ -372,6 +370,9 @@ fn of_deploy(deploy: &Deploy) -> Meaning {
         .on(deploy.target.hosts())
         .settings(&deploy.settings);
     meaning.scales_to = scales_to;
+    if deploy.rollback.is_some() {
+        return meaning.setting(REVISION, None);
+    }
     for (key, amount) in [
         (RATE, changes.rate),
         ("record-size", changes.record_size.map(u64::from)),

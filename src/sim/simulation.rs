@@ -21,6 +21,7 @@ mod partition_views;
 mod prefetch;
 pub(crate) mod reading;
 mod replay;
+pub(crate) mod revisions;
 pub(crate) mod sample;
 pub(crate) mod source;
 pub(crate) mod tools;
@@ -67,6 +68,8 @@ pub struct Simulation {
     environment: Arc<Environment>,
     /// Deploys and `set producer` commands so far.
     reconfigurations: u64,
+    /// Oldest first.
+    releases: Vec<Arc<revisions::Release>>,
     pub(super) now: SimTime,
     pub(super) producers: Vec<Producer>,
     pub(super) consumers: Vec<Consumer>,
@@ -153,6 +156,7 @@ impl Simulation {
         let mut simulation = Self {
             environment: Arc::new(setup.environment.clone()),
             reconfigurations: 0,
+            releases: Vec::new(),
             now: SimTime::ZERO,
             producers,
             consumers,

@@ -6,6 +6,7 @@ mod clones;
 mod deploys;
 mod groups;
 mod inside;
+mod rollbacks;
 mod scaling;
 mod topics;
 

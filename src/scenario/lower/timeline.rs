@@ -8,6 +8,7 @@ use crate::scenario::sources::Sources;
 use crate::scenario::tree::Place;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::config::Config;
+use crate::sim::deploy::{Rollback, Target};
 use crate::sim::ids::TopicIndex;
 use crate::sim::operation::Operation;
 use crate::sim::time::SimTime;
@@ -100,8 +101,22 @@ fn check_deploys(
     }
     actions.stable_sort_by_key(|(at, ..)| *at);
     let mut state = (config.clone(), world.environment.clone());
+    // The settings after a rollback are known only to the run, which checks later deploys.
+    let (mut released, mut rolled_back) = (Vec::new(), Vec::new());
     for (_, action, place) in actions {
         for deploy in action.client_changes() {
+            let overlaps = |it: &Target| it.within(&deploy.target).is_some();
+            if deploy.rollback.is_some() {
+                if !released.iter().any(overlaps) {
+                    world.problem(Problem::new(Rollback::NO_HISTORY).at(place, ""));
+                }
+                rolled_back.push(deploy.target);
+                continue;
+            }
+            released.extend((!deploy.only_scales()).then(|| deploy.target.clone()));
+            if rolled_back.iter().any(overlaps) {
+                continue;
+            }
             let mut next = state.clone();
             match deploy.apply(&mut next.0, &mut next.1) {
                 Ok(()) => state = next,

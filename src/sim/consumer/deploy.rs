@@ -28,6 +28,11 @@ impl Consumer {
         (self.start != SimTime::NEVER).then_some(self.start)
     }
 
+    /// In millionths of records per second; `None` takes no time.
+    pub(crate) const fn processing_rate(&self) -> Option<u64> {
+        self.micro_records_per_second
+    }
+
     pub(crate) fn has_process(&self) -> bool {
         matches!(self.state, ProcessState::Running | ProcessState::Paused)
     }
@@ -49,7 +54,7 @@ impl Consumer {
     ) {
         let fresh = Self::new(config, self.me);
         (self.settings, self.client_id) = (fresh.settings, fresh.client_id);
-        self.micro_records_per_second = rate.or(self.micro_records_per_second);
+        self.micro_records_per_second = rate;
         self.instance = None;
         if let Some(instance) = instance {
             self.make_static(config, instance);

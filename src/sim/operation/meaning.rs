@@ -9,7 +9,7 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{TopicIndex, TopicPartition};
 use crate::sim::time::SimSpan;
 
-use super::Verb;
+use super::{REVISION, Verb};
 
 /// The effect of a command on one process or resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -216,6 +216,12 @@ impl Meaning {
 
     /// Whether `typed` does what this asks for. Numbers may differ: the outcome judges them.
     pub(crate) fn is_met_by(&self, typed: &Self) -> bool {
+        // A rollback may change any setting, but it does not scale.
+        if self.scales_to.is_none() && typed.settings.iter().any(|it| it.0 == REVISION) {
+            let mut any_setting = self.clone();
+            any_setting.settings.clear();
+            return any_setting.matches(typed, |_, _| true);
+        }
         self.matches(typed, |a, b| a == b || a.is_amount() && b.is_amount())
     }
 

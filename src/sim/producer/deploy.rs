@@ -35,6 +35,16 @@ impl Producer {
         &self.work
     }
 
+    /// The rate that a `rate` command gave its process, in millionths of records per second.
+    pub(crate) const fn traffic(&self) -> Option<u64> {
+        self.rate_set
+    }
+
+    /// Sets [`Self::traffic`] for the process that a deploy starts.
+    pub(crate) const fn set_traffic(&mut self, rate: Option<u64>) {
+        self.rate_set = rate;
+    }
+
     /// Closes the client, if it runs, and then starts another process.
     pub(crate) fn deploy(
         &mut self,
@@ -45,8 +55,6 @@ impl Producer {
         let config = &ctx.config.producers[self.me.index()];
         (self.settings, self.given) = (config.client.clone(), config.given.clone());
         self.work = work;
-        // The new configuration has the rate.
-        self.rate_set = self.rate_set.filter(|_| changes.rate.is_none());
         if changes.record_size.is_some() {
             for (keys, load) in self.keys.iter_mut().zip(&config.loads) {
                 keys.table = ctx

@@ -2,6 +2,7 @@
 
 use crate::sim::command::{BrokerFault, Command, CoordinatorKill, Inquiry};
 use crate::sim::consumer::Consumer;
+use crate::sim::deploy::Deploy;
 use crate::sim::extension::{Occurrence, Operation};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{ConsumerIndex, GroupIndex};
@@ -164,11 +165,14 @@ impl Simulation {
                 key,
                 value,
             } => {
-                producers[producer.index()].set_client(ctx, (key, value))?;
+                let release = self.release(at, &Deploy::of_setting(*producer, key, value), None);
+                let (mut ctx, cluster, producers) = self.split(at);
+                producers[producer.index()].set_client(&mut ctx, (key, value))?;
                 if key == "client.id" {
                     cluster.name_client(*producer, value);
                 }
                 self.reconfigurations += 1;
+                self.releases.push(Arc::new(release));
             }
             Command::SetRate {
                 producer,

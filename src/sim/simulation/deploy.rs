@@ -11,6 +11,7 @@ use crate::sim::extension::Occurrence;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
+use crate::sim::simulation::revisions::Template;
 use crate::sim::time::SimTime;
 use crate::sim::view::queues::Restart;
 
@@ -55,12 +56,29 @@ impl Simulation {
                 }
             }
         }
-        deploy.apply(&mut config, &mut environment)?;
+        if let Some(undo) = self.undo(deploy)? {
+            for client in self.clients_of(&undo.deploy.target) {
+                let template = self.template(client, undo.from);
+                template.restore(client, &mut config, &mut environment);
+            }
+            config.check_buffer_limit([])?;
+        } else {
+            deploy.apply(&mut config, &mut environment)?;
+        }
         Ok((config, environment))
     }
 
     pub(super) fn deploy(&mut self, at: SimTime, deploy: &Deploy) -> Result<(), String> {
         let (config, environment) = self.deployed(deploy)?;
+        let undo = self.undo(deploy)?;
+        let (deploy, undid) =
+            (undo.as_ref()).map_or((deploy, None), |it| (&it.deploy, Some(it.from)));
+        let release = (!deploy.only_scales()).then(|| self.release(at, deploy, undid));
+        let clients = self.clients_of(&deploy.target).into_iter();
+        let restored: Vec<_> = clients
+            .filter_map(|it| Some(self.template(it, undid?)))
+            .collect();
+        self.releases.extend(release.map(Arc::new));
         let environment = Arc::new(environment);
         (self.config, self.environment) = (Arc::new(config), Arc::clone(&environment));
         self.reconfigurations += 1;
@@ -68,18 +86,22 @@ impl Simulation {
         match deploy.target {
             Target::Producers(ref indexes) => {
                 let (mut ctx, cluster, producers) = self.split(at);
-                for &index in indexes {
+                for (position, &index) in indexes.iter().enumerate() {
                     let client = ClientIndex::Producer(index);
                     let transport = environment.transport(ctx.config, client);
                     ctx.access.set_transport(client, transport);
                     let producer = &mut producers[index.index()];
                     let work = environment.client(client).loads;
+                    if deploy.application.rate.is_some() {
+                        // A deploy's rate is in the new configuration.
+                        producer.set_traffic(restored.get(position).and_then(|it| it.rate));
+                    }
                     producer.deploy(&mut ctx, work, deploy.application);
                     cluster.name_client(index, producer.client_id());
                     component = ctx.config.producers[index.index()].client.component();
                 }
             }
-            Target::Group(group) => self.deploy_group(at, group, deploy),
+            Target::Group(group) => self.deploy_group(at, group, deploy, &restored),
         }
         for (key, _) in &deploy.settings {
             if !component.simulates(key) {
@@ -90,18 +112,33 @@ impl Simulation {
         Ok(())
     }
 
-    fn deploy_group(&mut self, at: SimTime, group: GroupIndex, deploy: &Deploy) {
+    /// `restored` has the members as a rollback restores them, and is empty for any other deploy.
+    fn deploy_group(
+        &mut self,
+        at: SimTime,
+        group: GroupIndex,
+        deploy: &Deploy,
+        restored: &[Template],
+    ) {
         let environment = Arc::clone(&self.environment);
         let members = deploy::members(&self.config, &environment, group);
         self.add_members(group, &members);
         let (mut ctx, consumers) = self.split_consumers(at);
         for (number, index) in (1..).zip(members) {
             let (client, consumer) = (ClientIndex::Consumer(index), &mut consumers[index.index()]);
-            let is_wanted = deploy.application.members.map(|count| number <= count);
+            let restored = restored.get(usize::from(number) - 1);
+            let is_wanted = (deploy.application.members)
+                .map(|count| restored.map_or(number <= count, |it| it.is_deployed));
+            let rate = match deploy.application.rate {
+                Some(rate) => restored.map_or(Some(rate), |it| it.rate),
+                None => consumer.processing_rate(),
+            };
             if deploy.only_scales() && is_wanted == Some(true) && consumer.has_process() {
                 continue;
             }
-            let instance = if deploy.changes(INSTANCE_ID) {
+            let instance = if let Some(template) = restored {
+                template.instance.clone()
+            } else if deploy.changes(INSTANCE_ID) {
                 transport::text(&environment.client(client).given, INSTANCE_ID).map(Arc::from)
             } else {
                 consumer.instance_id().map(Arc::from)
@@ -109,7 +146,7 @@ impl Simulation {
             consumer.stop_for_deploy(&mut ctx);
             let transport = environment.transport(ctx.config, client);
             ctx.access.set_transport(client, transport);
-            consumer.reconfigure(ctx.config, instance, deploy.application.rate);
+            consumer.reconfigure(ctx.config, instance, rate);
             consumer.start_after_deploy(&mut ctx, is_wanted);
         }
     }
