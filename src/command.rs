@@ -32,7 +32,7 @@ pub use tools::output as tool;
 
 pub use compat::parse;
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
-pub(crate) use deploy::{hosts, parse_deploy, producer_keys, target as deploy_target};
+pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
 pub use names::Names;
 pub(crate) use parse::{Bootstrap, Parsed, parse_action, parse_invocation, parse_line};
 pub use problem::CommandProblem;
