@@ -14,8 +14,9 @@ use crate::text::strings::append;
 const OPTIONS: &str = "namespace,n= context= kubeconfig= c,container= A,all-namespaces i,stdin \
     t,tty q,quiet o,output= l,selector= w,watch no-headers all force grace-period= now wait? \
     timeout= replicas= n,tail= S,since,since-time= f,follow p,previous timestamps all-containers \
-    prefix for= show-labels";
-const VERBS: &str = "use get, describe, logs, exec, delete pod, rollout restart or status, wait, scale, set env or cp";
+    prefix for= show-labels to-revision=";
+const VERBS: &str = "use get, describe, logs, exec, delete pod, rollout restart, status or undo, wait, \
+    scale, set env or cp";
 const PODS: &str = "pod pods po";
 const WORKLOADS: &str = "deployment deployments deploy statefulset statefulsets sts";
 /// A rollout checks this often whether a pod is ready.
@@ -42,6 +43,7 @@ impl Machine<'_> {
             "logs" => self.pod_logs(&mut options),
             "delete" => self.delete(&mut options),
             "rollout restart" => self.rollout(&mut options),
+            "rollout undo" => self.undo(&mut options),
             "rollout status" | "wait" => self.await_ready(&mut options),
             "scale" => self.scale(&mut options),
             "set env" => self.set_env(&mut options),
@@ -327,6 +329,29 @@ impl Machine<'_> {
             }
         }
         Ok(0)
+    }
+
+    fn undo(&mut self, options: &mut Options) -> Status {
+        let revision: usize = options.number("to-revision")?.unwrap_or(0);
+        let (is_workload, processes) = self.resources(options)?;
+        if !is_workload || options.operands.is_empty() && !options.has("l") {
+            return Err("usage: kubectl rollout undo deployment/NAME [--to-revision=N]".into());
+        }
+        if processes.iter().any(|it| matches!(it, Process::Broker(_))) {
+            return Err(unsupported(
+                "the brokers' revisions are not simulated\nuse `kafka-configs.sh --alter`",
+            ));
+        }
+        for (service, pods) in self.workloads(&processes) {
+            let name = match pods[..] {
+                [only @ Process::Producer(_)] => self.grammar_name(only),
+                _ => service,
+            };
+            let mut words = vec!["rollback".to_owned(), name];
+            words.extend((revision > 0).then(|| format!("--to-revision={revision}")));
+            self.ask(&tool::join(&words))?;
+        }
+        self.report(&processes, "rolled back")
     }
 
     fn await_ready(&mut self, options: &mut Options) -> Status {

@@ -41,7 +41,8 @@ fn a_rollback_restores_code_and_unset_settings_and_a_second_one_undoes_it() {
     desk.is_refused("rollback shop --to-revision 4", "already deployed");
     desk.is_refused("rollback shop --to-revision 5", "the latest is 4");
     desk.types("deploy shop records-per-client=1 callback-time=1s");
-    desk.waits(5.0).types("rollback shop --to-revision 1");
+    desk.waits(5.0)
+        .types("kubectl rollout undo deploy/shop --to-revision=1");
     assert_rate(desk.waits(2.0).sent_in_four_seconds(), 100);
     assert_eq!(desk.saved().0.digest(), desk.0.digest());
 }
