@@ -5,7 +5,7 @@ use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::attempt::Attempt;
-use super::log::{Entry, Kind};
+use super::log::{Entry, Kind, Request};
 use super::operator::Mode;
 use super::playbook::{Playbook, PlaybookStep};
 use super::score::{self, Budget, Costs, Item};
@@ -105,6 +105,10 @@ pub(crate) fn findings(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<Item> {
         let needless = needless(rehearsal, &acts).into_iter();
         for act in needless.filter(|it| !forbidden.contains(&it.meaning)) {
             items.push(match act.meaning.team() {
+                Some(_) if act.entry.request.is_some() => item(
+                    format!("needless escalation: `{}`", act.entry.line),
+                    ESCALATION,
+                ),
                 Some(team) => item(format!("needless escalation to {team}"), ESCALATION),
                 None => item(
                     format!("needless disruption: `{}`", act.entry.line),
@@ -129,7 +133,10 @@ fn needless<'a>(rehearsal: &Rehearsal, acts: &[Act<'a>]) -> Vec<Act<'a>> {
     let playbook = &rehearsal.playbook;
     let required = playbook.steps.iter().flat_map(PlaybookStep::required);
     let expected: Vec<&Meaning> = playbook.solution.meanings.iter().chain(required).collect();
-    let is_expected = |act: &Act<'_>| expected.iter().any(|it| it.is_met_by(act.meaning));
+    let is_expected = |act: &Act<'_>| {
+        act.entry.request != Some(Request::Misdirected)
+            && expected.iter().any(|it| it.is_met_by(act.meaning))
+    };
     let mut needless = acts.to_vec();
     needless.retain(|it| it.meaning.is_disruptive && !is_expected(it));
     // A win without any expected change was a fix that the author did not list.

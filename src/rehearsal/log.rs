@@ -24,6 +24,15 @@ pub(crate) struct Entry {
     pub(crate) scheduled: Vec<Scheduled>,
     /// When it takes effect, if that is later, and what the operator is told then.
     pub(crate) completion: Option<(SimTime, String)>,
+    /// Set for an escalation that names its subject.
+    pub(crate) request: Option<Request>,
+}
+
+/// Whether a team was asked about something that it can fix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Request {
+    Correct,
+    Misdirected,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,6 +68,7 @@ impl Entry {
             meanings: Vec::new(),
             scheduled: Vec::new(),
             completion: None,
+            request: None,
         }
     }
 

@@ -23,6 +23,7 @@ pub(crate) mod review;
 pub mod score;
 pub mod script;
 mod steps;
+pub(crate) mod subject;
 pub mod typed;
 mod watch;
 
@@ -269,11 +270,16 @@ impl Rehearsal {
         let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
         let entries = &entries[..entries.partition_point(|it| it.at < now)];
         self.taken += entries.len();
+        // An escalation counts from the team's reply, or its step would show that it is right.
+        let past = attempt.log.until(now).iter();
+        let replied = past.filter(|it| it.request.is_some() && !it.is_in_progress(now));
+        let counted = entries.iter().filter(|it| it.request.is_none());
+        let counted: Vec<&Entry> = counted.chain(replied).collect();
         let sample = Sample {
             now,
             insight,
             firing: &firing,
-            entries,
+            entries: &counted,
             has_begun: self.called_at().is_some(),
             counts_early: attempt.mode == Mode::Operator,
         };

@@ -11,6 +11,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 use super::plan::{Objective, Secrecy};
 use super::script::ScriptLine;
+use super::subject::Subject;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Playbook {
@@ -134,6 +135,16 @@ pub(crate) struct Escalation {
     pub(crate) delay: SimSpan,
     pub(crate) operations: Vec<Operation>,
     pub(crate) reply: String,
+    /// The subjects of a correct request; any subject if there are none.
+    pub(crate) about: Vec<Subject>,
+}
+
+impl Escalation {
+    /// Whether the team acts on a request about this subject. Only a variant's requests have one.
+    pub(crate) fn covers(&self, subject: Option<&Subject>) -> bool {
+        let is_listed = |subject| self.about.iter().any(|it| it.overlaps(subject));
+        self.about.is_empty() || subject.is_none_or(is_listed)
+    }
 }
 
 impl Check {

@@ -7,7 +7,7 @@ use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::StepState;
-use super::log::Entry;
+use super::log::{Entry, Request};
 use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
 
@@ -26,7 +26,7 @@ pub(super) struct Sample<'a> {
     /// The state of each alert.
     pub(super) firing: &'a [bool],
     /// What was typed since the last sample.
-    pub(super) entries: &'a [Entry],
+    pub(super) entries: &'a [&'a Entry],
     pub(super) has_begun: bool,
     /// Whether a command also counts before its step's `when`.
     pub(super) counts_early: bool,
@@ -58,7 +58,7 @@ impl Progress {
             Some(Task::Commands {
                 meanings, exact, ..
             }) => {
-                let completes = |it: &&Entry| meets(it, meanings).is_some() || has_any(it, exact);
+                let completes = |it: &&&Entry| meets(it, meanings).is_some() || has_any(it, exact);
                 sample.entries.iter().find(completes).map(|it| it.at)
             }
             // A condition has to hold after the step has opened.
@@ -77,7 +77,8 @@ impl Progress {
 /// The index of the first alternative that an entry meets.
 pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
     let is_met = |wanted: &Meaning| entry.meanings.iter().any(|it| wanted.is_met_by(it));
-    alternatives.iter().position(is_met)
+    let index = alternatives.iter().position(is_met);
+    index.filter(|_| entry.request != Some(Request::Misdirected))
 }
 
 fn has_any(entry: &Entry, commands: &[Command]) -> bool {

@@ -1,4 +1,6 @@
-//! Operator mode in a session: real actions and their delays, `wait`, `escalate` and `diagnose`.
+//! Operator mode in a session: real actions and their delays, `wait` and `diagnose`.
+
+mod escalate;
 
 use std::sync::Arc;
 
@@ -8,12 +10,12 @@ use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
 use crate::rehearsal::attempt::Attempt;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
-use crate::rehearsal::operator::{self, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
+use crate::rehearsal::operator::{CAUSES, STOP_TIMEOUT, TEAMS};
 use crate::rehearsal::{Loss, Mode, Verdict};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::operation::meaning::{Meaning, Target};
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
@@ -98,8 +100,10 @@ impl Session {
         Some(match words[..] {
             ["wait", ..] => wait_time(line)?.map(|span| self.wait(span)),
             ["escalate"] if is_rehearsal => Ok(self.escalations()),
-            ["escalate", "to", team, ..] | ["escalate", team, ..] if is_rehearsal => {
-                self.escalate(team, line)
+            ["escalate", "to", team, ref rest @ ..] | ["escalate", team, ref rest @ ..]
+                if is_rehearsal =>
+            {
+                self.escalate(team, rest, line)
             }
             ["diagnose"] if is_rehearsal => Ok(self.causes_table()),
             ["diagnose", ref cause @ ..] if is_rehearsal => self.diagnose(cause, line),
@@ -142,52 +146,6 @@ impl Session {
     pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Entry> {
         let entries = self.command_log().entries().iter();
         entries.filter(|it| it.is_in_progress(self.now()))
-    }
-
-    fn escalations(&self) -> String {
-        let mut text = "usage: escalate TEAM. A team takes time, and asking one that has nothing \
-                        to fix costs points.\n"
-            .to_owned();
-        for team in TEAMS {
-            let status = match self
-                .escalation_to(team)
-                .and_then(|it| it.completion.as_ref())
-            {
-                Some((at, reply)) if *at <= self.now() => escaped(reply),
-                Some(_) => "investigating".to_owned(),
-                None => "not asked".to_owned(),
-            };
-            append(&mut text, format_args!("{team:12} {status}\n"));
-        }
-        text
-    }
-
-    fn escalation_to(&self, team: &str) -> Option<&Entry> {
-        let mut past = self.command_log().until(self.now()).iter();
-        past.find(|it| it.team() == Some(team))
-    }
-
-    fn escalate(&mut self, team: &str, line: &str) -> Result<String, CommandProblem> {
-        let team = operator::team(team, line)?;
-        let line = format!("escalate {team}");
-        self.check_called(&line)?;
-        if self.escalation_to(team).is_some() {
-            return Ok(format!("the {team} team has already been asked"));
-        }
-        let mut escalations = self.scenario.playbook.escalations.iter();
-        let found = escalations.find(|it| it.team == team);
-        let delay = found.map_or(ESCALATION, |it| it.delay);
-        let reply = found.map_or("We found nothing wrong on our side.", |it| &it.reply);
-        let operations = found.iter().flat_map(|it| &it.operations);
-        let mut meaning = Meaning::change(Verb::Escalate).target(Target::Team(team));
-        meaning.is_disruptive = found.is_none();
-        self.submit(Entry {
-            meanings: vec![meaning],
-            scheduled: operations.map(|it| self.after(delay, it.clone())).collect(),
-            completion: Some((self.now() + delay, format!("{team} team: {reply}"))),
-            ..Entry::new(self.now(), &line, Kind::Change)
-        })?;
-        Ok(format!("the {team} team is investigating and will reply"))
     }
 
     /// The causes that `diagnose` accepts, by name, with their descriptions.

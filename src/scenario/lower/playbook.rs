@@ -4,6 +4,7 @@ use crate::command::{self, CommandProblem, Names, Parsed};
 use crate::rehearsal::operator;
 use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
 use crate::rehearsal::script;
+use crate::rehearsal::subject::{Directory, Subject};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
@@ -184,11 +185,30 @@ pub(super) fn escalations(
         escalations.push(Escalation {
             team,
             operations: operations.collect(),
+            about: subjects(world, list(&fields, "about"), &names, config),
             delay: fields.duration("delay").unwrap_or(operator::ESCALATION),
             reply: fields.text("reply").unwrap_or_default().trim().to_owned(),
         });
     }
     escalations
+}
+
+/// The subjects that `about` lists.
+fn subjects(world: &mut World<'_>, nodes: &[Node], names: &Names, config: &Config) -> Vec<Subject> {
+    let environment = world.environment.clone();
+    let directory = Directory {
+        names,
+        config,
+        environment: &environment,
+        aliases: &[],
+    };
+    let parse = |text: &str| {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let missing = || CommandProblem::new("expected a host, client or principal", 0..text.len());
+        directory.subject(&words, text)?.ok_or_else(missing)
+    };
+    let subject = |node: &Node| reported(world, node, node.as_text()?, parse);
+    nodes.iter().filter_map(subject).collect()
 }
 
 fn team_operation(

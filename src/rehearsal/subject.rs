@@ -1,0 +1,127 @@
+//! What an escalation is about: a broker, a rack, a client or a principal.
+
+use crate::command::{self, CommandProblem, Names};
+use crate::sim::config::{Config, Peer};
+use crate::sim::environment::{ClientIndex, Environment};
+use crate::text::pattern::is_in;
+
+/// Words around a subject that add nothing to it.
+const FILLER: &str = "about at broker client consumer for group host node of on please pod \
+    principal producer re regarding service team the to user with";
+const EXAMPLES: &str =
+    "name one broker, rack, client or principal: `broker ID`, `rack NAME`, `CLIENT` or `User:NAME`";
+
+/// The brokers or clients that a name stands for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Subject {
+    pub(crate) name: String,
+    hosts: Vec<Peer>,
+}
+
+impl Subject {
+    /// Whether both have a broker or client in common.
+    pub(crate) fn overlaps(&self, other: &Self) -> bool {
+        self.hosts.iter().any(|it| other.hosts.contains(it))
+    }
+}
+
+/// Everything that has a name in a run.
+pub(crate) struct Directory<'a> {
+    pub(crate) names: &'a Names,
+    pub(crate) config: &'a Config,
+    pub(crate) environment: &'a Environment,
+    /// The `[shell] hosts` of the scenario.
+    pub(crate) aliases: &'a [(String, String)],
+}
+
+impl Directory<'_> {
+    /// The one subject that `words` name; `None` if they are all filler. `line` contains them.
+    pub(crate) fn subject(
+        &self,
+        words: &[&str],
+        line: &str,
+    ) -> Result<Option<Subject>, CommandProblem> {
+        let problem = |text: String| CommandProblem::new(text, 0..line.len()).hint(EXAMPLES);
+        let mut words = (words.iter()).map(|it| it.trim_matches(['"', '\'', '`', '.', ',', ':']));
+        let (mut found, mut fallback) = (Vec::new(), None);
+        while let Some(word) = words.next() {
+            let lower = word.to_lowercase();
+            if word.is_empty() || is_in(&lower, FILLER) {
+                // A client may have such a name.
+                fallback = self.find(word).or(fallback);
+            } else if lower == "rack" {
+                found.push(format!("rack:{}", words.next().unwrap_or_default()));
+            } else {
+                found.push(word.to_owned());
+            }
+        }
+        let is_several = |name: &String| name.contains([',', ';', '*', '?', '{', '[', '|', '+']);
+        let subjects = found.iter().map(|name| match self.find(name) {
+            _ if is_several(name) => Err(problem(format!("`{name}` is not one subject"))),
+            None => Err(problem(format!(
+                "unknown host, client or principal `{name}`"
+            ))),
+            Some(subject) => Ok(subject),
+        });
+        let mut subjects = subjects.collect::<Result<Vec<_>, _>>()?;
+        subjects.dedup();
+        if subjects.len() > 1 {
+            return Err(problem("a request has one subject".to_owned()));
+        }
+        Ok(subjects.pop().or(fallback))
+    }
+
+    fn find(&self, word: &str) -> Option<Subject> {
+        let (name, hosts) = match word.split_once(':') {
+            Some((kind, rack)) if kind.eq_ignore_ascii_case("rack") => {
+                let mut brokers = self.names.rack(rack)?.to_vec();
+                brokers.retain(|it| matches!(it, Peer::Broker(_)));
+                (format!("rack {rack}"), brokers)
+            }
+            Some((kind, user)) if kind.eq_ignore_ascii_case("user") => self.principal(user),
+            _ => self.host(word).unwrap_or_else(|| self.principal(word)),
+        };
+        (!hosts.is_empty()).then_some(Subject { name, hosts })
+    }
+
+    /// A broker or client, by its name or that of its host, pod or deployment.
+    fn host(&self, word: &str) -> Option<(String, Vec<Peer>)> {
+        let bare = match word.split_once('/') {
+            Some((kind, name)) if is_in(kind, "pod pods po deploy deployment") => name,
+            _ => word,
+        };
+        let short = bare.split(['.', ':']).next().unwrap_or(bare);
+        let alias = self.aliases.iter().find(|it| it.0 == bare || it.0 == short);
+        let name = alias.map_or(bare, |it| &it.1);
+        let id = ["broker", "kafka"].iter().find_map(|stem| {
+            let id = short.strip_prefix(stem)?.trim_start_matches('-');
+            self.names.broker(id).map(|_| id)
+        });
+        // Kubernetes adds suffixes to the name of a client.
+        let stems = name.rmatch_indices('-').map(|(at, _)| &name[..at]);
+        let stems = stems.filter(|it| self.names.broker(it).is_none());
+        let mut candidates = [name].into_iter().chain(id).chain(stems);
+        candidates.find_map(|name| match command::hosts(name, self.names)?[..] {
+            [Peer::Any] => None,
+            [broker @ Peer::Broker(_)] => Some((format!("broker {name}"), vec![broker])),
+            [Peer::Member(group, _)] => Some((name.to_owned(), vec![Peer::Group(group)])),
+            ref hosts => Some((name.to_owned(), hosts.to_vec())),
+        })
+    }
+
+    /// A principal, with the clients that log in as it.
+    fn principal(&self, user: &str) -> (String, Vec<Peer>) {
+        let (config, environment) = (self.config, self.environment);
+        let clients = ClientIndex::all(config).filter_map(|client| {
+            let host = match client {
+                ClientIndex::Producer(it) => Peer::Producer(it),
+                ClientIndex::Consumer(it) => Peer::Group(config.consumers[it.index()].group),
+            };
+            let logs_in = environment.transport(config, client).is_authenticated();
+            let default = || logs_in.then(|| self.names.peer_name(host));
+            let name = environment.client(client).principal.or_else(default)?;
+            (name.strip_prefix("User:").unwrap_or(&name) == user).then_some(host)
+        });
+        (format!("User:{user}"), clients.collect())
+    }
+}
