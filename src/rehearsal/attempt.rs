@@ -16,4 +16,6 @@ pub(crate) struct Attempt {
     pub(crate) is_revealed: bool,
     /// kdrill chose the incident, so its name would give the cause away.
     pub(crate) is_random: bool,
+    /// The command that opens the same incident, if the scenario's name does not tell it.
+    pub(crate) replay: Option<String>,
 }

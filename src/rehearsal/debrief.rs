@@ -12,6 +12,7 @@ use crate::sim::Simulation;
 use crate::sim::time::SimTime;
 
 use super::attempt::Attempt;
+use super::clock::Clock;
 use super::log::{Entry, Kind};
 use super::playbook::Task;
 use super::score::{Budget, Item};
@@ -179,7 +180,9 @@ impl Debrief {
         let late = rehearsal.late();
         let budget = plan.objective.map(|objective| {
             let overdue = simulation.records_waiting_over(objective.within);
-            Budget::of(objective, &account, late + overdue)
+            let mut budget = Budget::of(objective, &account, late + overdue);
+            budget.bad = budget.bad.saturating_sub(plan.unavoidable);
+            budget
         });
         let times = times(rehearsal, entries, verdict);
         let (score, costs) = grade::score(rehearsal, attempt, budget, now);
@@ -194,7 +197,7 @@ impl Debrief {
                 Verdict::Lost { .. } => "lost",
                 Verdict::UnderWay => "under way",
             },
-            verdict_text: verdict_text(verdict),
+            verdict_text: verdict_text(verdict, Clock(None)),
             score,
             costs,
             times,
@@ -221,7 +224,11 @@ impl Debrief {
                     text: history.periods[0].text.to_string(),
                 })
                 .collect(),
-            chains: rehearsal.chains().iter().map(told).collect(),
+            chains: rehearsal
+                .chains()
+                .iter()
+                .map(|it| told(it, Clock(None)))
+                .collect(),
             cause: plan.cause.trim().to_owned(),
             solution: plan
                 .solution
@@ -251,27 +258,28 @@ pub(super) fn sorted_json(report: &impl Serialize) -> String {
 }
 
 /// The links of a chain in words.
-fn told(chain: &Chain) -> Vec<String> {
+pub(super) fn told(chain: &Chain, clock: Clock) -> Vec<String> {
     let words = chain.iter().map(|link| match link.at {
-        Some(at) => format!("{} ({:.1} s)", link.text, at.as_seconds()),
+        Some(at) => format!("{} ({})", link.text, clock.show(at.as_seconds())),
         None => link.text.clone(),
     });
     words.collect()
 }
 
-fn verdict_text(verdict: Verdict) -> String {
+pub(super) fn verdict_text(verdict: Verdict, clock: Clock) -> String {
     match verdict {
         Verdict::Won { since, at } => {
+            let (since, at) = (clock.time(since), clock.time(at));
             format!("Won: all goals met from {since}, confirmed at {at}.")
         }
         Verdict::Lost {
             at,
             how: Loss::TooLate,
-        } => format!("Lost: the deadline passed at {at}."),
+        } => format!("Lost: the deadline passed at {}.", clock.time(at)),
         Verdict::Lost {
             at,
             how: Loss::GaveUp,
-        } => format!("Lost: gave up at {at}."),
+        } => format!("Lost: gave up at {}.", clock.time(at)),
         Verdict::UnderWay => "In progress.".to_owned(),
     }
 }

@@ -1,12 +1,13 @@
 //! Scores an attempt from its command log: steps, forbidden actions, disruption and the diagnosis.
 
+use crate::sim::config::Peer;
 use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
 use super::attempt::Attempt;
 use super::log::{Entry, Kind, Request};
-use super::operator::Mode;
+use super::operator::{self, Mode};
 use super::playbook::{Playbook, PlaybookStep};
 use super::score::{self, Budget, Costs, Item};
 use super::{Rehearsal, StepState, Verdict};
@@ -64,11 +65,13 @@ pub(super) fn score(
     });
     costs.extend(findings(rehearsal, attempt));
     if is_operator && is_diagnosed(&rehearsal.playbook, attempt) == Some(false) {
-        let what = (attempt.diagnosis.as_ref()).map_or_else(
-            || "no diagnosis".to_owned(),
-            |it| format!("wrong diagnosis: {it}"),
-        );
-        costs.push(item(what, DIAGNOSIS));
+        costs.push(match &attempt.diagnosis {
+            None => item("no diagnosis".to_owned(), DIAGNOSIS),
+            Some(it) if is_near(&rehearsal.playbook, attempt) => {
+                item(format!("near diagnosis: {it}"), DIAGNOSIS / 2)
+            }
+            Some(it) => item(format!("wrong diagnosis: {it}"), DIAGNOSIS),
+        });
     }
     let lost = costs.iter().map(|it| it.points).sum();
     (score::FULL.saturating_sub(lost), costs)
@@ -79,6 +82,14 @@ pub(crate) fn is_diagnosed(playbook: &Playbook, attempt: &Attempt) -> Option<boo
     let named = attempt.diagnosis.as_ref();
     let causes = &playbook.diagnoses;
     (!causes.is_empty()).then(|| named.is_some_and(|it| causes.contains(it)))
+}
+
+/// Whether the diagnosis is wrong, but related to a correct one.
+pub(super) fn is_near(playbook: &Playbook, attempt: &Attempt) -> bool {
+    let is_related =
+        |named: &String| (playbook.diagnoses.iter()).any(|it| operator::is_near(named, it));
+    is_diagnosed(playbook, attempt) == Some(false)
+        && attempt.diagnosis.as_ref().is_some_and(is_related)
 }
 
 /// The mistakes of an attempt, whether it was won or not.
@@ -96,7 +107,10 @@ pub(crate) fn findings(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<Item> {
                 && step.forbidden.iter().any(|it| it.is_broken_by(act.meaning))
         };
         if let Some(act) = acts.iter().find(breaks) {
-            items.push(item(format!("forbidden: `{}`", act.entry.line), FORBIDDEN));
+            items.push(item(
+                format!("forbidden: `{}`", act.entry.quoted()),
+                FORBIDDEN,
+            ));
             forbidden.push(act.meaning);
         }
     }
@@ -106,12 +120,12 @@ pub(crate) fn findings(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<Item> {
         for act in needless.filter(|it| !forbidden.contains(&it.meaning)) {
             items.push(match act.meaning.team() {
                 Some(_) if act.entry.request.is_some() => item(
-                    format!("needless escalation: `{}`", act.entry.line),
+                    format!("needless escalation: `{}`", act.entry.quoted()),
                     ESCALATION,
                 ),
                 Some(team) => item(format!("needless escalation to {team}"), ESCALATION),
                 None => item(
-                    format!("needless disruption: `{}`", act.entry.line),
+                    format!("needless disruption: `{}`", act.entry.quoted()),
                     DISRUPTION,
                 ),
             });
@@ -147,20 +161,35 @@ fn needless<'a>(rehearsal: &Rehearsal, acts: &[Act<'a>]) -> Vec<Act<'a>> {
     {
         needless.remove(fix);
     }
+    let of_teams = playbook.escalations.iter().flat_map(|it| &it.operations);
+    let of_teams: Vec<_> = of_teams
+        .flat_map(|it| it.meanings(&rehearsal.config))
+        .collect();
+    let fixes = expected.iter().copied().chain(&of_teams);
+    let fixes = fixes.filter(|it| {
+        matches!(
+            it.verb,
+            Verb::Deploy | Verb::StopClient | Verb::RestartClient
+        )
+    });
+    let culprits: Vec<Peer> = fixes.flat_map(Meaning::hosts).collect();
+    needless.retain(|it| !contains(it.meaning, &culprits));
     needless
+}
+
+/// Whether a change stops or redeploys only clients that the fix changes too. Scaling down,
+/// throttling and rolling back are all deploys.
+fn contains(change: &Meaning, culprits: &[Peer]) -> bool {
+    matches!(change.verb, Verb::StopClient | Verb::Deploy)
+        && (change.hosts()).all(|host| culprits.iter().any(|it| it.includes(host)))
 }
 
 /// Inspections that the playbook asks for and that were never made.
 fn skipped(rehearsal: &Rehearsal) -> impl Iterator<Item = Item> {
-    let is_inspection = |step: &PlaybookStep| {
-        let mut required = step.required().iter();
-        !step.requires_change()
-            && required.any(|it| !matches!(it.verb, Verb::Diagnose | Verb::Wait))
-    };
     (rehearsal.step_states())
         .filter(|(step, state)| state.opened.is_some() || step.opens_at_page())
         .filter(|(_, state)| state.done.is_none() && state.missed.is_none())
-        .filter(move |(step, _)| !step.is_optional && is_inspection(step))
+        .filter(|(step, _)| !step.is_optional && step.needs_command())
         .map(|(step, _)| item(format!("skipped: {}", step.say), STEP))
 }
 

@@ -26,6 +26,10 @@ pub(crate) struct Entry {
     pub(crate) completion: Option<(SimTime, String)>,
     /// Set for an escalation that names its subject.
     pub(crate) request: Option<Request>,
+    /// The whole input that the line was reduced from, without secrets.
+    pub(crate) input: Option<Arc<str>>,
+    /// The settings that it changes, with their earlier values.
+    pub(crate) replaced: Vec<(String, Option<String>)>,
 }
 
 /// Whether a team was asked about something that it can fix.
@@ -69,12 +73,19 @@ impl Entry {
             scheduled: Vec::new(),
             completion: None,
             request: None,
+            input: None,
+            replaced: Vec::new(),
         }
     }
 
     /// Whether it has been given at `now`, and has yet to take effect.
     pub(crate) fn is_in_progress(&self, now: SimTime) -> bool {
         self.at <= now && self.completion.as_ref().is_some_and(|(at, _)| now < *at)
+    }
+
+    /// What the operator typed.
+    pub(crate) fn quoted(&self) -> &str {
+        self.input.as_deref().unwrap_or(&self.line)
     }
 
     /// The team, if it is an escalation.
@@ -104,6 +115,8 @@ pub(crate) struct CommandLog {
     entries: Vec<Entry>,
     /// An index of what the entries have scheduled, in the order in which it takes effect.
     schedule: Vec<Scheduled>,
+    /// The input that is running, to which new entries belong.
+    pub(crate) input: Option<Arc<str>>,
 }
 
 impl CommandLog {
@@ -116,12 +129,20 @@ impl CommandLog {
         &self.entries[..self.entries.partition_point(|it| it.at <= time)]
     }
 
+    /// The entries of each input, or of each key.
+    pub(crate) fn inputs(&self) -> impl Iterator<Item = &[Entry]> {
+        self.entries.chunk_by(|a, b| {
+            (a.input.as_ref().zip(b.input.as_ref())).is_some_and(|(a, b)| Arc::ptr_eq(a, b))
+        })
+    }
+
     pub(crate) fn schedule(&self) -> &[Scheduled] {
         &self.schedule
     }
 
     /// Adds an entry after all others of its time. A full log takes only changes.
-    pub(crate) fn record(&mut self, entry: Entry) {
+    pub(crate) fn record(&mut self, mut entry: Entry) {
+        entry.input = entry.input.or_else(|| self.input.clone());
         if entry.kind != Kind::Change && self.entries.len() >= DEEDS_MAX {
             return;
         }
@@ -135,10 +156,11 @@ impl CommandLog {
     /// Drops the entries after this time, with what they have scheduled.
     pub(crate) fn truncate(&mut self, time: SimTime) {
         if self.until(time).len() < self.entries.len() {
-            let entries = std::mem::take(self).entries.into_iter();
-            for entry in entries.filter(|it| it.at <= time) {
+            let Self { entries, input, .. } = std::mem::take(self);
+            for entry in entries.into_iter().filter(|it| it.at <= time) {
                 self.record(entry);
             }
+            self.input = input;
         }
     }
 }

@@ -10,10 +10,12 @@
 //! - A verdict never changes once it is spoken.
 
 pub(crate) mod attempt;
+pub(crate) mod clock;
 mod compat;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;
+pub(crate) mod inspection;
 pub(crate) mod log;
 pub mod narration;
 pub(crate) mod operator;
@@ -364,6 +366,22 @@ impl Rehearsal {
         self.steps
             .get(place)
             .map_or_else(StepState::default, |step| step.state)
+    }
+
+    /// Whether a step is shown as done. A change that no step waits for restores the service, so
+    /// it is done only when the goals hold.
+    pub(crate) fn is_step_complete(&self, index: usize) -> bool {
+        let (steps, is_won) = (
+            &self.playbook.steps,
+            matches!(self.verdict, Verdict::Won { .. }),
+        );
+        let restores = |step: &PlaybookStep| {
+            step.requires_change()
+                && (step.is_optional || steps.iter().all(|it| it.after != Some(index)))
+        };
+        let is_open =
+            !is_won && !self.playbook.victory.is_empty() && steps.get(index).is_some_and(restores);
+        self.step(index).done.is_some() && !is_open
     }
 
     fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {

@@ -67,6 +67,39 @@ pub(crate) const CAUSES: [(&str, &str); 22] = [
     ("traffic-surge", "a client sends far more than usual"),
 ];
 
+/// For each cause, the diagnoses that are near it: its symptoms, and causes that look alike.
+const RELATED: [(&str, &str); 21] = [
+    ("acl-removed", "credentials-expired"),
+    ("advertised-address", "network-partition"),
+    ("broker-down", "not-enough-replicas rack-outage"),
+    ("certificate-expired", "credentials-expired"),
+    ("consumer-too-slow", "hot-partition traffic-surge"),
+    ("credentials-expired", "acl-removed certificate-expired"),
+    ("disk-full", "broker-down not-enough-replicas"),
+    ("disk-slow", "disk-full"),
+    ("duplicate-transactional-id", "open-transaction"),
+    ("hanging-transaction", "open-transaction"),
+    ("hot-partition", "consumer-too-slow traffic-surge"),
+    ("idempotence-disabled", "network-partition"),
+    ("idle-connections-dropped", "network-partition"),
+    ("network-partition", "advertised-address rack-outage"),
+    ("not-enough-replicas", "broker-down"),
+    ("open-transaction", "hanging-transaction"),
+    ("partitioner-mismatch", "hot-partition"),
+    ("producer-id-growth", "broker-down"),
+    ("quota", "traffic-surge"),
+    (
+        "rack-outage",
+        "broker-down network-partition not-enough-replicas",
+    ),
+    ("traffic-surge", "consumer-too-slow hot-partition"),
+];
+
+/// Whether a wrong diagnosis earns partial credit.
+pub(super) fn is_near(named: &str, cause: &str) -> bool {
+    (RELATED.iter()).any(|it| it.0 == cause && crate::text::pattern::is_in(named, it.1))
+}
+
 /// The team of this name. `line` is what named it.
 pub(crate) fn team(name: &str, line: &str) -> Result<&'static str, CommandProblem> {
     TEAMS.into_iter().find(|it| *it == name).ok_or_else(|| {

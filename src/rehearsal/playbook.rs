@@ -5,8 +5,8 @@ use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::monitor::RuleId;
 use crate::sim::command::Command;
-use crate::sim::operation::Operation;
 use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::plan::{Objective, Secrecy};
@@ -173,6 +173,13 @@ impl PlaybookStep {
             Some(Task::Commands { meanings, .. }) => meanings,
             _ => &[],
         }
+    }
+
+    /// Whether it asks for an inspection, which looking at a pane does not complete.
+    pub(crate) fn needs_command(&self) -> bool {
+        let mut required = self.required().iter();
+        !self.requires_change()
+            && required.any(|it| !matches!(it.verb, Verb::Diagnose | Verb::Wait))
     }
 
     pub(super) fn requires_change(&self) -> bool {

@@ -3,8 +3,10 @@
 use serde::Serialize;
 
 use super::attempt::Attempt;
-use super::debrief::{self, Debrief};
-use super::{Mode, Rehearsal, grade};
+use super::clock::Clock;
+use super::debrief::{self, Debrief, DeedLine};
+use super::log::{Entry, Kind};
+use super::{Mode, Rehearsal, grade, steps};
 
 /// A debrief with the mode, the diagnosis, the mistakes and a comparison with other runs.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -22,6 +24,70 @@ pub struct Review {
     pub(crate) mistakes: Vec<String>,
     /// This attempt first.
     pub(crate) comparison: Vec<Outcome>,
+    /// What was typed, with one line for each input.
+    pub(crate) inputs: Vec<DeedLine>,
+    /// In the order of the debrief's `requirements`.
+    pub(crate) steps: Vec<StepLine>,
+    /// What is unfinished, changed or stopped at the end.
+    pub(crate) left_behind: Vec<String>,
+    /// Bad records that the error budget does not count.
+    pub(crate) unavoidable: u64,
+    /// The command that opens the same variant.
+    pub(crate) replay: Option<String>,
+    #[serde(skip)]
+    pub(crate) wording: Wording,
+}
+
+/// A step that requires something.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct StepLine {
+    pub(crate) say: String,
+    /// The input that met it.
+    pub(crate) command: Option<String>,
+    pub(crate) is_complete: bool,
+}
+
+/// The parts of the Markdown that differ from the released fields.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Wording {
+    pub(crate) clock: Clock,
+    pub(crate) verdict: String,
+    pub(crate) chains: Vec<Vec<String>>,
+    /// The condition of each goal.
+    pub(crate) conditions: Vec<String>,
+}
+
+fn inputs(attempt: &Attempt) -> Vec<DeedLine> {
+    let line = |entries: &[Entry]| {
+        let change = entries.iter().find(|it| it.kind == Kind::Change);
+        DeedLine {
+            at: entries[0].at.as_seconds(),
+            kind: change.unwrap_or(&entries[0]).kind.name(),
+            line: entries[0].quoted().to_owned(),
+        }
+    };
+    attempt.log.inputs().map(line).collect()
+}
+
+fn step_lines(rehearsal: &Rehearsal, attempt: &Attempt) -> Vec<StepLine> {
+    let required = rehearsal
+        .step_states()
+        .enumerate()
+        .filter(|(_, it)| it.0.require.is_some());
+    let lines = required.map(|(index, (step, state))| {
+        let mut then = attempt
+            .log
+            .entries()
+            .iter()
+            .filter(|it| Some(it.at) == state.done);
+        let entry = then.find(|it| steps::meets(it, step.required()).is_some());
+        StepLine {
+            say: step.say.clone(),
+            command: entry.map(|it| it.quoted().to_owned()),
+            is_complete: rehearsal.is_step_complete(index),
+        }
+    });
+    lines.collect()
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -30,6 +96,8 @@ pub(crate) struct Diagnosis {
     pub(crate) accepted: Vec<String>,
     /// `None` if the scenario has no `diagnosis`.
     pub(crate) is_correct: Option<bool>,
+    /// Wrong, but related to the cause.
+    pub(crate) is_near: bool,
 }
 
 /// One run, up to its verdict.
@@ -67,7 +135,12 @@ impl Outcome {
 }
 
 impl Review {
-    pub(crate) fn of(debrief: Debrief, rehearsal: &Rehearsal, attempt: &Attempt) -> Self {
+    pub(crate) fn of(
+        debrief: Debrief,
+        rehearsal: &Rehearsal,
+        attempt: &Attempt,
+        clock: Clock,
+    ) -> Self {
         let is_operator = attempt.mode == Mode::Operator && !attempt.is_unscored;
         let mistakes = grade::findings(rehearsal, attempt).into_iter();
         Self {
@@ -77,9 +150,33 @@ impl Review {
                 named: attempt.diagnosis.clone(),
                 accepted: rehearsal.playbook.diagnoses.clone(),
                 is_correct: grade::is_diagnosed(&rehearsal.playbook, attempt),
+                is_near: grade::is_near(&rehearsal.playbook, attempt),
             },
             mistakes: mistakes.map(|it| it.what).collect(),
             comparison: vec![Outcome::of("this attempt", &debrief)],
+            inputs: inputs(attempt),
+            steps: step_lines(rehearsal, attempt),
+            left_behind: Vec::new(),
+            unavoidable: rehearsal.playbook.unavoidable,
+            replay: None,
+            wording: Wording {
+                clock,
+                verdict: debrief::verdict_text(
+                    rehearsal.verdict_after(attempt.log.entries()),
+                    clock,
+                ),
+                chains: rehearsal
+                    .chains()
+                    .iter()
+                    .map(|it| debrief::told(it, clock))
+                    .collect(),
+                conditions: rehearsal
+                    .playbook
+                    .victory
+                    .iter()
+                    .map(|it| it.check.text.clone())
+                    .collect(),
+            },
             debrief,
         }
     }

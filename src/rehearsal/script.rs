@@ -51,8 +51,14 @@ impl std::error::Error for ScriptProblem {}
 
 /// Reads a script.
 pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
-    let mut lines = Vec::new();
+    let mut lines: Vec<ScriptLine> = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
+        // `>` continues the command before, as a shell's second prompt does.
+        if let (Some(rest), Some(last)) = (line.strip_prefix('>'), lines.last_mut()) {
+            last.command
+                .extend(["\n", rest.strip_prefix(' ').unwrap_or(rest)]);
+            continue;
+        }
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
             continue;

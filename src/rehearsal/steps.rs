@@ -6,10 +6,10 @@ use crate::sim::operation::Step;
 use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::SimTime;
 
-use super::StepState;
-use super::log::{Entry, Request};
+use super::log::{Entry, Kind, Request};
 use super::playbook::{Opening, PlaybookStep, Task};
 use super::watch::Watch;
+use super::{StepState, inspection};
 
 /// One step while time passes.
 #[derive(Clone, Debug)]
@@ -76,7 +76,14 @@ impl Progress {
 
 /// The index of the first alternative that an entry meets.
 pub(super) fn meets(entry: &Entry, alternatives: &[Meaning]) -> Option<usize> {
-    let is_met = |wanted: &Meaning| entry.meanings.iter().any(|it| wanted.is_met_by(it));
+    let queried = inspection::of_query(&entry.line);
+    let is_met = |wanted: &Meaning| {
+        let mut typed = entry
+            .meanings
+            .iter()
+            .chain(queried.iter().filter(|_| entry.kind == Kind::Read));
+        typed.any(|it| wanted.is_met_by(it) || inspection::shows_same(wanted, it))
+    };
     let index = alternatives.iter().position(is_met);
     index.filter(|_| entry.request != Some(Request::Misdirected))
 }

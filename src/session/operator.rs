@@ -1,6 +1,8 @@
 //! Operator mode in a session: real actions and their delays, `wait` and `diagnose`.
 
 mod escalate;
+mod left_behind;
+mod progress;
 
 use std::sync::Arc;
 
@@ -9,6 +11,7 @@ use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
 use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::operator::{CAUSES, STOP_TIMEOUT, TEAMS};
 use crate::rehearsal::{Loss, Mode, Verdict};
@@ -50,6 +53,11 @@ impl Session {
     /// Whether operator mode still hides what only a simulator knows.
     pub(crate) fn is_on_call(&self) -> bool {
         self.mode() == Mode::Operator && !self.attempt.is_revealed
+    }
+
+    /// How times are shown: in operator mode, as in logs and tools.
+    pub(crate) fn clock(&self) -> Clock {
+        Clock((self.mode() == Mode::Operator).then_some(self.scenario.config.start_epoch_ms))
     }
 
     pub(crate) const fn attempt(&self) -> &Attempt {
@@ -123,9 +131,16 @@ impl Session {
         let is_decided = |it: &Self| it.verdict() != verdict;
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
-        let mut text = format!("waited until {}", self.now());
-        for (_, message) in self.completions().filter(|(at, _)| from < *at) {
-            append(&mut text, format_args!("\n{}", escaped(message)));
+        let mut text = format!("waited until {}", self.clock().time(self.now()));
+        for (at, message) in self.completions().filter(|(at, _)| from < *at) {
+            let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
+            append(
+                &mut text,
+                format_args!("\n{}{}", time.unwrap_or_default(), escaped(message)),
+            );
+        }
+        if let Some(note) = self.outstanding() {
+            append(&mut text, format_args!("\n{note}"));
         }
         text
     }
@@ -283,6 +298,7 @@ impl Session {
         for meaning in &mut entry.meanings {
             meaning.is_disruptive |= self.interrupts(meaning);
         }
+        entry.replaced = self.settings(operation);
         let is_delayed = entry.at < done;
         entry.completion = (is_delayed && self.rehearsal.is_some())
             .then(|| (done, format!("finished: {canonical}")));

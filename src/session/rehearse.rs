@@ -5,6 +5,7 @@ use crate::rehearsal::debrief::{Debrief, Moment};
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::playbook::{Playbook, Predicate};
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
+use crate::secrets::Syntax;
 use crate::sim::time::SimTime;
 
 use super::Session;
@@ -23,6 +24,35 @@ impl Session {
     /// Hides the incident's name until its cause is revealed.
     pub(crate) const fn hide_name(&mut self) {
         self.attempt.is_random = true;
+    }
+
+    /// Attributes the following entries to an input, so that the debrief can quote it.
+    pub(super) fn begin_input(&mut self, text: &str) {
+        if self.rehearsal.is_some() && self.secrets().learn(text, Syntax::Command).is_ok() {
+            self.attempt.log.input = Some(self.secrets().mask_command(text).trim().into());
+        }
+    }
+
+    pub(super) fn end_input(&mut self) {
+        self.attempt.log.input = None;
+    }
+
+    /// Sets the command with which the debrief says to replay the incident.
+    pub(crate) fn set_replay(&mut self, command: String) {
+        self.attempt.replay = Some(command);
+    }
+
+    /// The command that opens the same variant again.
+    pub(super) fn replay(&self) -> Option<String> {
+        let (variant, name) = (
+            self.playbook().variant,
+            shell_words::quote(&self.scenario.name),
+        );
+        let seed = self.scenario.origin.overrides.seed;
+        let seed = seed.map_or_else(String::new, |it| format!(" --seed {it}"));
+        let own =
+            || (variant > 0).then(|| format!("kdrill rehearse {name} --variant {variant}{seed}"));
+        self.attempt.replay.clone().or_else(own)
     }
 
     /// The scenario's name, as the player may see it.

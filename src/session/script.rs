@@ -1,10 +1,13 @@
 //! Plays timed commands in a rehearsal, and reviews an attempt against such plays.
 
+use crate::command::units::show_duration;
+use crate::rehearsal::log::Kind;
 use crate::rehearsal::review::{Outcome, Review};
 use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Verdict};
 use crate::sim::time::SimTime;
 
+use super::operator::wait_time;
 use super::until::Stride;
 use super::{Memory, Session};
 
@@ -43,6 +46,24 @@ impl Session {
         }
         self.finish();
         Ok(())
+    }
+
+    /// The attempt as a script, without secrets. Its times replace its waits.
+    pub(crate) fn attempt_script(&self) -> String {
+        let mut lines = Vec::new();
+        for entry in self.command_log().inputs().map(|it| &it[0]) {
+            let command = match entry.kind {
+                Kind::Viewed => continue,
+                Kind::Read if matches!(wait_time(entry.quoted()), Some(Ok(_))) => continue,
+                Kind::Hint(_) => "hint",
+                Kind::Acknowledged => "ack",
+                _ => entry.quoted(),
+            };
+            let command = self.shell.secrets.mask(command).replace('\n', "\n> ");
+            let at = show_duration(entry.at.since(SimTime::ZERO));
+            lines.push(format!("at {at} {command}\n"));
+        }
+        lines.concat()
     }
 
     /// The time from which `after page` counts.
@@ -90,10 +111,10 @@ impl Session {
 
     /// [`Session::review`] without the other runs.
     pub(crate) fn quick_review(&self) -> Option<Review> {
-        Some(Review::of(
-            self.debrief()?,
-            self.rehearsal.as_ref()?,
-            &self.attempt,
-        ))
+        let rehearsal = self.rehearsal.as_ref()?;
+        let mut review = Review::of(self.debrief()?, rehearsal, &self.attempt, self.clock());
+        review.left_behind = self.left_behind();
+        review.replay = self.replay();
+        Some(review)
     }
 }

@@ -2,8 +2,9 @@
 
 use crate::text::strings::{append, escaped};
 
-use super::{Debrief, Moment};
+use super::{Debrief, DeedLine, Moment};
 use crate::rehearsal::Review;
+use crate::rehearsal::clock::Clock;
 
 /// Warnings that are told at most.
 const WARNINGS_TOLD: usize = 12;
@@ -12,10 +13,12 @@ const WARNINGS_TOLD: usize = 12;
 pub(in crate::rehearsal) fn markdown(debrief: &Debrief, review: Option<&Review>) -> String {
     let mut text = String::new();
     let name = escaped(&debrief.scenario).replace('`', "'");
+    let clock = review.map_or(Clock(None), |it| it.wording.clock);
+    let verdict = review.map_or(&debrief.verdict_text, |it| &it.wording.verdict);
     let title = literal(&debrief.title);
     append(
         &mut text,
-        format_args!("# Debrief: {title}\n\n{}\n", literal(&debrief.verdict_text)),
+        format_args!("# Debrief: {title}\n\n{}\n", literal(verdict)),
     );
     let score = match review {
         Some(review) if !review.is_scored => "Unscored practice: the run was rewound".to_owned(),
@@ -41,11 +44,26 @@ pub(in crate::rehearsal) fn markdown(debrief: &Debrief, review: Option<&Review>)
         assessment(review, &mut text);
         comparison(review, &mut text);
     }
-    times(debrief, &mut text);
-    told(debrief, &mut text);
+    times(debrief, clock, &mut text);
+    told(debrief, review, clock, &mut text);
+    if let Some(review) = review {
+        left_behind(review, &mut text);
+    }
     damage(debrief, &mut text);
-    deeds(debrief, &mut text);
-    cause(debrief, &mut text);
+    if let Some(count @ 1..) = debrief.budget.and(review).map(|it| it.unavoidable) {
+        let why = "are not counted: the reference solution has as many";
+        append(
+            &mut text,
+            format_args!("The first {count} bad records {why}.\n"),
+        );
+    }
+    deeds(
+        review.map_or(&debrief.deeds, |it| &it.inputs),
+        clock,
+        &mut text,
+    );
+    let chains = review.map_or(&debrief.chains, |it| &it.wording.chains);
+    cause(debrief, chains, clock, &mut text);
     text
 }
 
@@ -61,12 +79,19 @@ fn assessment(review: &Review, text: &mut String) {
     let cause = literal(&diagnosis.accepted.join(" or "));
     match diagnosis.is_correct {
         Some(true) => append(text, format_args!("\nDiagnosis: {named} (correct).\n")),
+        Some(false) if diagnosis.is_near => append(
+            text,
+            format_args!("\nDiagnosis: {named} (near). The cause was {cause}.\n"),
+        ),
         Some(false) => append(
             text,
             format_args!("\nDiagnosis: {named}. The cause was {cause}.\n"),
         ),
         None if diagnosis.named.is_some() => append(text, format_args!("\nDiagnosis: {named}.\n")),
         None => {}
+    }
+    if let Some(command) = &review.replay {
+        append(text, format_args!("\nReplay: {}\n", code(command)));
     }
 }
 
@@ -109,36 +134,42 @@ fn comparison(review: &Review, text: &mut String) {
     text.push_str("\nRecovery counts from the page, and records up to each run's result.\n");
 }
 
-fn seconds(value: f64) -> String {
-    format!("{value:.1} s")
-}
-
 /// A moment, and how long after the page it was.
-fn since_page(debrief: &Debrief, value: Option<f64>) -> String {
+fn since_page(debrief: &Debrief, clock: Clock, value: Option<f64>) -> String {
     match (value, debrief.times.page) {
         (Some(value), Some(page)) => {
-            format!("{} ({:+.1} s after the page)", seconds(value), value - page)
+            format!(
+                "{} ({:+.1} s after the page)",
+                clock.show(value),
+                value - page
+            )
         }
-        (Some(value), None) => seconds(value),
+        (Some(value), None) => clock.show(value),
         (None, _) => "never".to_owned(),
     }
 }
 
-fn times(debrief: &Debrief, text: &mut String) {
+fn times(debrief: &Debrief, clock: Clock, text: &mut String) {
     let times = &debrief.times;
     let page = times.page.map_or_else(
         || "never".to_owned(),
         |page| {
             let since = page - times.begins;
-            format!("{} ({since:.1} s after the incident began)", seconds(page))
+            format!(
+                "{} ({since:.1} s after the incident began)",
+                clock.show(page)
+            )
         },
     );
     text.push_str("\n## Response times\n\n");
     let lines = [
         ("Time to page", page),
-        ("Time to detect", since_page(debrief, times.detect)),
-        ("Time to mitigate", since_page(debrief, times.mitigate)),
-        ("Deadline", seconds(times.deadline)),
+        ("Time to detect", since_page(debrief, clock, times.detect)),
+        (
+            "Time to mitigate",
+            since_page(debrief, clock, times.mitigate),
+        ),
+        ("Deadline", clock.show(times.deadline)),
     ];
     for (what, value) in lines {
         append(text, format_args!("- {what}: {value}\n"));
@@ -146,41 +177,66 @@ fn times(debrief: &Debrief, text: &mut String) {
     for page in &debrief.pages {
         let resolved = page.resolved.map_or_else(
             || "still firing".to_owned(),
-            |at| format!("resolved at {}", seconds(at)),
+            |at| format!("resolved at {}", clock.show(at)),
         );
         append(
             text,
             format_args!(
                 "- Alert {}: fired at {}, {resolved}\n",
                 literal(&page.alert),
-                seconds(page.fired)
+                clock.show(page.fired)
             ),
         );
     }
 }
 
 /// What had to be reached, and what the playbook asked for.
-fn told(debrief: &Debrief, text: &mut String) {
+fn told(debrief: &Debrief, review: Option<&Review>, clock: Clock, text: &mut String) {
     text.push_str("\n## Goals\n\n");
-    for goal in &debrief.goals {
+    for (index, goal) in debrief.goals.iter().enumerate() {
         let mark = if goal.is_reached { "x" } else { " " };
         append(text, format_args!("- [{mark}] {}", literal(&goal.name)));
-        match goal.seen {
-            Some(seen) => append(text, format_args!(" (last value: {})\n", figure(seen))),
-            None => text.push('\n'),
+        let condition = review.and_then(|it| it.wording.conditions.get(index));
+        if let Some((condition, seen)) = condition.zip(goal.seen).filter(|_| !goal.is_reached) {
+            append(
+                text,
+                format_args!(
+                    " (needs {}; last value: {})",
+                    literal(condition),
+                    figure(seen)
+                ),
+            );
         }
+        text.push('\n');
     }
-    for asked in &debrief.requirements {
-        let mark = if asked.done.is_some() { "x" } else { " " };
-        let when = match (asked.done, asked.is_missed) {
-            (Some(done), false) => format!("done at {}", seconds(done)),
-            (Some(done), true) => format!("done too late, at {}", seconds(done)),
+    for (index, asked) in debrief.requirements.iter().enumerate() {
+        let step = review.and_then(|it| it.steps.get(index));
+        let is_complete = step.map_or(asked.done.is_some(), |it| it.is_complete);
+        let mark = if is_complete { "x" } else { " " };
+        let when = match (asked.done.map(|it| clock.show(it)), asked.is_missed) {
+            (Some(done), _) if !is_complete => {
+                format!("tried at {done}, but the goals were not met")
+            }
+            (Some(done), false) => format!("done at {done}"),
+            (Some(done), true) => format!("done too late, at {done}"),
             (None, true) => "missed".to_owned(),
             (None, false) => "not done".to_owned(),
         };
-        let what = literal(&asked.what);
-        append(text, format_args!("- [{mark}] playbook: {what}, {when}\n"));
+        let say = step
+            .map(|it| it.say.trim_end_matches('.'))
+            .filter(|it| !it.is_empty());
+        let what = literal(say.unwrap_or(&asked.what));
+        let command = step.and_then(|it| it.command.as_deref());
+        let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
+        append(
+            text,
+            format_args!("- [{mark}] playbook: {what}, {when}{command}\n"),
+        );
     }
+}
+
+fn code(line: &str) -> String {
+    format!("`{}`", escaped(line).replace('`', "'"))
 }
 
 fn figure(value: f64) -> String {
@@ -223,35 +279,41 @@ fn damage(debrief: &Debrief, text: &mut String) {
     }
 }
 
-fn deeds(debrief: &Debrief, text: &mut String) {
+fn deeds(deeds: &[DeedLine], clock: Clock, text: &mut String) {
     text.push_str("\n## Operator actions\n\n");
-    if debrief.deeds.is_empty() {
+    if deeds.is_empty() {
         text.push_str("Nothing.\n");
     }
-    for deed in &debrief.deeds {
-        append(
-            text,
-            format_args!(
-                "- {}: `{}` ({})\n",
-                seconds(deed.at),
-                escaped(&deed.line).replace('`', "'"),
-                deed.kind
-            ),
-        );
+    for deed in deeds {
+        let (at, line) = (clock.show(deed.at), code(&deed.line));
+        append(text, format_args!("- {at}: {line} ({})\n", deed.kind));
     }
 }
 
-fn cause(debrief: &Debrief, text: &mut String) {
+fn left_behind(review: &Review, text: &mut String) {
+    text.push_str("\n## Left behind\n\n");
+    if review.left_behind.is_empty() {
+        text.push_str("Nothing.\n");
+    }
+    for line in &review.left_behind {
+        append(text, format_args!("- {}\n", literal(line)));
+    }
+}
+
+fn cause(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, text: &mut String) {
     text.push_str("\n## Root cause\n\n");
-    moments(&debrief.faults, usize::MAX, text);
+    if !debrief.faults.is_empty() {
+        text.push_str("Timeline of faults and routine changes:\n\n");
+    }
+    moments(&debrief.faults, usize::MAX, clock, text);
     if !debrief.warnings.is_empty() {
         text.push_str("\nWarnings, by time first raised:\n\n");
-        moments(&debrief.warnings, WARNINGS_TOLD, text);
+        moments(&debrief.warnings, WARNINGS_TOLD, clock, text);
     }
-    if !debrief.chains.is_empty() {
+    if !chains.is_empty() {
         text.push_str("\nCausal chain when the last alert fired:\n\n");
     }
-    for chain in &debrief.chains {
+    for chain in chains {
         for (place, link) in chain.iter().enumerate() {
             let sign = if place == 0 { "- " } else { "  ← " };
             append(text, format_args!("{sign}{}\n", literal(link)));
@@ -278,11 +340,11 @@ fn commands(title: &str, lines: &[String], text: &mut String) {
     text.push_str("```\n");
 }
 
-fn moments(moments: &[Moment], most: usize, text: &mut String) {
+fn moments(moments: &[Moment], most: usize, clock: Clock, text: &mut String) {
     for moment in moments.iter().take(most) {
         append(
             text,
-            format_args!("- {}: {}\n", seconds(moment.at), literal(&moment.text)),
+            format_args!("- {}: {}\n", clock.show(moment.at), literal(&moment.text)),
         );
     }
     if most < moments.len() {

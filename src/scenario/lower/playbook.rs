@@ -1,10 +1,10 @@
 //! The playbook of a rehearsal: steps, escalations, the solution and the trap.
 
 use crate::command::{self, CommandProblem, Names, Parsed};
-use crate::rehearsal::operator;
 use crate::rehearsal::playbook::{Escalation, Opening, PlaybookStep, Script, Task};
 use crate::rehearsal::script;
 use crate::rehearsal::subject::{Directory, Subject};
+use crate::rehearsal::{inspection, operator};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::{Node, Value};
@@ -107,7 +107,9 @@ pub(super) fn steps(
             check(world, &table, context).map(Task::State)
         } else {
             let nodes = list(&fields, "require");
-            let parsed = commands(world, nodes, &names, context.0);
+            let mut parsed = commands(world, nodes, &names, context.0);
+            let lines = nodes.iter().filter_map(Node::as_text);
+            parsed.meanings.extend(lines.flat_map(inspection::of_query));
             let exact = parsed.operations.iter().filter_map(Operation::command);
             (nodes.iter().find_map(Node::as_text)).map(|line| Task::Commands {
                 text: crate::secrets::masked(line),

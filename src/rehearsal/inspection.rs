@@ -1,0 +1,55 @@
+//! Which reads inspect the same thing, so that any of them completes a step.
+
+use std::mem::discriminant;
+
+use crate::sim::command::TransactionsInquiry;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
+
+/// Whether `typed` shows what `wanted` would, with another tool.
+pub(super) fn shows_same(wanted: &Meaning, typed: &Meaning) -> bool {
+    let is_equivalent = matches!(
+        (wanted.verb, typed.verb),
+        (Verb::DumpLog, Verb::ConsoleConsume)
+            | (Verb::ConsoleConsume, Verb::DumpLog)
+            | (Verb::ListTopics, Verb::DescribeTopics)
+            | (Verb::ListGroups, Verb::DescribeGroups)
+            | (Verb::Transactions(_), Verb::Transactions(_))
+    );
+    is_equivalent && {
+        let mut respelled = typed.clone();
+        respelled.verb = wanted.verb;
+        wanted.is_met_by(&respelled)
+    }
+}
+
+/// The tools that show what a `query` line selects, judged by the names of its series.
+pub(crate) fn of_query(line: &str) -> Vec<Meaning> {
+    let Some(expr) = line.trim_start().strip_prefix("query ") else {
+        return Vec::new();
+    };
+    let transactions = discriminant(&TransactionsInquiry::List {
+        longer_than_ms: None,
+    });
+    let tools = [
+        (
+            Verb::DescribeTopics,
+            "underreplicated under_replicated insync in_sync minisr offlinepart partition_leader",
+        ),
+        (Verb::DescribeGroups, "consumergroup records_lag"),
+        (
+            Verb::GetOffsets,
+            "partition_current_offset logendoffset messagesin",
+        ),
+        (
+            Verb::Transactions(transactions),
+            "laststableoffset transaction",
+        ),
+        (Verb::DiskUsage, "node_filesystem log_size"),
+        (Verb::DiskLoad, "node_disk"),
+    ];
+    let shown = tools
+        .into_iter()
+        .filter(|it| it.1.split(' ').any(|part| expr.contains(part)));
+    shown.map(|it| Meaning::read(it.0)).collect()
+}

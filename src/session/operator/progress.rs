@@ -1,0 +1,82 @@
+//! Tells the operator what keeps an incident open, without revealing its cause.
+
+use crate::insight::expect::expectation::Bound;
+use crate::insight::metrics::subject::Subject;
+use crate::rehearsal::Verdict;
+use crate::rehearsal::playbook::Predicate;
+use crate::session::Session;
+
+impl Session {
+    /// Why the incident is not over although no page is open.
+    pub(crate) fn outstanding(&self) -> Option<String> {
+        let rehearsal = self.rehearsal.as_ref()?;
+        let pages = rehearsal.pages();
+        let is_quiet = !pages.is_empty() && pages.iter().all(|it| it.resolved.is_some());
+        let goals = &self.playbook().victory;
+        if !is_quiet
+            || !self.is_on_call()
+            || goals.is_empty()
+            || self.verdict() != Verdict::UnderWay
+        {
+            return None;
+        }
+        let mut kinds = Vec::new();
+        for (index, goal) in goals.iter().enumerate() {
+            let kind = kind_of(&goal.check.predicate);
+            if rehearsal.goal(index)?.since.is_none() && !kinds.contains(&kind) {
+                kinds.push(kind);
+            }
+        }
+        if kinds.is_empty() {
+            kinds.push("the recovery has to last a little longer");
+        }
+        Some(format!(
+            "The alerts are quiet, but the incident is not over: {}.",
+            kinds.join("; ")
+        ))
+    }
+}
+
+/// What it means that a goal does not hold.
+fn kind_of(goal: &Predicate) -> &'static str {
+    const OTHER: &str = "a goal of the briefing is not met";
+    let Predicate::Metric {
+        metrics,
+        bound,
+        growth,
+        ..
+    } = goal
+    else {
+        return OTHER;
+    };
+    let Some(metric) = metrics.first() else {
+        return OTHER;
+    };
+    match metric.subject {
+        Subject::Producer(_)
+        | Subject::JavaTopic(..)
+        | Subject::JavaNode(..)
+        | Subject::Rdkafka(..) => match bound {
+            Bound::Above(_) => "a producer delivers less than it should",
+            _ => "a producer is not healthy",
+        },
+        Subject::Broker(_) | Subject::Controller(_) | Subject::BrokerTopic(..) => {
+            "the brokers are not back to normal"
+        }
+        Subject::Topic(_) | Subject::Partition(_) | Subject::Replica(..) => {
+            "a topic is not back to normal"
+        }
+        Subject::Group(_)
+        | Subject::GroupClient(_)
+        | Subject::Member(_)
+        | Subject::GroupTopic(..)
+        | Subject::GroupPartition(..) => "a consumer group is behind",
+        Subject::Transaction(_) => "transactions are not completing normally",
+        Subject::Ledger | Subject::ProducerLedger(_) if growth.is_some() => {
+            "records have recently failed, or been lost or duplicated"
+        }
+        Subject::Ledger | Subject::ProducerLedger(_) => {
+            "too many records have failed, or been lost or duplicated"
+        }
+    }
+}
