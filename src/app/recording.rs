@@ -5,6 +5,7 @@
 //! marker, where players may jump to; the file is written whole or not at all.
 
 mod animation;
+pub(crate) mod attempt;
 mod auto;
 mod cast;
 mod compat;
@@ -24,6 +25,7 @@ use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, open_output, print_error};
 use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
+use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::pace::Speed;
 use crate::tui::settings::Settings;
@@ -80,17 +82,25 @@ pub struct Options {
     pub is_auto: bool,
     /// Never lower the frame rate of a GIF to limit its size.
     pub keeps_fps: bool,
+    /// Play this attempt on call.
+    pub(crate) attempt: Option<attempt::Attempt>,
 }
 
 /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
 pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    let (scenario, journal) = load(request).map_err(refuse)?;
+    let (scenario, session, journal) = if let Some(attempt) = &options.attempt {
+        let (scenario, session, journal) = attempt.open(request).map_err(refuse)?;
+        (scenario, Some(session), journal)
+    } else {
+        let (scenario, journal) = load(request).map_err(refuse)?;
+        (scenario, None, journal)
+    };
     let interrupted = interrupt_flag();
     let inputs = scenario.files().iter().chain([&request.scenario]);
     let destination = open_output(request.output.as_deref(), inputs)?;
     // A key script may type a long command.
     let supervision = supervise(&scenario.name, Some(interrupted.clone()));
-    let recorded = record(scenario, journal, request, options, &interrupted);
+    let recorded = record(scenario, session, journal, request, options, &interrupted);
     let Some(bytes) = recorded.filter(|_| interrupt::check().is_ok()) else {
         return Err(Exit::Interrupted);
     };
@@ -121,6 +131,7 @@ fn load(request: &Request) -> Result<(Loaded, Journal), String> {
 /// The contents of the file, or `None` if interrupted.
 fn record(
     scenario: Loaded,
+    on_call: Option<Session>,
     journal: Journal,
     request: &Request,
     options: &Options,
@@ -128,7 +139,10 @@ fn record(
 ) -> Option<Vec<u8>> {
     let title = scenario.title.clone();
     let background = Background::wanted_by(request.settings.theme);
-    let mut director = Director::new(scenario, journal, request, interrupted);
+    let mut director = match on_call {
+        Some(session) => Director::on_call((scenario, session, journal), request),
+        None => Director::new(scenario, journal, request, interrupted),
+    };
     if options.is_auto {
         director.automate(request.fps, interrupted)?;
     }

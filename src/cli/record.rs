@@ -7,6 +7,7 @@ use clap::{ArgMatches, Args, ValueEnum};
 
 use super::shot::size;
 use super::{LooksArgs, MonitorOptions};
+use crate::app::recording::attempt::Attempt;
 use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
 use crate::os::{Exit, protect_inputs};
@@ -81,6 +82,13 @@ pub(super) struct Record {
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
     auto: bool,
+    /// Play the rehearsal script in FILE on call, from the page to the debrief.
+    #[arg(long, value_name = "FILE", display_order = 0)]
+    #[arg(conflicts_with_all = ["auto", "speed", "from", "keys", "follow_journal", "presenter"])]
+    script: Option<PathBuf>,
+    /// The variant of the incident that --script plays; 0 by default.
+    #[arg(long, value_name = "N", requires = "script", display_order = 0)]
+    variant: Option<u64>,
 }
 
 impl Record {
@@ -88,7 +96,10 @@ impl Record {
         let args = self.args;
         protect_inputs(
             args.output.as_deref(),
-            args.keys.iter().chain(&args.looks.config),
+            args.keys
+                .iter()
+                .chain(&args.looks.config)
+                .chain(&self.script),
         )?;
         let script = args
             .keys
@@ -119,6 +130,10 @@ impl Record {
         };
         let options = Options {
             is_auto: self.auto,
+            attempt: self.script.map(|script| Attempt {
+                script,
+                variant: self.variant.unwrap_or(0),
+            }),
             keeps_fps: matches.value_source("fps") == Some(ValueSource::CommandLine),
         };
         recording::execute(&request, &options)

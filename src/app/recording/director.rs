@@ -1,5 +1,7 @@
 //! Frame by frame: time passes, the script's keys are pressed, the screen is drawn.
 
+mod on_call;
+
 use std::collections::VecDeque;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
@@ -69,6 +71,15 @@ impl Track {
     }
 }
 
+/// What decides the pace of a recording.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Style {
+    Scripted,
+    Auto,
+    /// The journal is an attempt at a rehearsal.
+    Attempt,
+}
+
 /// A run in front of a camera.
 pub(super) struct Director {
     run: Run,
@@ -85,7 +96,7 @@ pub(super) struct Director {
     journal: Journal,
     news: News,
     has_left: bool,
-    is_auto: bool,
+    style: Style,
 }
 
 impl Director {
@@ -97,7 +108,6 @@ impl Director {
         interrupted: &AtomicBool,
     ) -> Self {
         let mut session = Session::open(scenario.clone(), Memory::Snapshots);
-        let end = session.end();
         // A password is recognized only by what follows it in `https://me:PASSWORD@host`.
         for typed in request.script.typed().lines() {
             // Beyond the limit, the prompt refuses the line and stars what it recognizes.
@@ -130,6 +140,11 @@ impl Director {
         {
             run.model.caption = Some(String::new());
         }
+        Self::of(run, scenario, journal, request)
+    }
+
+    fn of(run: Run, scenario: Loaded, journal: Journal, request: &Request) -> Self {
+        let end = run.session.end();
         let mut news = News::default();
         news.take(&run.scene());
         if SimSpan::ZERO < request.from {
@@ -150,7 +165,7 @@ impl Director {
             before_micros: 0,
             to: request.to.map_or(end, moment).min(end),
             has_left: false,
-            is_auto: false,
+            style: Style::Scripted,
         }
     }
 
@@ -174,7 +189,7 @@ impl Director {
         }
         let scene = Scene::new(&self.run.model, &dry);
         self.script.actions = auto::script(&scene, self.run.session.now(), fps).into();
-        self.is_auto = true;
+        self.style = Style::Auto;
         // The script has its own pauses.
         self.run
             .model
@@ -231,12 +246,15 @@ impl Director {
             return;
         }
         self.tell(Msg::Frame(elapsed));
-        if self.is_auto {
+        if self.style == Style::Auto {
             // The measured speed would flicker in the header at each change of speed.
             self.run.model.pace.forget();
         }
         // Only a presenter's mark or a debrief stops a run by itself, and nobody is there to go on.
-        if !self.run.is_moving() && self.run.model.life == Life::Going {
+        if self.style != Style::Attempt
+            && !self.run.is_moving()
+            && self.run.model.life == Life::Going
+        {
             self.aside.actions.push_back(Action::Wait(READING));
             if self.run.model.layer == Layer::Sheet(Sheet::Debrief) {
                 self.aside.actions.push_back(Action::Read);
@@ -282,7 +300,9 @@ impl Director {
             // A script that is in the middle of a line ends it first.
             let types = Context::of(&self.run.model.layer).types()
                 && !matches!(self.script.actions.front(), None | Some(Action::At(_)));
-            if self.aside.actions.is_empty() && !types {
+            if self.aside.actions.is_empty() && self.style == Style::Attempt {
+                self.take_attempt();
+            } else if self.aside.actions.is_empty() && !types {
                 self.take_journal();
             }
             let track = if self.aside.actions.is_empty() {
@@ -300,6 +320,7 @@ impl Director {
                 Some(Action::Say(words)) => {
                     self.run.model.caption = Some(self.run.session.secrets().mask(&words));
                 }
+                Some(Action::Resume(speed)) => self.resume(speed),
                 Some(Action::Pause) => self.run.model.pace.motion = Motion::Paused,
                 Some(Action::Play(speed)) => {
                     self.run.model.pace = Pace::new(Motion::Running, speed);

@@ -44,6 +44,8 @@ pub(super) enum Action {
     Pause,
     /// Run at this speed.
     Play(Speed),
+    /// Close what a command of an attempt has opened, and run at this speed.
+    Resume(Speed),
 }
 
 /// Actions in their order.

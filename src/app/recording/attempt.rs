@@ -1,0 +1,80 @@
+//! An attempt at a rehearsal as a script: saving one, and opening one for a recording.
+
+use std::path::{Path, PathBuf};
+
+use super::Request;
+use super::journal::Journal;
+use crate::app::rehearse::{begin, open_rehearsal_with, variant};
+use crate::compact::Sort;
+use crate::os::input::{self, FileKind};
+use crate::os::output::Destination;
+use crate::os::{home, print_error};
+use crate::rehearsal::Mode;
+use crate::rehearsal::script::{self, Moment};
+use crate::scenario::{Loaded, select};
+use crate::session::Session;
+use crate::text::strings::escaped;
+
+/// The attempt that `--script` and `--variant` name.
+#[derive(Clone, Debug)]
+pub(crate) struct Attempt {
+    pub(crate) script: PathBuf,
+    pub(crate) variant: u64,
+}
+
+/// Saves an attempt in operator mode in the state directory, and says how to record it.
+/// `incident` has the arguments that select it, such as `slow-acks --variant 3`.
+pub(crate) fn save(session: &Session, incident: &str) {
+    let Some(folder) = home::state_folder().filter(|_| session.mode() == Mode::Operator) else {
+        return;
+    };
+    let file = folder.join("last-attempt.txt");
+    let path = file.display().to_string();
+    let command = escaped(&format!(
+        "kdrill record {incident} --script {} -o attempt.cast",
+        shell_words::quote(&path)
+    ));
+    let text = format!("# {command}\n{}", session.attempt_script());
+    // A folder that cannot be created fails the write.
+    let _created = std::fs::create_dir_all(&folder);
+    print_error(
+        &match Destination::file(&file).and_then(|it| it.write(&text)) {
+            Ok(()) => format!("To record this attempt for a review: {command}"),
+            Err(error) => format!("warning: {error}"),
+        },
+    );
+}
+
+impl Attempt {
+    /// The incident, its run at the first page, and the script's lines in order of time.
+    pub(super) fn open(&self, request: &Request) -> Result<(Loaded, Session, Journal), String> {
+        let (seed, set) = (request.overrides.seed, &request.overrides.set);
+        let path: &Path = &self.script;
+        let invalid = |text: String| escaped(&format!("error: {}: {text}", path.display()));
+        let text =
+            input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
+        let lines = script::parse(&text).map_err(|it| invalid(it.to_string()))?;
+        let mut source = select::one(&request.scenario)?;
+        if self.variant > 0 {
+            source = variant::open(&source, self.variant, seed, set)?;
+        }
+        let scenario = open_rehearsal_with(&source, seed, set)?;
+        let session = begin(&scenario, Some(Mode::Operator))?;
+        let (page, mut timed) = (session.now(), Vec::new());
+        for line in lines {
+            let at = match line.when {
+                Moment::At(at) if at < page => {
+                    return Err(invalid(format!(
+                        "line {}: the first page comes later, at {page}",
+                        line.number
+                    )));
+                }
+                Moment::At(at) => at,
+                Moment::AfterPage(span) => page + span,
+            };
+            timed.push((at, line.command));
+        }
+        timed.stable_sort_by_key(|it| it.0);
+        Ok((scenario, session, timed.into()))
+    }
+}

@@ -1,0 +1,99 @@
+//! Plays an attempt at a rehearsal: the briefing, each command with its output, and the debrief.
+
+use super::{Action, BEFORE_ENTER, Director, READING, Style};
+use crate::app::recording::Request;
+use crate::app::recording::journal::Journal;
+use crate::rehearsal::Verdict;
+use crate::scenario::Loaded;
+use crate::secrets::Syntax;
+use crate::session::Session;
+use crate::tui::model::{Layer, Origin, Sheet};
+use crate::tui::msg::{Msg, Scroll};
+use crate::tui::pace::Speed;
+use crate::tui::{Patience, Run};
+
+/// Simulated seconds in a second between two commands.
+const IDLE_SPEED: f64 = 64.0;
+/// Longer commands are pasted.
+const TYPED_BYTES_MAX: usize = 100;
+
+impl Director {
+    /// `session` is at its first page, and `journal` has the lines of the attempt.
+    pub(in crate::app::recording) fn on_call(
+        (scenario, mut session, journal): (Loaded, Session, Journal),
+        request: &Request,
+    ) -> Self {
+        for (_, line) in &journal {
+            // Beyond the limit, the prompt refuses the line and stars what it recognizes.
+            let _is_known = session.secrets().learn(line, Syntax::Command);
+        }
+        let speed = Speed::nearest(IDLE_SPEED);
+        let mut run = Run::new(
+            session,
+            request.settings.clone(),
+            speed,
+            Origin::CommandLine,
+        )
+        .briefed();
+        run.patience = Patience::Whole;
+        let mut director = Self::of(run, scenario, journal, request);
+        director.style = Style::Attempt;
+        director
+            .aside
+            .actions
+            .extend([Action::Wait(READING), Action::Read]);
+        director
+    }
+
+    /// Queues the next line if it is due, or the next page of the debrief.
+    pub(super) fn take_attempt(&mut self) {
+        let (model, session) = (&self.run.model, &self.run.session);
+        let actions = &mut self.aside.actions;
+        if model.debrief.is_some() {
+            let is_shown = model.layer == Layer::Sheet(Sheet::Debrief);
+            if is_shown && model.sheet_scroll < model.layer_extent.scroll_max() {
+                actions.extend([
+                    Action::Wait(READING),
+                    Action::Tell(Msg::Scroll(Scroll::PageDown)),
+                ]);
+            }
+            self.to = session.now();
+            return;
+        }
+        let is_decided = session.verdict() != Verdict::UnderWay;
+        let line = match self.journal.pop_front() {
+            // After the verdict, only the diagnosis counts.
+            Some((_, line)) if is_decided && line.starts_with("diagnose ") => line,
+            Some(_) if is_decided => return actions.push_back(Action::Pause),
+            Some((at, line)) if at <= session.now() => line,
+            Some(later) => return self.journal.push_front(later),
+            None if session.awaits_diagnosis() => "give-up".to_owned(),
+            None => return,
+        };
+        if model.layer != Layer::None {
+            actions.push_back(Action::Read);
+        }
+        actions.push_back(Action::Tell(Msg::OpenPrompt));
+        if line.len() > TYPED_BYTES_MAX || line.contains(char::is_control) {
+            actions.push_back(Action::Tell(Msg::Paste(line)));
+        } else {
+            actions.extend(line.chars().map(Action::Type));
+        }
+        actions.extend([
+            Action::Wait(BEFORE_ENTER),
+            Action::Tell(Msg::Accept),
+            Action::Wait(READING),
+            Action::Resume(Speed::nearest(IDLE_SPEED)),
+        ]);
+    }
+
+    /// Closes whatever a command has opened and lets time pass, unless the debrief is shown.
+    pub(super) fn resume(&mut self, speed: Speed) {
+        if self.run.model.debrief.is_none() {
+            if self.run.model.layer != Layer::None {
+                self.tell(Msg::Close);
+            }
+            self.aside.actions.push_front(Action::Play(speed));
+        }
+    }
+}

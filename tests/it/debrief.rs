@@ -1,0 +1,174 @@
+//! The fairness of scores and debriefs, and the recording of an attempt.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use kdrill::headless::rehearse::{begin, play};
+use kdrill::rehearsal::Mode;
+use kdrill::rehearsal::debrief::Debrief;
+use kdrill::rehearsal::script::{self, ScriptLine};
+use kdrill::scenario::{self, Loaded, Overrides, Source};
+use kdrill::session::{Memory, Session};
+
+use crate::sandbox::Sandbox;
+
+/// Broker 2 dies, and a firewall cuts a second application off, which no goal is about.
+const NIGHT: &str = r#"
+scenario = { format = 1, title = "Broker 2 has died", duration = "300s" }
+cluster = { brokers = 3 }
+topic = [{ name = "orders", partitions = 3, replication-factor = 3 }]
+producer = [
+    { name = "shop", load = [{ topic = "orders", rate = 5 }] },
+    { name = "audit", load = [{ topic = "orders", rate = 1 }] },
+]
+timeline = [{ at = "5s", do = "broker kill 2" }, { at = "6s", do = "link cut audit 3" }]
+prometheus = { scrape-interval = "5s", evaluation-interval = "5s" }
+
+[rehearsal]
+briefing = "You are on call."
+cause = "A power supply failed."
+diagnosis = "broker-down"
+solution = ["at page+1s kafka-topics.sh --describe", "at page+2s broker start 2"]
+
+[[alert]]
+name = "UnderReplicatedPartitions"
+expr = "sum(kafka_server_replicamanager_underreplicatedpartitions) > 0"
+for = "10s"
+
+[[escalation]]
+team = "network"
+delay = "15s"
+do = "link heal audit 3"
+reply = "We reverted a firewall rule."
+
+[[step]]
+name = "isr"
+say = "Describe the topic."
+require = "kafka-topics.sh --describe --topic orders"
+
+[[step]]
+after = "isr"
+say = "Restore the replicas."
+require = "broker start 2"
+
+[[step]]
+say = "Read the logs."
+require = "logs 2"
+optional = true
+
+[[step]]
+say = "Never lower the minimum ISR."
+forbid = "topic config orders min.insync.replicas=1"
+
+[[victory]]
+name = "broker 2 leads again"
+metric = "broker.1.UnderReplicatedPartitions"
+equals = 0
+for = "5s"
+"#;
+const START: &str = "at page+2s broker start 2\n";
+const DIAGNOSE: &str = "at page+3s diagnose broker-down\n";
+
+fn loaded(text: &str) -> Loaded {
+    let (name, text) = ("night".to_owned(), text.to_owned());
+    scenario::open(Source::Text { name, text }, &Overrides::default()).unwrap()
+}
+
+fn on_call() -> Session {
+    begin(&loaded(NIGHT), None).unwrap()
+}
+
+fn graded(scenario: &Loaded, lines: &[ScriptLine]) -> Debrief {
+    let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
+    session.set_mode(Mode::Operator);
+    play(&mut session, lines).unwrap();
+    session.debrief().unwrap()
+}
+
+#[test]
+fn a_team_in_a_variant_acts_only_on_the_right_subject() {
+    let text = NIGHT.replace("[rehearsal]", "[rehearsal]\nvariant = 2");
+    let text = text.replace("delay =", "about = [\"broker 3\"]\ndelay =");
+    let mut session = begin(&loaded(&text), None).unwrap();
+    for words in ["", "about", "*", "1,3", "kafka-1 kafka-3", "nobody"] {
+        assert!(
+            session
+                .command(&format!("escalate network {words}"))
+                .is_err(),
+            "{words}"
+        );
+    }
+    let wrong = session.command("escalate network broker 1").unwrap();
+    assert!(session.command("escalate network 3").is_err());
+    assert!(
+        session
+            .command("wait 60s")
+            .unwrap()
+            .contains("nothing wrong")
+    );
+    let right = session.command("escalate network about kafka-3").unwrap();
+    assert_eq!(wrong.replace('1', "3"), right);
+    assert!(session.command("wait 15s").unwrap().contains("firewall"));
+    let review = session.review().unwrap().markdown();
+    assert_eq!(review.matches("needless escalation").count(), 1);
+    assert!(review.contains("kdrill rehearse night --variant 2"));
+}
+
+#[test]
+fn the_debrief_quotes_inputs_and_lists_what_is_left() {
+    let mut session = on_call();
+    for line in [
+        "kcat -L",
+        "kubectl scale deploy/audit --replicas=0",
+        "topic config orders retention.ms=600000",
+        "topic config orders segment.ms=600000",
+        "kafka-configs.sh --alter --topic orders --delete-config segment.ms",
+        "diagnose rack-outage",
+        "broker start 2",
+    ] {
+        session.command(line).unwrap();
+    }
+    assert!(
+        session
+            .command("wait 5m")
+            .unwrap()
+            .starts_with("waited until 00:0")
+    );
+    let review = session.review().unwrap().markdown();
+    for part in [
+        "−15: needless disruption: `kubectl scale deploy/audit --replicas=0`",
+        "−15: near diagnosis",
+        ": `kcat -L`\n",
+        "producer audit is stopped",
+        "retention.ms is 600000 (was not set)",
+    ] {
+        assert!(review.contains(part), "{part} in {review}");
+    }
+    assert!(!review.contains("segment.ms is") && !review.contains("skipped"));
+}
+
+#[test]
+fn stopping_the_client_that_the_fix_changes_is_containment() {
+    let text = NIGHT.replace(
+        "solution = [",
+        "solution = [\"at page deploy audit linger.ms=1\", ",
+    );
+    let needless = ["audit", "shop"].map(|client| {
+        let lines = format!("{START}at page+3s kubectl scale deploy/{client} --replicas=0");
+        let costs = graded(&loaded(&text), &script::parse(&lines).unwrap()).costs;
+        costs.iter().any(|it| it.what.contains("needless"))
+    });
+    assert_eq!(needless, [false, true]);
+}
+
+#[test]
+fn an_attempt_is_recorded_from_the_briefing_to_the_debrief() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write("night.toml", NIGHT);
+    sandbox.write("acts.txt", [START, DIAGNOSE].concat());
+    let cast = sandbox
+        .run("record night.toml --script acts.txt --fps 5", 0)
+        .out;
+    for word in ["Briefing", "(correct)", "supply"] {
+        assert!(cast.to_lowercase().contains(&word.to_lowercase()), "{word}");
+    }
+}
