@@ -10,10 +10,12 @@
 //! - A verdict never changes once it is spoken.
 
 pub(crate) mod attempt;
+pub(crate) mod clock;
 mod compat;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;
+pub(crate) mod inspection;
 pub(crate) mod log;
 pub mod narration;
 pub(crate) mod operator;
@@ -23,6 +25,7 @@ pub(crate) mod review;
 pub mod score;
 pub mod script;
 mod steps;
+pub(crate) mod subject;
 pub mod typed;
 mod watch;
 
@@ -269,11 +272,16 @@ impl Rehearsal {
         let entries = attempt.log.entries().get(self.taken..).unwrap_or_default();
         let entries = &entries[..entries.partition_point(|it| it.at < now)];
         self.taken += entries.len();
+        // An escalation counts from the team's reply, or its step would show that it is right.
+        let past = attempt.log.until(now).iter();
+        let replied = past.filter(|it| it.request.is_some() && !it.is_in_progress(now));
+        let counted = entries.iter().filter(|it| it.request.is_none());
+        let counted: Vec<&Entry> = counted.chain(replied).collect();
         let sample = Sample {
             now,
             insight,
             firing: &firing,
-            entries,
+            entries: &counted,
             has_begun: self.called_at().is_some(),
             counts_early: attempt.mode == Mode::Operator,
         };
@@ -358,6 +366,22 @@ impl Rehearsal {
         self.steps
             .get(place)
             .map_or_else(StepState::default, |step| step.state)
+    }
+
+    /// Whether a step is shown as done. A change that no step waits for restores the service, so
+    /// it is done only when the goals hold.
+    pub(crate) fn is_step_complete(&self, index: usize) -> bool {
+        let (steps, is_won) = (
+            &self.playbook.steps,
+            matches!(self.verdict, Verdict::Won { .. }),
+        );
+        let restores = |step: &PlaybookStep| {
+            step.requires_change()
+                && (step.is_optional || steps.iter().all(|it| it.after != Some(index)))
+        };
+        let is_open =
+            !is_won && !self.playbook.victory.is_empty() && steps.get(index).is_some_and(restores);
+        self.step(index).done.is_some() && !is_open
     }
 
     fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {

@@ -5,12 +5,13 @@ use crate::insight::expect::spec::{Across, Options};
 use crate::insight::metrics::MetricId;
 use crate::insight::monitor::RuleId;
 use crate::sim::command::Command;
-use crate::sim::operation::Operation;
 use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::plan::{Objective, Secrecy};
 use super::script::ScriptLine;
+use super::subject::Subject;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Playbook {
@@ -134,6 +135,16 @@ pub(crate) struct Escalation {
     pub(crate) delay: SimSpan,
     pub(crate) operations: Vec<Operation>,
     pub(crate) reply: String,
+    /// The subjects of a correct request; any subject if there are none.
+    pub(crate) about: Vec<Subject>,
+}
+
+impl Escalation {
+    /// Whether the team acts on a request about this subject. Only a variant's requests have one.
+    pub(crate) fn covers(&self, subject: Option<&Subject>) -> bool {
+        let is_listed = |subject| self.about.iter().any(|it| it.overlaps(subject));
+        self.about.is_empty() || subject.is_none_or(is_listed)
+    }
 }
 
 impl Check {
@@ -162,6 +173,13 @@ impl PlaybookStep {
             Some(Task::Commands { meanings, .. }) => meanings,
             _ => &[],
         }
+    }
+
+    /// Whether it asks for an inspection, which looking at a pane does not complete.
+    pub(crate) fn needs_command(&self) -> bool {
+        let mut required = self.required().iter();
+        !self.requires_change()
+            && required.any(|it| !matches!(it.verb, Verb::Diagnose | Verb::Wait))
     }
 
     pub(super) fn requires_change(&self) -> bool {

@@ -1,4 +1,8 @@
-//! Operator mode in a session: real actions and their delays, `wait`, `escalate` and `diagnose`.
+//! Operator mode in a session: real actions and their delays, `wait` and `diagnose`.
+
+mod escalate;
+mod left_behind;
+mod progress;
 
 use std::sync::Arc;
 
@@ -7,13 +11,14 @@ use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
 use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
-use crate::rehearsal::operator::{self, CAUSES, ESCALATION, STOP_TIMEOUT, TEAMS};
+use crate::rehearsal::operator::{CAUSES, STOP_TIMEOUT, TEAMS};
 use crate::rehearsal::{Loss, Mode, Verdict};
 use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::Peer;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::operation::meaning::{Meaning, Target};
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::operation::{BROKER_START, Operation, Step, Verb};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
@@ -48,6 +53,11 @@ impl Session {
     /// Whether operator mode still hides what only a simulator knows.
     pub(crate) fn is_on_call(&self) -> bool {
         self.mode() == Mode::Operator && !self.attempt.is_revealed
+    }
+
+    /// How times are shown: in operator mode, as in logs and tools.
+    pub(crate) fn clock(&self) -> Clock {
+        Clock((self.mode() == Mode::Operator).then_some(self.scenario.config.start_epoch_ms))
     }
 
     pub(crate) const fn attempt(&self) -> &Attempt {
@@ -98,8 +108,10 @@ impl Session {
         Some(match words[..] {
             ["wait", ..] => wait_time(line)?.map(|span| self.wait(span)),
             ["escalate"] if is_rehearsal => Ok(self.escalations()),
-            ["escalate", "to", team, ..] | ["escalate", team, ..] if is_rehearsal => {
-                self.escalate(team, line)
+            ["escalate", "to", team, ref rest @ ..] | ["escalate", team, ref rest @ ..]
+                if is_rehearsal =>
+            {
+                self.escalate(team, rest, line)
             }
             ["diagnose"] if is_rehearsal => Ok(self.causes_table()),
             ["diagnose", ref cause @ ..] if is_rehearsal => self.diagnose(cause, line),
@@ -119,9 +131,16 @@ impl Session {
         let is_decided = |it: &Self| it.verdict() != verdict;
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
-        let mut text = format!("waited until {}", self.now());
-        for (_, message) in self.completions().filter(|(at, _)| from < *at) {
-            append(&mut text, format_args!("\n{}", escaped(message)));
+        let mut text = format!("waited until {}", self.clock().time(self.now()));
+        for (at, message) in self.completions().filter(|(at, _)| from < *at) {
+            let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
+            append(
+                &mut text,
+                format_args!("\n{}{}", time.unwrap_or_default(), escaped(message)),
+            );
+        }
+        if let Some(note) = self.outstanding() {
+            append(&mut text, format_args!("\n{note}"));
         }
         text
     }
@@ -142,52 +161,6 @@ impl Session {
     pub(crate) fn in_progress(&self) -> impl Iterator<Item = &Entry> {
         let entries = self.command_log().entries().iter();
         entries.filter(|it| it.is_in_progress(self.now()))
-    }
-
-    fn escalations(&self) -> String {
-        let mut text = "usage: escalate TEAM. A team takes time, and asking one that has nothing \
-                        to fix costs points.\n"
-            .to_owned();
-        for team in TEAMS {
-            let status = match self
-                .escalation_to(team)
-                .and_then(|it| it.completion.as_ref())
-            {
-                Some((at, reply)) if *at <= self.now() => escaped(reply),
-                Some(_) => "investigating".to_owned(),
-                None => "not asked".to_owned(),
-            };
-            append(&mut text, format_args!("{team:12} {status}\n"));
-        }
-        text
-    }
-
-    fn escalation_to(&self, team: &str) -> Option<&Entry> {
-        let mut past = self.command_log().until(self.now()).iter();
-        past.find(|it| it.team() == Some(team))
-    }
-
-    fn escalate(&mut self, team: &str, line: &str) -> Result<String, CommandProblem> {
-        let team = operator::team(team, line)?;
-        let line = format!("escalate {team}");
-        self.check_called(&line)?;
-        if self.escalation_to(team).is_some() {
-            return Ok(format!("the {team} team has already been asked"));
-        }
-        let mut escalations = self.scenario.playbook.escalations.iter();
-        let found = escalations.find(|it| it.team == team);
-        let delay = found.map_or(ESCALATION, |it| it.delay);
-        let reply = found.map_or("We found nothing wrong on our side.", |it| &it.reply);
-        let operations = found.iter().flat_map(|it| &it.operations);
-        let mut meaning = Meaning::change(Verb::Escalate).target(Target::Team(team));
-        meaning.is_disruptive = found.is_none();
-        self.submit(Entry {
-            meanings: vec![meaning],
-            scheduled: operations.map(|it| self.after(delay, it.clone())).collect(),
-            completion: Some((self.now() + delay, format!("{team} team: {reply}"))),
-            ..Entry::new(self.now(), &line, Kind::Change)
-        })?;
-        Ok(format!("the {team} team is investigating and will reply"))
     }
 
     /// The causes that `diagnose` accepts, by name, with their descriptions.
@@ -325,6 +298,7 @@ impl Session {
         for meaning in &mut entry.meanings {
             meaning.is_disruptive |= self.interrupts(meaning);
         }
+        entry.replaced = self.settings(operation);
         let is_delayed = entry.at < done;
         entry.completion = (is_delayed && self.rehearsal.is_some())
             .then(|| (done, format!("finished: {canonical}")));
