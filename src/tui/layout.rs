@@ -249,6 +249,16 @@ fn row_heights(height: u16, wanted: &[Vec<Pane>], wants: Wants, usage: Usage) ->
     heights
 }
 
+/// The panes' part of a body, and below it a console outline of `lines` lines. The two share a
+/// line. A console that would leave the panes no content takes the whole body.
+pub(super) fn with_console(body: Rect, lines: u16) -> [Rect; 2] {
+    match body.height.saturating_sub(lines) {
+        _ if lines == 0 => [body, below(body, body.height)],
+        0 | 1 => [Rect { height: 0, ..body }, body],
+        above => rows(body, above + 1),
+    }
+}
+
 /// The panes of operator mode: playbook and metrics above the logs.
 pub(crate) fn on_call(body: Rect, focus: Pane) -> Vec<Slot> {
     let [upper, logs] = rows(body, share(body.height, 70));

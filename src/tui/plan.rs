@@ -36,6 +36,8 @@ pub struct Plan {
     pub band: Rect,
     /// The task and keys of a lesson; otherwise empty.
     pub lesson: Rect,
+    /// The outline of the console, whose top line is the panes' bottom line; empty if it is hidden.
+    pub console: Rect,
 }
 
 impl Plan {
@@ -64,7 +66,12 @@ impl Plan {
             height: area.height.saturating_sub(differences + captions + task),
             ..area
         };
-        let mut dashboard = layout::dashboard(upper, |body| shown(model, body, wants));
+        let mut console = Rect::ZERO;
+        let mut dashboard = layout::dashboard(upper, |body| {
+            let panes;
+            [panes, console] = layout::with_console(body, console_lines(model, body.height));
+            shown(model, panes, wants)
+        });
         let mut above_footer = |height: u16| {
             let taken = Rect {
                 height,
@@ -82,6 +89,7 @@ impl Plan {
             difference,
             band,
             lesson,
+            console,
         };
         match (model.fork, other) {
             (Some(focus), Some(other)) => {
@@ -100,7 +108,7 @@ impl Plan {
     }
 
     fn with_branches(mut self, model: &Model, focus: Branch, wants: [(Wants, Usage); 2]) -> Self {
-        let body = self.dashboard.body;
+        let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
         let has_room = match model.detail {
             Detail::Dashboard => body.width >= WIDTH_BOTH && body.height >= HEIGHT_BOTH,
             Detail::Expanded => body.width >= WIDTH_PANES,
@@ -132,12 +140,18 @@ impl Plan {
     }
 }
 
+/// The height of the console's outline in a body of this height; 0 hides it.
+fn console_lines(model: &Model, body: u16) -> u16 {
+    if model.is_on_call() { body / 3 } else { 0 }
+}
+
 /// The places that are shown: all, those of a preset, or the whole body for the focused pane.
 fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot> {
     match (
         model.detail,
         model.settings.layouts.rows(model.settings.preset),
     ) {
+        _ if body.is_empty() => Vec::new(),
         (Detail::Dashboard, _) if model.is_on_call() => layout::on_call(body, model.focus),
         (Detail::Dashboard, None) => overview::slots(body, wants, usage),
         (Detail::Dashboard, Some(rows)) => layout::preset_slots(body, rows, wants, usage),
