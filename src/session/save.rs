@@ -50,7 +50,7 @@ impl Session {
     pub fn save(&self, wanted: Option<&Path>) -> Result<PathBuf, SaveError> {
         let wanted = match wanted {
             Some(path) => with_extension(path),
-            None => PathBuf::from(format!("{}{ADDED}.toml", stem(&self.scenario.name))),
+            None => PathBuf::from(format!("{}{ADDED}.toml", stem(self.shown_name()))),
         };
         if self.is_on_call() {
             let why = "a saved run contains the cause; save it after the debrief";

@@ -57,6 +57,7 @@ pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome>
 /// A run, with the tour where it is the first; not for who is on call, or has an audience.
 fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     let mut run = launch.open(session, origin);
+    run.open_console();
     let has_time = run.model.rehearsing == Rehearsing::Not
         && run.model.lesson().is_none()
         && launch.settings.presenter == Switch::Off;

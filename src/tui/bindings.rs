@@ -85,7 +85,7 @@ pub enum When {
     Scrollable,
     /// While an answer to why lies on top.
     Explained,
-    /// While what a tool printed lies on top.
+    /// While what a tool printed lies on top, or the console's prompt is open.
     Printed,
     /// While the focused pane shows a table.
     Sortable,

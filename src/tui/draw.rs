@@ -1,5 +1,6 @@
 //! One frame: the dashboard, or one pane over all of it, and whatever lies on top. Reads only.
 
+mod console;
 pub(super) mod dialog;
 mod overlay;
 mod slot;
@@ -15,12 +16,12 @@ use crate::tui::layout::{self, Slot};
 use crate::tui::model::{Extent, Model};
 use crate::tui::panel::difference::Difference;
 use crate::tui::panel::footer::Footer;
-use crate::tui::panel::header::Header;
+use crate::tui::panel::header::{Header, Labels};
 use crate::tui::panel::{self, caption};
 use crate::tui::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::text;
-use crate::tui::widget::frame::Grid;
+use crate::tui::widget::frame::{Grid, inside};
 
 use overlay::Overlay;
 
@@ -45,13 +46,18 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     let other = scene.other();
     let plan = Plan::of(area, scene);
     let dashboard = &plan.dashboard;
-    (&Header::read(scene)).render(dashboard.header, buffer);
-    let focused = plan.focused(scene.model).map(|slot| slot.outline);
-    draw_slots(buffer, &dashboard.slots, focused, scene);
+    Header::read(scene).draw(&Labels::read(scene), dashboard.header, buffer);
+    let focused = if scene.model.is_at_console() {
+        Some(plan.console)
+    } else {
+        plan.focused(scene.model).map(|slot| slot.outline)
+    };
+    draw_slots(buffer, &dashboard.slots, plan.console, focused, scene);
     if let Some(other) = &other {
-        draw_slots(buffer, &plan.beside, None, other);
+        draw_slots(buffer, &plan.beside, Rect::ZERO, None, other);
         draw_captions(buffer, &plan, scene, other);
     }
+    console::draw(buffer, plan.console, scene.model);
     if let Some(difference) = Difference::read(scene) {
         (&difference).render(plan.difference, buffer);
     }
@@ -78,9 +84,19 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     footer.cursor(dashboard.footer)
 }
 
-/// The panes of one branch, or of the run.
-fn draw_slots(buffer: &mut Buffer, slots: &[Slot], focused: Option<Rect>, scene: &Scene<'_>) {
-    let outlines: Vec<Rect> = slots.iter().map(|slot| slot.outline).collect();
+/// The panes of one branch, or of the run, and the frame of the console below them.
+fn draw_slots(
+    buffer: &mut Buffer,
+    slots: &[Slot],
+    console: Rect,
+    focused: Option<Rect>,
+    scene: &Scene<'_>,
+) {
+    let outlines: Vec<Rect> = slots
+        .iter()
+        .map(|slot| slot.outline)
+        .chain([console])
+        .collect();
     Grid::new(scene.theme(), &outlines, focused).render(buffer.area, buffer);
     for slot in slots {
         slot::draw(buffer, slot, scene);
@@ -126,15 +142,18 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     let plan = Plan::of(area, &scene);
     let overlay = Overlay::read(&scene, plan.dashboard.body);
     let focused = plan.focused(model).map(|slot| {
-        let inside = slot::content_area(&scene, slot);
-        let (panel, rows) = panel::read_rows(&scene, model.focus, inside);
-        (panel.extent(inside), panel.listing(), rows)
+        let content = slot::content_area(&scene, slot);
+        let (panel, rows) = panel::read_rows(&scene, model.focus, content);
+        (panel.extent(content), panel.listing(), rows)
     });
     let views = scene.views(model.focus).len();
     let axis_span = scene.axis_end().since(SimTime::ZERO);
     let view = model.view_mut();
     view.axis_span = Some(axis_span);
     view.views = views;
+    if let Some(console) = view.console.as_mut().filter(|_| !plan.console.is_empty()) {
+        console.measure(inside(plan.console).as_size());
+    }
     view.sheet_left_max = overlay.as_ref().map_or(0, Overlay::left_max);
     model.layer_extent = overlay.map_or_else(Extent::default, |overlay| overlay.extent());
     if model.view().is_watching {
@@ -153,17 +172,29 @@ pub fn overlay_text(scene: &Scene<'_>, body: Rect) -> Option<String> {
     Overlay::read(scene, body).map(|overlay| overlay.text())
 }
 
-/// What goes to the clipboard: the text on top, or the focused pane as it stands on the screen.
+/// What goes to the clipboard: the text on top, the console's last output, or the focused pane as
+/// it stands on the screen.
 pub fn copied(scene: &Scene<'_>) -> String {
     let plan = Plan::of(scene.model.area, scene);
     let pane = || {
         let slot = plan.focused(scene.model)?;
         let mut buffer = Buffer::empty(slot.outline);
-        draw_slots(&mut buffer, std::slice::from_ref(slot), None, scene);
+        draw_slots(
+            &mut buffer,
+            std::slice::from_ref(slot),
+            Rect::ZERO,
+            None,
+            scene,
+        );
         scene.theme().finish(&mut buffer);
         Some(text::of_buffer(&buffer))
     };
+    let console = scene
+        .model
+        .console()
+        .filter(|_| scene.model.is_at_console());
     overlay_text(scene, plan.dashboard.body)
+        .or_else(|| Some(console?.last_output()?.to_owned()))
         .or_else(|| dialog::text(scene, plan.dashboard.body.width))
         .or_else(pane)
         .unwrap_or_default()
@@ -187,12 +218,12 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
 
 /// What makes a branch another one: its scenario's name, or the last command of its own.
 fn branch_caption(session: &Session, other: &Session) -> String {
-    let (name, beside) = (&session.scenario().name, &other.scenario().name);
+    let (name, beside) = (session.shown_name(), other.shown_name());
     let mut typed = session.command_log().schedule().iter();
     let own = typed.rfind(|entry| !other.command_log().schedule().contains(entry));
     match own {
         Some(entry) => format!("{} {}", entry.at, entry.line),
-        None if name != beside => name.clone(),
+        None if name != beside => name.to_owned(),
         None => session
             .what_if_label(Some(other))
             .unwrap_or_else(|| "no commands unique to this branch".to_owned()),

@@ -48,7 +48,9 @@ impl When {
             Self::Rehearsing => model.rehearsing == Rehearsing::UnderWay,
             Self::Rehearsal => model.rehearsing != Rehearsing::Not,
             Self::Explained => matches!(model.layer, Layer::Sheet(Sheet::Why(_))),
-            Self::Printed => matches!(model.layer, Layer::Sheet(Sheet::Output(_))),
+            Self::Printed => {
+                matches!(model.layer, Layer::Sheet(Sheet::Output(_))) || model.is_at_console()
+            }
             Self::Sortable => !model.listing.columns().is_empty(),
             Self::InPreset => model.settings.preset != Preset::Overview,
             Self::Touring => model.tour.is_some(),

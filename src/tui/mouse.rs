@@ -7,7 +7,7 @@ use crate::command::screen::Moment;
 use crate::sim::time::SimTime;
 use crate::tui::model::Layer;
 use crate::tui::msg::{Msg, Scroll};
-use crate::tui::panel::header;
+use crate::tui::panel::header::Labels;
 use crate::tui::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::seek::Target;
@@ -35,7 +35,7 @@ impl Grip {
         }
         let plan = Plan::of(scene.model.area, scene);
         let (at, end) = (Position::new(event.column, event.row), scene.session.end());
-        let timeline = header::timeline_area(plan.dashboard.header, end);
+        let timeline = Labels::read(scene).timeline_area(plan.dashboard.header);
         match event.kind {
             MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {
                 *self = Self::Timeline;
@@ -79,6 +79,9 @@ fn seek(timeline: Rect, at: Position, end: SimTime) -> Msg {
 }
 
 fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {
+    if plan.console.contains(at) {
+        return vec![Msg::OpenPrompt];
+    }
     for (slots, flip) in [
         (&plan.dashboard.slots, None),
         (&plan.beside, Some(Msg::Flip)),

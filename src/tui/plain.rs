@@ -30,7 +30,7 @@ use crate::tui::settings::{Switch, meant, words};
 use crate::tui::shell::{Exit, Launch, Outcome};
 use crate::tui::theme::Charset;
 use crate::tui::view::View;
-use crate::tui::{busy, draw, panel, text};
+use crate::tui::{busy, clock, draw, panel, text};
 
 use changes::Changes;
 
@@ -120,13 +120,13 @@ impl Teller<'_> {
         if self.run.model.lesson().is_some() {
             return self.answer();
         }
-        let scenario = self.run.session.scenario();
-        let (name, seed, end) = (
-            text::visible(&scenario.name),
-            scenario.config.seed,
-            self.run.session.end(),
+        let session = &self.run.session;
+        let (name, origin, end) = (
+            text::visible(session.shown_name()),
+            panel::header::origin(session),
+            clock::time(session, session.end()),
         );
-        writeln!(self.out, "{name}, seed {seed}, runs until {end}")?;
+        writeln!(self.out, "{name}, {origin}, runs until {end}")?;
         // Not the dashboard's sheet: that names keys.
         if let Some(rehearsal) = self
             .run
@@ -137,7 +137,8 @@ impl Teller<'_> {
             for line in rehearsal.playbook().briefing.lines() {
                 writeln!(self.out, "{}", text::visible(line))?;
             }
-            writeln!(self.out, "Time limit: {}.", rehearsal.deadline())?;
+            let limit = panel::sheet::time_limit(&self.run.session, rehearsal.deadline());
+            writeln!(self.out, "{limit}")?;
             self.apply(Msg::Close);
         }
         self.answer()?;
@@ -232,7 +233,8 @@ impl Teller<'_> {
         let mut lines: Vec<_> = text.lines().collect();
         match session.watch() {
             Some(watch) if watch.follows_from.is_none() => {
-                writeln!(self.out, "{} every {}:", session.now(), watch.every)?;
+                let now = clock::time(session, session.now());
+                writeln!(self.out, "{now} every {}:", watch.every)?;
             }
             _ => {
                 let old: SortedSet<_> = shown.lines().collect();
@@ -356,7 +358,8 @@ impl Teller<'_> {
 
     fn pace(&mut self, msg: Msg) -> io::Result<()> {
         self.apply(msg);
-        let (now, speed) = (self.run.session.now(), self.run.model.pace.speed.name());
+        let now = clock::time(&self.run.session, self.run.session.now());
+        let speed = self.run.model.pace.speed.name();
         let state = if self.run.is_moving() {
             "running"
         } else {
@@ -421,7 +424,7 @@ impl Teller<'_> {
         writeln!(
             self.out,
             "{} {}{of}: {value}",
-            scene.now(),
+            clock::time(scene.session, scene.now()),
             scene.pane_name(pane)
         )
     }

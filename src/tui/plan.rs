@@ -142,7 +142,11 @@ impl Plan {
 
 /// The height of the console's outline in a body of this height; 0 hides it.
 fn console_lines(model: &Model, body: u16) -> u16 {
-    if model.is_on_call() { body / 3 } else { 0 }
+    match model.console() {
+        Some(console) if console.is_enlarged && model.is_at_console() => body,
+        _ if model.shows_console() => body / 3,
+        _ => 0,
+    }
 }
 
 /// The places that are shown: all, those of a preset, or the whole body for the focused pane.

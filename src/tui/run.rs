@@ -3,6 +3,7 @@
 
 mod compat;
 mod complete;
+mod console;
 mod dialog;
 mod fork;
 mod learning;
@@ -175,6 +176,7 @@ impl Run {
         self.follow();
         let was_going = self.model.life == Life::Going;
         let effects = learning::handle(self, &msg)
+            .or_else(|| self.in_console(&msg))
             .or_else(|| self.in_dialog(&msg))
             .unwrap_or_else(|| self.on_dashboard(msg));
         let effects = effects.into_iter();
@@ -211,7 +213,7 @@ impl Run {
 
     /// [`Run::go_to`] with a progress bar on standard error, until interrupted.
     pub(crate) fn go_showing_progress(&mut self, at: SimTime, interrupted: &AtomicBool) {
-        let name = &self.session.scenario().name;
+        let name = self.session.shown_name();
         let mut progress = ProgressLine::new(name, at.min(self.session.end()));
         self.go_while(at, |now| progress.continues(now, interrupted));
     }
@@ -254,6 +256,11 @@ fn perform(run: &mut Run, load: &Loader<'_>, effect: Effect) -> Option<Effect> {
         Effect::Save => save(&run.session, None),
         Effect::Fork => split(run),
         Effect::Flip => fork::flip(run),
+        Effect::Command(line) if run.model.is_at_console() => {
+            run.enter(&line);
+            rehearsing::conclude(run);
+            return Some(Effect::Remember(line));
+        }
         Effect::Command(line) => {
             left = Some(Effect::Remember(line.clone()));
             typed(run, line)
@@ -338,6 +345,7 @@ fn copy(run: &mut Run) -> Effect {
         text.lines().count()
     );
     run.model.notice = Some(Notice::Done(words));
+    run.announce(&[]);
     Effect::Clipboard(text)
 }
 
@@ -360,9 +368,10 @@ fn command(run: &mut Run, line: &str) -> Msg {
     {
         return Msg::Answered(Ok(run.logs_command(logs)));
     }
-    // A long wait shows its progress, as a seek does.
+    // A long wait shows its progress, as a seek does. That would leave the console paused.
     if let Some(Ok(span)) = wait_time(line)
         && run.patience == Patience::Frame
+        && !run.model.is_at_console()
         && run.session.replay_time(span) > WAIT_AT_ONCE
     {
         return sought(run, Target::Moment(screen::Moment::Later(span)));
@@ -541,6 +550,10 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
             let before =
                 std::mem::replace(&mut run.session, Session::open(scenario, Memory::Snapshots));
             run.session.inherit_from(&before);
+            let has_console = run.model.console().is_some();
+            if before.attempt().is_random {
+                run.session.hide_name();
+            }
             if before.mode() == Mode::Operator {
                 // The operator has seen this incident already.
                 let _is_paged = run.session.go_on_call();
@@ -564,6 +577,9 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
                 run.model.change(Settings::reset_view);
                 run.model.producer = 0;
                 run.open_view();
+            }
+            if has_console {
+                run.open_console();
             }
             let what = if same {
                 "the same scenario"

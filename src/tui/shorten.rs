@@ -60,8 +60,11 @@ impl Shortener {
     }
 }
 
-/// The longest end of a text that fits into so many cells.
+/// The longest end of a text that fits into so many cells and splits no number.
 fn end_of(text: &str, cells: u16) -> &str {
+    let width = text::width(text);
+    let number = text::cut::number_at(text, width.saturating_sub(cells));
+    let cells = number.map_or(cells, |it| width.saturating_sub(it.end));
     let mut used = 0;
     let mut start = text.len();
     for (at, c) in text.char_indices().rev() {

@@ -3,6 +3,8 @@
 //! Nothing that comes from a file, a key or a value reaches the terminal unescaped: control
 //! characters, terminal escapes and bidirectional overrides are shown as what they are.
 
+pub(crate) mod cut;
+
 use std::borrow::Cow;
 
 use ratatui::buffer::{Buffer, Cell};
@@ -73,22 +75,14 @@ pub fn char_width(c: char) -> u16 {
     width(c.encode_utf8(&mut [0; 4]))
 }
 
-/// The longest beginning of `text` that fits into `cells`, ending in `ellipsis` when cut.
+/// The longest beginning of `text` that fits into `cells`, ending in `ellipsis` when cut. Like
+/// all functions here that cut text, it drops a number rather than show a part of it.
 pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
     if width(text) <= cells {
         return Cow::Borrowed(text);
     }
     let room = cells.saturating_sub(width(ellipsis));
-    let mut out = String::new();
-    let mut used = 0;
-    for c in text.chars() {
-        let wide = char_width(c);
-        if used + wide > room {
-            break;
-        }
-        used += wide;
-        out.push(c);
-    }
+    let mut out = cut::beginning(text, room).to_owned();
     if cells >= width(ellipsis) {
         out.push_str(ellipsis);
     }
@@ -97,7 +91,18 @@ pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
 
 /// `text` broken into lines of at most `cells`, between words where there are any.
 pub fn wrap(text: &str, cells: u16) -> Vec<String> {
-    crate::text::wrap::lines(text, cells.into())
+    let mut spaced = String::with_capacity(text.len());
+    for mut word in text.split_inclusive(char::is_whitespace) {
+        // A word wider than the line breaks before a number, not inside it.
+        while let head = cut::beginning(word, cells)
+            && (1..word.trim_end().len()).contains(&head.len())
+        {
+            spaced.extend([head, " "]);
+            word = &word[head.len()..];
+        }
+        spaced.push_str(word);
+    }
+    crate::text::wrap::lines(&spaced, cells.into())
 }
 
 /// One line as it is where it fits, with its columns; else as [`wrap`] breaks it.
@@ -137,8 +142,12 @@ pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: S
     if dy >= area.height || dx >= area.width {
         return dx;
     }
-    let room = usize::from(area.width - dx);
-    let (end, _) = buffer.set_stringn(x, area.y + dy, text, room, style);
+    let room = cut::shown(text, area.width - dx);
+    let (end, _) = buffer.set_stringn(x, area.y + dy, text, room.into(), style);
+    if room < area.width - dx {
+        // Nothing may follow in the place of a dropped number.
+        return area.width;
+    }
     end.saturating_sub(area.x)
 }
 
@@ -153,7 +162,11 @@ pub fn put_right(buffer: &mut Buffer, area: Rect, dy: u16, text: &str, style: St
 /// Draws one styled line at row `dy` of `area`, cut at its right edge.
 pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
     if dy < area.height && area.width > 0 {
-        buffer.set_line(area.x, area.y + dy, line, area.width);
+        let mut room = area.width;
+        if line.width() > room.into() {
+            room = cut::shown(&line.to_string(), room);
+        }
+        buffer.set_line(area.x, area.y + dy, line, room);
     }
 }
 
@@ -166,12 +179,14 @@ pub(crate) fn put_lines(buffer: &mut Buffer, area: Rect, lines: &[Line<'_>]) {
 
 /// As [`put_line`], ending in `ellipsis` where the line is cut.
 pub fn put_line_cut(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>, ellipsis: &str) {
-    put_line(buffer, area, dy, line);
     let cells = width(ellipsis);
-    if line.width() > usize::from(area.width) && dy < area.height && cells <= area.width {
-        let at = (area.width - cells, dy);
-        put(buffer, area, at, ellipsis, Style::new());
+    if line.width() <= usize::from(area.width) || dy >= area.height || cells > area.width {
+        return put_line(buffer, area, dy, line);
     }
+    let shown = cut::shown(&line.to_string(), area.width - cells);
+    // The ellipsis takes the style of the text that it replaces.
+    buffer.set_line(area.x, area.y + dy, line, shown + cells);
+    put(buffer, area, (shown, dy), ellipsis, Style::new());
 }
 
 /// Cells of one line, without those that a wide character to their left covers: the column and

@@ -9,6 +9,7 @@ use crate::rehearsal::Review;
 use crate::sim::config::Peer;
 use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::console::Console;
 use crate::tui::dialog::Dialog;
 use crate::tui::pane::PANES;
 use crate::tui::preset::Preset;
@@ -48,6 +49,8 @@ pub(crate) struct ViewState {
     pub(crate) charted: Vec<MetricId>,
     pub(crate) logs: LogsView,
     pub(crate) shift: Shift,
+    /// Set in a rehearsal that a person plays.
+    pub(crate) console: Option<Console>,
     /// The selected row of the focused pane.
     pub(crate) selected: Option<RowKey>,
     /// The row on each line of the focused pane, as last measured.

@@ -189,6 +189,14 @@ pub static KEYMAP: &[Binding] = rows! {
     Prompt Always [key(KeyCode::Up), ctrl('p')] "Up" Msg::HistoryOlder, "previous command in history", "history" as "Up Down";
     Prompt Always [key(KeyCode::Down), ctrl('n')] "Down" Msg::HistoryNewer, "next command in history", "";
     Prompt Always [key(KeyCode::Esc)] "Esc" Msg::Close, "close the prompt", "close";
+    Prompt Printed [ctrl('o')] "Ctrl+O" Msg::Expand, "enlarge or restore the console", "resize";
+    Prompt Printed [key(KeyCode::PageUp)] "PgUp" Msg::Scroll(Scroll::PageUp),
+        "scroll the console up; on an empty line, Left and Right scroll it sideways", "";
+    Prompt Printed [key(KeyCode::PageDown)] "PgDn" Msg::Scroll(Scroll::PageDown),
+        "scroll the console down", "scroll" as "PgUp PgDn";
+    Prompt Printed [ctrl('y')] "Ctrl+Y" Msg::Copy, "copy the console's last output", "copy";
+    Prompt Printed [ctrl('c')] "Ctrl+C" Msg::Quit,
+        "in the console: stop a watch, discard the line or close the prompt", "";
     Filter Always [key(KeyCode::Enter)] "Enter" Msg::Accept, "apply the filter", "apply";
     Filter Always [key(KeyCode::Esc)] "Esc" Msg::Close, "clear the filter", "show all";
     Text Always [key(KeyCode::Up), char('k')] "Up" Msg::Scroll(Scroll::Up), "scroll up", "";

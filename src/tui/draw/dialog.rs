@@ -3,7 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Clear, Widget};
+use ratatui::widgets::Widget;
 
 use crate::tui::dialog::controls::{self, Control};
 use crate::tui::dialog::menu::{Choice, Menu};
@@ -50,7 +50,7 @@ pub(super) fn draw(scene: &Scene<'_>, body: Rect, buffer: &mut Buffer) {
         width,
         ..below(body, body.height - height)
     };
-    Clear.render(outline, buffer);
+    text::cut::clear(outline, buffer);
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
 
     let area = inside(outline);

@@ -3,10 +3,11 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Clear, Paragraph, Widget};
+use ratatui::widgets::Widget;
 
 use crate::tui::layout::centered;
 use crate::tui::model::{Extent, Layer, Sheet};
+use crate::tui::output;
 use crate::tui::panel::{self, card, help, lesson, settings, sheet, why};
 use crate::tui::scene::Scene;
 use crate::tui::text;
@@ -76,7 +77,7 @@ impl Overlay {
 
     pub(super) fn draw(&self, theme: &Theme, buffer: &mut Buffer) {
         let (outline, extent) = (self.outline, self.extent());
-        Clear.render(outline, buffer);
+        text::cut::clear(outline, buffer);
         Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
         let first = self.first.min(extent.scroll_max());
         let more = match extent.scroll_max() {
@@ -92,21 +93,8 @@ impl Overlay {
         let value = Span::styled(more, theme.styles.text.dim).into();
         (&Title { theme, name, value }).render(outline, buffer);
         let left = self.left.min(self.left_max());
-        for (row, line) in inside(outline)
-            .rows()
-            .zip(&self.lines[usize::from(first)..])
-        {
-            Paragraph::new(line.clone())
-                .scroll((0, left))
-                .render(row, buffer);
-            let style = theme.styles.text.accent;
-            if left > 0 && line.width() > 0 {
-                buffer.set_string(outline.x, row.y, "<", style);
-            }
-            if line.width() > usize::from(left + row.width) {
-                buffer.set_string(outline.right() - 1, row.y, ">", style);
-            }
-        }
+        let lines = &self.lines[usize::from(first)..];
+        output::draw(buffer, theme, outline, lines, left);
     }
 }
 
@@ -157,23 +145,7 @@ fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'stat
     }
 }
 
-/// What a tool printed. Tables keep their columns and scroll sideways; prose wraps.
 fn printed(words: &str, width: u16) -> Vec<Line<'static>> {
-    let with_gaps = |gap: &str| {
-        let lines = words.lines().map(|line| line.replace('\t', gap));
-        let lines = lines.map(|line| text::visible(line.trim_end()).into_owned());
-        lines.collect::<Vec<String>>()
-    };
-    let fits = |lines: &Vec<String>| lines.iter().all(|line| text::width(line) <= width);
-    let whole = ["  ", " "].map(with_gaps).into_iter().find(fits);
-    let lines = whole.unwrap_or_else(|| with_gaps("  "));
-    let has_columns = |line: &String| line.split("  ").filter(|it| !it.is_empty()).count() > 2;
-    if lines.iter().any(has_columns) {
-        return lines.into_iter().map(Line::from).collect();
-    }
-    lines
-        .iter()
-        .flat_map(|line| text::fold(line, width))
-        .map(Line::from)
-        .collect()
+    let rows = output::rows(words, width);
+    rows.into_iter().map(Line::from).collect()
 }

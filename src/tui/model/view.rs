@@ -2,6 +2,7 @@
 
 use super::{Layer, Model, Sheet};
 use crate::tui::checklist::{Checklist, PANE};
+use crate::tui::console::Console;
 use crate::tui::dialog::{Dialog, Kind, Mode};
 use crate::tui::lesson::{Lesson, Page};
 use crate::tui::listing::Order;
@@ -23,6 +24,24 @@ impl Model {
     pub(crate) fn dialog(&self) -> Option<&Dialog> {
         let dialog = self.view().dialog.as_ref();
         dialog.filter(|_| self.layer == Layer::None)
+    }
+
+    pub(crate) const fn console(&self) -> Option<&Console> {
+        self.view().console.as_ref()
+    }
+
+    pub(crate) const fn console_mut(&mut self) -> Option<&mut Console> {
+        self.view_mut().console.as_mut()
+    }
+
+    /// Whether the console's prompt is open.
+    pub(crate) fn is_at_console(&self) -> bool {
+        self.layer == Layer::Prompt && self.console().is_some()
+    }
+
+    /// Off call, the console shows only while its prompt is open.
+    pub(crate) fn shows_console(&self) -> bool {
+        self.is_at_console() || (self.is_on_call() && self.console().is_some())
     }
 
     pub(crate) const fn lesson(&self) -> Option<&Lesson> {

@@ -95,6 +95,10 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
 }
 
 fn clock(scene: &Scene<'_>) -> Vec<String> {
+    if scene.model.is_on_call() {
+        let time = crate::tui::clock::wall(scene.session, scene.now());
+        return digits::large(scene.theme(), &time).to_vec();
+    }
     let cells = format!("{:.1}", scene.session.end().as_seconds()).len();
     let mut lines = digits::large(
         scene.theme(),
@@ -122,19 +126,31 @@ fn words(scene: &Scene<'_>) -> (String, Style) {
         Some((at, caption)) if is_current(scene, at) => (caption.say.clone(), styles.strong),
         Some((at, _)) => match cues.last().filter(|cue| at < cue.at) {
             Some(cue) => (
-                format!("{:.1}s {}", cue.at.as_seconds(), cue.words(scene)),
+                format!("{} {}", cue_time(scene, cue.at), cue.words(scene)),
                 styles.plain,
             ),
-            None => (scene.session.scenario().asks().to_owned(), styles.dim),
+            None => (question(scene), styles.dim),
         },
         None => {
             let cue = narrated.or(cues.last()).map(|cue| cue.words(scene));
-            (
-                cue.unwrap_or_else(|| scene.session.scenario().asks().to_owned()),
-                styles.strong,
-            )
+            (cue.unwrap_or_else(|| question(scene)), styles.strong)
         }
     }
+}
+
+fn cue_time(scene: &Scene<'_>, at: SimTime) -> String {
+    if scene.model.is_on_call() {
+        crate::tui::clock::wall(scene.session, at)
+    } else {
+        format!("{:.1}s", at.as_seconds())
+    }
+}
+
+/// The scenario's question, unless it would identify an incident whose name is hidden.
+fn question(scene: &Scene<'_>) -> String {
+    let scenario = scene.session.scenario();
+    let is_named = scene.session.shown_name() == scenario.name;
+    if is_named { scenario.asks() } else { "" }.to_owned()
 }
 
 /// The mark before a caption, in plain mode too; empty while the run is the scenario's.

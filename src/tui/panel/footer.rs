@@ -29,7 +29,7 @@ impl Footer<'_> {
     /// Where the terminal's cursor belongs, while something is typed.
     pub fn cursor(&self, area: Rect) -> Option<Position> {
         let (sign, line) = self.typed()?;
-        let before = text::width(sign) + text::width(&text::visible(&line.before_cursor()));
+        let before = text::width(&sign) + text::width(&text::visible(&line.before_cursor()));
         let offset = scroll_offset(before, area.width);
         let x = area.x.saturating_add(before - offset);
         (!area.is_empty()).then_some(Position {
@@ -38,18 +38,26 @@ impl Footer<'_> {
         })
     }
 
-    fn typed(&self) -> Option<(&'static str, &LineEdit)> {
+    fn typed(&self) -> Option<(String, &LineEdit)> {
+        let (prompt, slash) = (&self.model.prompt, || " /".to_owned());
         match self.model.layer {
-            Layer::Prompt if !self.model.prompt.earlier().is_empty() => {
-                Some((" >", &self.model.prompt.line))
-            }
-            Layer::Prompt => Some((" :", &self.model.prompt.line)),
-            Layer::Filter => Some((" /", &self.model.filter)),
-            Layer::Search(_) => Some((" /", &self.model.search)),
+            Layer::Prompt => Some((self.sign(prompt.earlier().len()), &prompt.line)),
+            Layer::Filter => Some((slash(), &self.model.filter)),
+            Layer::Search(_) => Some((slash(), &self.model.search)),
             _ => {
                 let dialog = self.model.dialog().filter(|it| it.is_searching);
-                dialog.map(|it| (" /", &it.search))
+                dialog.map(|it| (slash(), &it.search))
             }
+        }
+    }
+
+    /// What precedes the line of an input with this index.
+    fn sign(&self, index: usize) -> String {
+        match (self.model.console(), index) {
+            (Some(console), 0) => format!("  {}", text::visible(&console.prompt)),
+            (Some(_), _) => "  > ".to_owned(),
+            (None, 0) => " :".to_owned(),
+            (None, _) => " >".to_owned(),
         }
     }
 
@@ -113,7 +121,7 @@ impl Footer<'_> {
             .map(|(index, line)| {
                 let line = line.replace('\t', " ");
                 Line::from(vec![
-                    Span::styled(if index == 0 { " :" } else { " >" }, styles.text.accent),
+                    Span::styled(self.sign(index), styles.text.accent),
                     Span::styled(text::visible(&line).into_owned(), styles.text.plain),
                 ])
             });
@@ -250,7 +258,7 @@ impl Widget for &Footer<'_> {
         }
         let (theme, styles) = (&self.model.theme, self.model.theme.styles);
         if let Some((sign, line)) = self.typed() {
-            self.draw_typed(area, sign, line, buffer);
+            self.draw_typed(area, &sign, line, buffer);
             self.draw_above(area, buffer);
             return;
         }

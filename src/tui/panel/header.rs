@@ -6,7 +6,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::expect::judge::Outcome;
+use crate::session::Session;
 use crate::sim::time::SimTime;
+use crate::tui::clock;
 use crate::tui::layout::right_of;
 use crate::tui::model::Model;
 use crate::tui::msg::Life;
@@ -53,7 +55,7 @@ impl<'a> Header<'a> {
         Self {
             theme: scene.theme(),
             name: scene.session.shown_name(),
-            title: if scene.is_secret() {
+            title: if scene.is_secret() || scene.session.shown_name() != scenario.name {
                 "rehearsal"
             } else {
                 &scenario.title
@@ -67,6 +69,37 @@ impl<'a> Header<'a> {
             state: state(scene),
             speed: speed(scene.model),
         }
+    }
+}
+
+/// The header's texts that depend on the mode of a rehearsal.
+pub(crate) struct Labels {
+    /// What reproduces the run: its seed or its variant.
+    origin: String,
+    now: String,
+    end: String,
+}
+
+impl Labels {
+    pub(crate) fn read(scene: &Scene<'_>) -> Self {
+        let session = scene.session;
+        Self {
+            origin: origin(session),
+            now: clock::time(session, session.now()),
+            end: clock::time(session, session.end()),
+        }
+    }
+
+    pub(crate) fn timeline_area(&self, header: Rect) -> Rect {
+        between_labels(header, &self.end)
+    }
+}
+
+/// `variant 3`, or else `seed 41`.
+pub(crate) fn origin(session: &Session) -> String {
+    match session.playbook().variant {
+        0 => format!("seed {}", session.simulation().config().seed),
+        variant => format!("variant {variant}"),
     }
 }
 
@@ -131,6 +164,7 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     let left = left.map_or(String::new(), |left| {
         format!(", {:.1} s left", left.as_secs_f64())
     });
+    let to = clock::time(scene.session, to);
     Line::from(vec![
         Span::styled(format!("seeking to {to}"), styles.tone.warn),
         Span::styled(left, styles.text.dim),
@@ -184,8 +218,19 @@ fn figure(factor: f64) -> String {
 
 impl Widget for &Header<'_> {
     fn render(self, area: Rect, buffer: &mut Buffer) {
+        let labels = Labels {
+            origin: format!("seed {}", self.seed),
+            now: self.now.to_string(),
+            end: self.end.to_string(),
+        };
+        self.draw(&labels, area, buffer);
+    }
+}
+
+impl Header<'_> {
+    pub(crate) fn draw(&self, labels: &Labels, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
-        let line = timeline_area(area, self.end);
+        let line = labels.timeline_area(area);
         let area = Rect {
             x: area.x + 1.min(area.width),
             width: area.width.saturating_sub(2),
@@ -197,7 +242,7 @@ impl Widget for &Header<'_> {
             right.push_span(Span::raw("   "));
             right.extend(self.speed.clone());
         }
-        right.push_span(self.theme.dim(format!("   seed {}", self.seed)));
+        right.push_span(self.theme.dim(format!("   {}", labels.origin)));
         let right_width = (right.width() as u16).min(area.width);
         let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);
@@ -215,20 +260,17 @@ impl Widget for &Header<'_> {
             let title = text::fit(&title, place.width, self.theme.glyphs.ellipsis);
             text::put(buffer, place, (0, 0), &title, styles.text.plain);
         }
-        self.draw_timeline(area, line, buffer);
+        self.draw_timeline(labels, area, line, buffer);
     }
-}
 
-impl Header<'_> {
-    fn draw_timeline(&self, area: Rect, line: Rect, buffer: &mut Buffer) {
+    fn draw_timeline(&self, labels: &Labels, area: Rect, line: Rect, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         if area.height < 2 {
             return;
         }
-        let end = self.end.to_string();
-        let now = format!("{:>width$}", self.now.to_string(), width = end.len());
+        let now = format!("{:>width$}", labels.now, width = labels.end.len());
         text::put(buffer, area, (0, 1), &now, styles.text.strong);
-        text::put_right(buffer, area, 1, &end, styles.text.dim);
+        text::put_right(buffer, area, 1, &labels.end, styles.text.dim);
         let timeline = Timeline {
             theme: self.theme,
             window: TimeWindow {
@@ -245,7 +287,11 @@ impl Header<'_> {
 
 /// Where the timeline of a run that lasts until `end` stands in a header: between two moments.
 pub fn timeline_area(header: Rect, end: SimTime) -> Rect {
-    let beside = text::width(&end.to_string()) + 2;
+    between_labels(header, &end.to_string())
+}
+
+fn between_labels(header: Rect, end: &str) -> Rect {
+    let beside = text::width(end) + 2;
     Rect {
         x: header.x + beside.min(header.width),
         y: header.y + 1,

@@ -17,7 +17,7 @@ use crate::tui::view::Help;
 use crate::tui::view::action::Action;
 
 /// Words of the prompt that only a rehearsal has, with what they do.
-pub(crate) const REHEARSAL_WORDS: [(&str, &str); 6] = [
+pub(crate) const REHEARSAL_WORDS: [(&str, &str); 7] = [
     ("ack", "acknowledge the page"),
     ("briefing", "show the briefing or debrief"),
     (
@@ -26,10 +26,12 @@ pub(crate) const REHEARSAL_WORDS: [(&str, &str); 6] = [
     ),
     (
         "escalate",
-        "ask another team; without an argument, list the teams",
+        "`escalate TEAM SUBJECT` asks a team to check a host, client or principal; without an \
+         argument, list the teams",
     ),
     ("give-up", "give up and reveal the cause"),
     ("hint", "show the next hint (costs points)"),
+    ("wait", "let time pass, as in `wait 30s`"),
 ];
 
 type MainKeys = [(&'static [Msg], &'static str); 10];
@@ -98,9 +100,13 @@ const FAULTS: [&str; 2] = [
     "broker kill 1   broker pause 1 --for 20s   broker slow 1 100ms",
     "disk slow 1 512KiB/s   link cut 1 *",
 ];
-const REHEARSAL_COMMANDS: [&str; 2] = [
-    "kafka-topics.sh --describe   kafka-consumer-groups.sh --list",
-    "logs   wait 30s   diagnose",
+const REHEARSAL_COMMANDS: [&str; 6] = [
+    "kafka-topics.sh --describe   kafka-consumer-groups.sh --list   logs",
+    "kubectl get events                what changed",
+    "kubectl rollout undo deploy/NAME  roll a client back",
+    "escalate TEAM SUBJECT             ask about a host, client or principal",
+    "wait 30s                          let time pass",
+    "diagnose CAUSE                    name the cause; alone, list the causes",
 ];
 
 /// Cells of a key; what is longer has lines of its own.
@@ -148,10 +154,10 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
         Rehearsing::Briefing | Rehearsing::UnderWay => (
             &REHEARSAL_KEYS,
             "Commands to start with",
-            REHEARSAL_COMMANDS,
+            &REHEARSAL_COMMANDS[..],
         ),
         Rehearsing::Not | Rehearsing::Decided => {
-            (&MAIN_KEYS, "Faults to try at the prompt", FAULTS)
+            (&MAIN_KEYS, "Faults to try at the prompt", &FAULTS[..])
         }
     };
     let entry = |(actions, help): &(&[Msg], &str)| {
@@ -169,7 +175,11 @@ fn main_keys(model: &Model, width: u16) -> Vec<Line<'static>> {
         .flat_map(|it| entry_lines(model, &it, width))
         .collect();
     lines.push(Line::styled(heading, styles.strong));
-    lines.extend(commands.map(|it| Line::styled(format!("  {it}"), styles.accent)));
+    lines.extend(
+        commands
+            .iter()
+            .map(|it| Line::styled(format!("  {it}"), styles.accent)),
+    );
     lines.push(Line::styled(
         "Down lists all keys and commands; / searches them and Kafka's settings",
         styles.dim,

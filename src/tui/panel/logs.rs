@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::logs::{self, Level};
 use crate::sim::time::SimTime;
+use crate::tui::clock;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{Panel, list};
@@ -15,6 +16,10 @@ use crate::tui::text;
 /// A filter searches this many of the newest entries.
 const SEARCHED_MAX: usize = 2_000;
 const INDENT: &str = "  ";
+/// Rows that a warning or an error may take in a small pane.
+const PROBLEM_ROWS_MAX: usize = 3;
+/// Log contexts that name what the message is about. All others only name the process.
+const KEPT_CONTEXTS: [&str; 4] = ["Group ", "Partition ", "ReplicaFetcher ", "UnifiedLog "];
 
 #[derive(Debug)]
 pub(super) struct LogsPane<'a> {
@@ -54,7 +59,7 @@ impl<'a> LogsPane<'a> {
     }
 }
 
-/// The expanded pane wraps whole lines. A small one has a row for each, without the timestamp.
+/// The expanded pane wraps whole lines. A small one shortens them, and wraps only problems.
 fn rows(scene: &Scene<'_>, line: &logs::Line, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let style = match line.level {
@@ -62,17 +67,57 @@ fn rows(scene: &Scene<'_>, line: &logs::Line, width: u16) -> Vec<Line<'static>> 
         Level::Warn => styles.tone.warn,
         Level::Error => styles.tone.bad,
     };
-    if !scene.is_expanded() {
-        let label = Span::styled(line.label.clone(), styles.text.dim);
-        return vec![Line::from(vec![
-            label,
-            Span::styled(line.text[line.body..].to_owned(), style),
-        ])];
-    }
-    let parts = text::wrap(&line.labelled(), width.saturating_sub(text::width(INDENT)));
+    let room = width.saturating_sub(text::width(INDENT));
+    let parts = if scene.is_expanded() {
+        text::wrap(&line.labelled(), room)
+    } else if line.level == Level::Info {
+        vec![shortened(line)]
+    } else {
+        let mut parts = text::wrap(&shortened(line), room);
+        let rest = parts.split_off(parts.len().min(PROBLEM_ROWS_MAX) - 1);
+        parts.push(rest.join(" "));
+        parts
+    };
     let indents = std::iter::once("").chain(std::iter::repeat(INDENT));
     let row = |(indent, part)| Line::from(Span::styled(format!("{indent}{part}"), style));
     indents.zip(parts).map(row).collect()
+}
+
+/// The time of day, the process, the level of a problem, and the message without its boilerplate.
+fn shortened(line: &logs::Line) -> String {
+    let (label, body) = (line.label.replace(" | ", " "), &line.text[line.body..]);
+    if line.logger.is_empty() {
+        // An exception follows its message; the class says enough without its package.
+        let class = body.split([':', ' ']).next().unwrap_or_default();
+        return format!(
+            "{INDENT}{}",
+            &body[class.rfind('.').map_or(0, |it| it + 1)..]
+        );
+    }
+    // Before the message is Java's level, or librdkafka's facility and client.
+    let separator = if body.starts_with(&format!("{}|", line.logger)) {
+        "| "
+    } else {
+        " "
+    };
+    let mut message = body.split_once(separator).map_or(body, |it| it.1);
+    message = message
+        .strip_suffix(&format!(" ({})", line.logger))
+        .unwrap_or(message);
+    if let Some((context, rest)) = message.strip_prefix('[').and_then(|it| it.split_once(']'))
+        && !KEPT_CONTEXTS.iter().any(|it| context.starts_with(it))
+    {
+        message = rest.trim_start_matches([':', ',', ' ']);
+    }
+    let level = match line.level {
+        Level::Info => "",
+        Level::Warn => "WARN ",
+        Level::Error => "ERROR ",
+    };
+    format!(
+        "{} {label}{level}{message}",
+        clock::time_of_day(line.epoch_ms)
+    )
 }
 
 impl Panel for LogsPane<'_> {
@@ -82,7 +127,8 @@ impl Panel for LogsPane<'_> {
         let grep = if view.greps.is_empty() { "" } else { " | grep" };
         let state = view
             .held_at
-            .map_or("following".to_owned(), |at| format!("held at {at}"));
+            .map(|at| format!("held at {}", clock::wall(self.scene.session, at)));
+        let state = state.as_deref().unwrap_or("following");
         let text = format!("{name}{grep}, {state}");
         let text = text::fit(&text, room, theme.glyphs.ellipsis).into_owned();
         Span::styled(text, theme.styles.text.accent).into()

@@ -7,7 +7,7 @@ use ratatui::text::{Line, Span};
 use crate::compact::Sort;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
-use crate::text::number;
+use crate::tui::clock;
 use crate::tui::listing::Listing;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -83,16 +83,17 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         let mark = (glyphs.alert, styles.tone.warn);
         lines.extend(text::marked(mark, words, styles.text.strong, width));
     }
-    let now = scene.now();
+    let (now, time) = (scene.now(), |at| clock::short(scene.session, at));
     for action in scene.session.command_log().until(now) {
         let (mark, words) = match &action.completion {
             Some((at, _)) if now < *at => (
                 (glyphs.pending, styles.tone.warn),
-                format!("in progress: {}", action.line),
+                format!("in progress since {}: {}", time(action.at), action.line),
             ),
-            Some((_, reply)) if action.team().is_some() => {
-                ((glyphs.dot, styles.text.accent), reply.clone())
-            }
+            Some((at, reply)) if action.team().is_some() => (
+                (glyphs.dot, styles.text.accent),
+                format!("{} {reply}", time(*at)),
+            ),
             _ => continue,
         };
         lines.extend(text::marked(mark, &words, styles.text.plain, width));
@@ -119,7 +120,7 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
             (false, Some(_)) => ((glyphs.failed, styles.tone.bad), styles.text.plain),
             (false, None) => ((glyphs.pending, styles.text.accent), styles.text.plain),
         };
-        let mut words = format!("{} {}", number::moment(opened), rule.say);
+        let mut words = format!("{} {}", clock::short(scene.session, opened), rule.say);
         if let (Some(left), false) = (rehearsal.time_left(place), is_done) {
             words = format!("{words} ({:.0} s left)", left.as_seconds());
         }
@@ -135,15 +136,26 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
     let (styles, glyphs) = (scene.theme().styles, scene.theme().glyphs);
     let mut rules: Vec<_> = rehearsal.playbook().alerts.iter().enumerate().collect();
     let total = rules.len();
-    if total > ALERTS_LISTED_MAX || scene.model.is_on_call() {
-        rules.retain(|(place, _)| rehearsal.alert(*place) != AlertState::Inactive);
+    let is_on_call = scene.model.is_on_call();
+    if total > ALERTS_LISTED_MAX || is_on_call {
+        // The rules, and even their number, differ by incident.
+        rules.retain(|(place, _)| match rehearsal.alert(*place) {
+            AlertState::Inactive => false,
+            AlertState::Resolved { .. } => !is_on_call,
+            AlertState::Pending { .. } | AlertState::Firing { .. } => true,
+        });
         rules.stable_sort_by_key(|(place, _)| {
             !matches!(rehearsal.alert(*place), AlertState::Firing { .. })
         });
-        let words = format!(
-            "{} of {total} alerting rules are inactive",
-            total - rules.len()
-        );
+    }
+    let summary = if is_on_call {
+        rules.is_empty().then(|| "no alert is firing".to_owned())
+    } else {
+        let inactive = total - rules.len();
+        (total > ALERTS_LISTED_MAX)
+            .then(|| format!("{inactive} of {total} alerting rules are inactive"))
+    };
+    if let Some(words) = summary {
         let mark = (glyphs.dot, styles.text.dim);
         lines.extend(text::marked(mark, &words, styles.text.dim, width));
     }
@@ -161,7 +173,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             AlertState::Pending { since }
             | AlertState::Firing { since }
             | AlertState::Resolved { since } => {
-                words = format!("{words} since {}", number::moment(since));
+                words = format!("{words} since {}", clock::short(scene.session, since));
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
@@ -226,7 +238,7 @@ pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         let more = format!(" and {} more", firing.len() - 1);
         spans.push(Span::styled(more, tone));
     }
-    let since = number::moment(*since);
+    let since = clock::short(scene.session, *since);
     let summary = scene.session.page_text(*alert, scene.now());
     let words = format!(", since {since}: {}", text::visible(&summary));
     spans.push(Span::styled(words, styles.text.plain));

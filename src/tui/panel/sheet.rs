@@ -3,6 +3,9 @@
 use ratatui::text::{Line, Span};
 
 use crate::rehearsal::Review;
+use crate::session::Session;
+use crate::sim::time::SimTime;
+use crate::tui::clock;
 use crate::tui::model::Rehearsing;
 use crate::tui::msg::Msg;
 use crate::tui::preset::Preset;
@@ -29,7 +32,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         ));
     }
     if let Some(rehearsal) = scene.session.rehearsal() {
-        say(&format!("Time limit: {}.", rehearsal.deadline()));
+        say(&time_limit(scene.session, rehearsal.deadline()));
     }
     let [prompt, help, hint, preset] = [
         Msg::OpenPrompt,
@@ -39,11 +42,15 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     ]
     .map(|action| scene.model.settings.keymap.key_of(&action));
     if scene.model.is_on_call() {
+        let escalate = match scene.session.playbook().variant {
+            0 => "escalate TEAM",
+            _ => "escalate TEAM SUBJECT",
+        };
         say(&format!(
             "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
-             query, deploy, escalate and wait. Restarts and deploys take time, and needless \
-             ones cost points. Name the cause with diagnose. '{help}' lists all commands and \
-             '{hint}' shows a hint. Rewinding makes the attempt unscored."
+             query, deploy and wait. `{escalate}` asks another team. Restarts and deploys take \
+             time, and needless ones cost points. Name the cause with diagnose. '{help}' lists \
+             all commands and '{hint}' shows a hint. Rewinding makes the attempt unscored."
         ));
     } else {
         say(&format!(
@@ -59,6 +66,15 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         lines.push(Line::from(begin));
     }
     lines
+}
+
+/// The briefing's sentence about the deadline.
+pub(crate) fn time_limit(session: &Session, deadline: SimTime) -> String {
+    if !session.is_on_call() {
+        return format!("Time limit: {deadline}.");
+    }
+    let [now, deadline] = [session.now(), deadline].map(|it| clock::wall(session, it));
+    format!("Time limit: {deadline} UTC. It is now {now}.")
 }
 
 /// What the rehearsal came to.

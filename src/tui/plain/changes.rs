@@ -5,6 +5,7 @@ use crate::insight::events::kind::{Severity, severity};
 use crate::insight::events::message::sentence;
 use crate::insight::warning::Standing;
 use crate::sim::time::SimTime;
+use crate::tui::clock;
 use crate::tui::cue::{News, What};
 use crate::tui::panel::caption::prefix;
 use crate::tui::scene::Scene;
@@ -45,7 +46,13 @@ impl Changes {
         }
         changes
             .iter()
-            .map(|(at, words)| format!("{at} {}", text::visible(words)))
+            .map(|(at, words)| {
+                format!(
+                    "{} {}",
+                    clock::time(scene.session, *at),
+                    text::visible(words)
+                )
+            })
             .collect()
     }
 

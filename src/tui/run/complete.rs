@@ -142,12 +142,17 @@ fn words(session: &Session, line: &str) -> Completion {
             || !command::is_simulator_only(&line.split_whitespace().collect::<Vec<_>>())
     };
     let words = offers.into_iter().filter(is_real).map(|offer| offer.text);
+    let mut words: Vec<_> = words
+        .chain(of_screen)
+        .chain(shell::complete(line))
+        .collect();
+    for word in rehearsing::complete(session, line) {
+        if !words.contains(&word) {
+            words.push(word);
+        }
+    }
     Completion {
         start: start.unwrap_or(begun),
-        words: words
-            .chain(of_screen)
-            .chain(shell::complete(line))
-            .chain(rehearsing::complete(session, line))
-            .collect(),
+        words,
     }
 }

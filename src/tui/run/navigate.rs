@@ -9,15 +9,13 @@ use crate::insight::why::row::{About, explain};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::tui::model::{Detail, Layer, Notice, Sheet};
 use crate::tui::msg::Msg;
+use crate::tui::output::SIDEWAYS_CELLS;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{events, producers};
 use crate::tui::settings::{meant, round};
 use crate::tui::view::View;
 use crate::tui::view::action::Action;
 use crate::tui::view::selection::RowKey;
-
-/// Cells that one key press scrolls sideways.
-const SIDEWAYS_CELLS: u16 = 20;
 
 impl Run {
     /// Applies the scenario's `[view]`.

@@ -6,6 +6,7 @@ use crate::rehearsal::Verdict;
 use crate::rehearsal::operator::TEAMS;
 use crate::session::Session;
 use crate::sim::time::SimTime;
+use crate::tui::console::Kind;
 use crate::tui::model::{Layer, Model, Notice, Rehearsing, Sheet};
 use crate::tui::msg::{Completion, Msg, Trouble};
 use crate::tui::pace::Motion;
@@ -94,18 +95,32 @@ pub(super) fn complete(session: &Session, line: &str) -> Vec<String> {
     words.map(|(word, _)| (*word).to_owned()).collect()
 }
 
-/// Completes the team after `escalate`, and the cause after `diagnose`.
+/// Completes the arguments of `escalate`, `diagnose`, `wait` and the main `kubectl` commands.
 pub(super) fn complete_argument(session: &Session, line: &str) -> Option<Completion> {
-    let (verb, begun) = line.trim_start().split_once(' ')?;
-    let all = match verb {
-        "escalate" => TEAMS.to_vec(),
-        "diagnose" => session.causes().into_iter().map(|it| it.0).collect(),
+    let (before, begun) = line.rsplit_once(' ')?;
+    let owned = |words: &[&str]| words.iter().map(|it| (*it).to_owned()).collect();
+    let names = session.names();
+    let clients = || names.producers().chain(names.groups());
+    let all: Vec<String> = match before.split_whitespace().collect::<Vec<_>>()[..] {
+        ["escalate"] => owned(&TEAMS),
+        ["escalate", _] => {
+            let brokers = names.brokers().map(|id| format!("kafka-{id}"));
+            brokers.chain(clients().map(str::to_owned)).collect()
+        }
+        ["diagnose"] => session.causes().iter().map(|it| it.0.to_owned()).collect(),
+        ["wait"] => owned(&["30s", "1m", "5m"]),
+        ["kubectl"] => owned(&[
+            "delete", "describe", "get", "logs", "rollout", "scale", "set",
+        ]),
+        ["kubectl", "get"] => owned(&["deployments", "events", "pods"]),
+        ["kubectl", "rollout"] => owned(&["history", "restart", "status", "undo"]),
+        ["kubectl", "rollout", _] => clients().map(|it| format!("deploy/{it}")).collect(),
         _ => return None,
     };
     let words = all.into_iter().filter(|it| it.starts_with(begun));
     Some(Completion {
         start: line.len() - begun.len(),
-        words: words.map(str::to_owned).collect(),
+        words: words.collect(),
     })
 }
 
@@ -132,10 +147,14 @@ pub(super) fn conclude(run: &mut Run) {
     let completions: Vec<_> = run.session.completions().collect();
     let shift = &mut run.model.view_mut().shift;
     let announced = std::mem::replace(&mut shift.announced, completions.len());
-    let news: Vec<_> = completions.iter().skip(announced).map(|it| it.1).collect();
-    if !news.is_empty() && run.model.notice.is_none() && run.model.layer == Layer::None {
-        run.model.notice = Some(Notice::Done(news.join("; ")));
+    let news = completions.iter().skip(announced);
+    let news: Vec<_> = news.map(|it| (it.0, it.1.to_owned())).collect();
+    let is_free = run.model.notice.is_none() && run.model.layer == Layer::None;
+    if !news.is_empty() && is_free && !run.model.shows_console() {
+        let texts: Vec<_> = news.iter().map(|it| it.1.as_str()).collect();
+        run.model.notice = Some(Notice::Done(texts.join("; ")));
     }
+    run.announce(&news);
     let verdict = run.session.verdict();
     if run.model.rehearsing != Rehearsing::UnderWay || verdict == Verdict::UnderWay {
         run.model.view_mut().shift.has_asked_for_diagnosis = false;
@@ -146,16 +165,7 @@ pub(super) fn conclude(run: &mut Run) {
             &mut run.model.view_mut().shift.has_asked_for_diagnosis,
             true,
         ) {
-            let result = match verdict {
-                Verdict::Won { .. } => "The service has recovered",
-                _ => "Time is up",
-            };
-            let causes = run.session.causes_table();
-            let _none = update(&mut run.model, Msg::StopSeek);
-            run.model.open(Sheet::Output(format!(
-                "{result}. What was the cause?\n{causes}"
-            )));
-            run.model.view_mut().sheet_title = Some("Diagnosis".to_owned());
+            ask_for_diagnosis(run, verdict);
         }
         return;
     }
@@ -171,7 +181,31 @@ pub(super) fn conclude(run: &mut Run) {
     run.model.view_mut().shift.review = review;
     run.session.reveal();
     follow(run);
+    if let Some(console) = run.model.console_mut() {
+        (console.is_enlarged, console.resumes_prompt) = (false, false);
+    }
     let _none = update(&mut run.model, Msg::Decided);
+}
+
+/// Pauses, and lists the causes.
+fn ask_for_diagnosis(run: &mut Run, verdict: Verdict) {
+    let question = match verdict {
+        Verdict::Won { .. } => "The service has recovered. What was the cause?",
+        _ => "Time is up. What was the cause?",
+    };
+    let causes = run.session.causes_table();
+    let _none = update(&mut run.model, Msg::StopSeek);
+    let Some(console) = run.model.console_mut() else {
+        run.model
+            .open(Sheet::Output(format!("{question}\n{causes}")));
+        run.model.view_mut().sheet_title = Some("Diagnosis".to_owned());
+        return;
+    };
+    console.return_to_end();
+    console.push(Kind::Output, causes);
+    console.push(Kind::Page, format!("{question} Type `diagnose CAUSE`."));
+    (console.is_enlarged, console.resumes_prompt) = (true, false);
+    run.model.layer = Layer::Prompt;
 }
 
 /// What cannot be done, in words.

@@ -1,6 +1,7 @@
-//! Keeps the output sheet of `watch` and `tail -f` up to date.
+//! Keeps the output of `watch` and `tail -f` up to date.
 
 use super::Run;
+use crate::tui::clock;
 use crate::tui::model::{Layer, Sheet};
 
 /// Stands for empty output, which would not open a sheet.
@@ -17,6 +18,9 @@ impl Run {
     }
 
     pub(super) fn renew_watch(&mut self) {
+        if self.model.console().is_some_and(|it| it.watch.is_some()) {
+            return self.renew_console();
+        }
         let (is_watching, extent) = (self.model.view().is_watching, self.model.layer_extent);
         if let Layer::Sheet(Sheet::Output(shown)) | Layer::Search(Sheet::Output(shown)) =
             &mut self.model.layer
@@ -32,9 +36,30 @@ impl Run {
         }
     }
 
+    fn renew_console(&mut self) {
+        let (text, status) = (self.session.renew_watch(), self.watch_status());
+        if let Some(console) = self.model.console_mut() {
+            console.watch = status;
+            match text {
+                Some(text) if text.is_empty() => console.renew(NO_OUTPUT.to_owned()),
+                Some(text) => console.renew(text),
+                None => {}
+            }
+        }
+    }
+
+    /// What the console's title says while the session renews an output.
+    pub(super) fn watch_status(&self) -> Option<String> {
+        let watch = self.session.watch()?;
+        Some(match watch.follows_from {
+            Some(_) => "following".to_owned(),
+            None => format!("every {}", watch.every),
+        })
+    }
+
     /// Sets the title. A followed log stays at its end, unless the user has scrolled up.
     fn show_watch(&mut self, was_at_end: bool) {
-        let now = self.session.now();
+        let now = clock::time(&self.session, self.session.now());
         let title = match self.session.watch() {
             Some(watch) if watch.follows_from.is_some() => {
                 if was_at_end {

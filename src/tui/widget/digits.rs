@@ -18,7 +18,7 @@ const ASCII: [&str; 3] = [
 /// Cells of a digit and the gap behind it.
 const CELLS: usize = 4;
 
-/// The lines of a number; what is neither digit nor point takes the room of a digit.
+/// The lines of a number; what is no digit, point or colon takes the room of a digit.
 pub fn large(theme: &Theme, number: &str) -> [String; 3] {
     let (font, point) = match theme.charset {
         Charset::Unicode => (UNICODE, "▀ "),
@@ -32,6 +32,7 @@ pub fn large(theme: &Theme, number: &str) -> [String; 3] {
                 .take(CELLS)
                 .collect(),
             None if c == '.' => ["  ", "  ", point][row].to_owned(),
+            None if c == ':' => ["  ", point, point][row].to_owned(),
             None => " ".repeat(CELLS),
         };
         number.chars().map(part).collect()

@@ -119,6 +119,7 @@ fn put_padded(buffer: &mut Buffer, at: (u16, u16), line: &Line<'_>, cells: u16) 
     let mut end = x + 1;
     let mut room = cells;
     for span in line {
+        let is_cut = span.width() > room.into();
         let span = Span::styled(text::fit(&span.content, room, ""), span.style);
         let before = end;
         for cell in end..end.saturating_add(span.width() as u16) {
@@ -127,6 +128,9 @@ fn put_padded(buffer: &mut Buffer, at: (u16, u16), line: &Line<'_>, cells: u16) 
             }
         }
         (end, _) = buffer.set_span(end, y, &span, room);
+        if is_cut {
+            break;
+        }
         room = room.saturating_sub(end - before);
     }
     if let Some(cell) = buffer.cell_mut((end, y)) {
