@@ -1,1 +1,96 @@
+//! The console as a player uses it, and the rule that no cut splits a number.
 
+use crossterm::event::{KeyCode, KeyEvent};
+use ratatui::buffer::Buffer;
+use ratatui::layout::{Rect, Size};
+
+use crate::scenario::{self, Overrides, Source};
+use crate::session::{Memory, Session};
+use crate::tui::console::{Console, Kind};
+use crate::tui::model::{Layer, Origin, Sheet};
+use crate::tui::pace::Speed;
+use crate::tui::run::Run;
+use crate::tui::settings::Settings;
+use crate::tui::{output, text};
+
+const AREA: Rect = Rect::new(0, 0, 80, 24);
+
+fn on_call() -> Run {
+    let file = Source::Path("tests/fixtures/incidents/slow-acks.toml".into());
+    let loaded = scenario::open(file, &Overrides::default()).unwrap();
+    let mut session = Session::open(loaded, Memory::Snapshots);
+    assert!(session.go_on_call());
+    Run::new(session, Settings::default(), Speed::REAL, Origin::Picker)
+}
+
+/// Types the keys, and returns the screen.
+fn press(run: &mut Run, keys: &str) -> String {
+    for c in keys.chars() {
+        let code = match c {
+            '\n' => KeyCode::Enter,
+            '\x1b' => KeyCode::Esc,
+            c => KeyCode::Char(c),
+        };
+        if let Some(msg) = run.meaning(&KeyEvent::from(code)) {
+            run.handle(msg, &|_| Err(String::new()));
+        }
+    }
+    run.measure(AREA);
+    let mut buffer = Buffer::empty(AREA);
+    run.draw(&mut buffer);
+    text::of_buffer(&buffer)
+}
+
+#[test]
+fn the_prompt_stays_open_only_in_a_console() {
+    let mut run = on_call();
+    press(&mut run, ":kafka-topics.sh --describe\n");
+    assert!(matches!(run.model.layer, Layer::Sheet(Sheet::Output(_))));
+
+    run.open_console();
+    let screen = press(&mut run, "\x1b:echo one\n:echo two\n");
+    assert!(
+        screen.contains("$ echo one") && screen.contains("$ echo two"),
+        "{screen}"
+    );
+    let screen = press(&mut run, "export PASSWORD=hunter2222\n");
+    assert!(
+        screen.contains("PASSWORD=") && !screen.contains("hunter2222"),
+        "{screen}"
+    );
+    assert!(!press(&mut run, "clear\n").contains("echo"));
+    assert!(run.model.layer == Layer::Prompt && run.is_moving());
+    press(&mut run, "\x1b ");
+    assert!(!run.is_moving());
+}
+
+#[test]
+fn the_scrollback_drops_its_oldest_blocks() {
+    let mut console = Console::default();
+    // Each block is 2^17 bytes in 2^10 rows, so 1 MiB holds eight.
+    for _ in 0..10 {
+        console.push(Kind::Output, ("x".repeat(127) + "\n").repeat(1024));
+    }
+    console.measure(Size::new(200, 0));
+    assert_eq!(console.hidden(), (8 * 1024, 0));
+}
+
+#[test]
+fn a_wide_table_loses_its_padding_and_stays_aligned() {
+    let table = "GROUP      PARTITION      LAG\nbilling    0              38663";
+    let narrow = ["GROUP   PARTITION LAG", "billing 0         38663"];
+    assert_eq!(output::rows(table, 23), narrow);
+    assert_eq!(output::rows(table, 31).join("\n"), table);
+}
+
+#[test]
+fn no_cut_splits_a_number() {
+    for number in ["38663", "-1.5E-3", "1,2,3", "500ms", "1m30s", "12:30:05"] {
+        let (line, cells) = (format!("lag {number} now"), text::width(number));
+        for room in 4..4 + cells {
+            assert_eq!(text::fit(&line, room, ""), "lag ");
+        }
+        let rows = text::wrap(&format!("offsets={number}"), cells.max(8) + 1);
+        assert_eq!(rows, ["offsets=", number]);
+    }
+}
