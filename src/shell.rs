@@ -96,7 +96,7 @@ pub(crate) struct Watch {
 #[derive(Clone, Default)]
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
-    host: Option<String>,
+    pub(crate) host: Option<String>,
     variables: SortedMap<String, Arc<str>>,
     aliases: SortedMap<String, String>,
     functions: SortedMap<String, Arc<CompoundCommand>>,

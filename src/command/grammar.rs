@@ -86,6 +86,8 @@ pub(super) enum Verb {
     Set(SetVerb),
     /// Restart a producer or a consumer group with changed client or application settings
     Deploy(super::deploy::DeployArgs),
+    /// Restore the previous revision of a producer or a consumer group
+    Rollback(super::deploy::RollbackArgs),
     /// Set a producer's send rate in records per second
     Rate {
         /// Producer name

@@ -31,8 +31,10 @@ impl Session {
 
     /// [`Session::command`] with the kind of its failure.
     pub(crate) fn run_input(&mut self, text: &str) -> Result<String, Problem> {
+        self.begin_input(text);
         let mut shell = mem::take(&mut self.shell);
         let result = shell.run(self, text);
+        self.end_input();
         self.shell = shell;
         result
     }
@@ -70,6 +72,15 @@ impl Session {
 
     pub(crate) const fn watch(&self) -> Option<&Watch> {
         self.shell.watch.as_ref()
+    }
+
+    pub(crate) fn end_watch(&mut self) {
+        self.shell.watch = None;
+    }
+
+    /// The host that commands run on, if any.
+    pub(crate) fn shell_host(&self) -> Option<&str> {
+        self.shell.host.as_deref()
     }
 
     /// The exit status of the last command.

@@ -10,6 +10,7 @@ mod compatibility;
 mod configs_tool;
 mod controls;
 mod dashboard;
+mod debrief;
 mod demos;
 mod determinism;
 mod diagnosis;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use super::Request;
 use super::journal::Journal;
-use crate::app::rehearse::{begin, open_rehearsal_with, variant};
+use crate::app::rehearse::{Setting, begin, open_rehearsal_with, own_cluster};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
@@ -54,10 +54,13 @@ impl Attempt {
         let text =
             input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
         let lines = script::parse(&text).map_err(|it| invalid(it.to_string()))?;
-        let mut source = select::one(&request.scenario)?;
-        if self.variant > 0 {
-            source = variant::open(&source, self.variant, seed, set)?;
-        }
+        let setting = Setting {
+            on: None,
+            variant: self.variant,
+            seed,
+            set,
+        };
+        let source = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
         let scenario = open_rehearsal_with(&source, seed, set)?;
         let session = begin(&scenario, Some(Mode::Operator))?;
         let (page, mut timed) = (session.now(), Vec::new());

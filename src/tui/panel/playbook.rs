@@ -83,6 +83,10 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         let mark = (glyphs.alert, styles.tone.warn);
         lines.extend(text::marked(mark, words, styles.text.strong, width));
     }
+    if let Some(note) = scene.session.outstanding() {
+        let mark = (glyphs.pending, styles.tone.warn);
+        lines.extend(text::marked(mark, &note, styles.text.plain, width));
+    }
     let (now, time) = (scene.now(), |at| clock::short(scene.session, at));
     for action in scene.session.command_log().until(now) {
         let (mark, words) = match &action.completion {
@@ -114,7 +118,7 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
         let Some(opened) = opened.filter(|_| scene.session.shows_step(place)) else {
             continue;
         };
-        let is_done = state.done.is_some();
+        let is_done = rehearsal.is_step_complete(place);
         let (mark, plain) = match (is_done, state.missed) {
             (true, _) => ((glyphs.held, styles.tone.good), styles.text.dim),
             (false, Some(_)) => ((glyphs.failed, styles.tone.bad), styles.text.plain),
@@ -123,6 +127,9 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
         let mut words = format!("{} {}", clock::short(scene.session, opened), rule.say);
         if let (Some(left), false) = (rehearsal.time_left(place), is_done) {
             words = format!("{words} ({:.0} s left)", left.as_seconds());
+        }
+        if state.done.is_none() && rule.needs_command() && scene.model.is_on_call() {
+            words.push_str(" (use a command)");
         }
         lines.extend(text::marked(mark, &words, plain, width));
         for hint in hints {

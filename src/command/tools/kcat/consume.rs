@@ -13,6 +13,9 @@ use crate::command::tools::query::Query;
 use crate::command::tools::reader::{Field, Record, Request, Start, WAIT_MAX, separator};
 use crate::compact::SortedMap;
 use crate::sim::Simulation;
+use crate::sim::config::Config;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::simulation::reading::Visibility;
 use crate::sim::time::SimSpan;
 use crate::text::strings::append;
@@ -91,6 +94,10 @@ fn default_format(tool: &Kcat) -> String {
 }
 
 impl Query for Consume {
+    fn meaning(&self, _config: &Config) -> Meaning {
+        Meaning::read(Verb::ConsoleConsume).topic_named(&self.topic)
+    }
+
     fn line(&self, _names: &Names) -> String {
         let request = &self.request;
         let start = match request.start {

@@ -16,8 +16,11 @@ use crate::command::tools::common::{
 };
 use crate::command::tools::query::Query;
 use crate::sim::Simulation;
+use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, TopicPartition};
 use crate::sim::operation::Address;
+use crate::sim::operation::Verb;
+use crate::sim::operation::meaning::Meaning;
 use crate::sim::view::PartitionView;
 use crate::text::strings::{append, escaped};
 
@@ -38,6 +41,11 @@ struct Metadata<'a> {
 }
 
 impl Query for List {
+    fn meaning(&self, _config: &Config) -> Meaning {
+        let topics = self.topic.as_deref().into_iter();
+        topics.fold(Meaning::read(Verb::DescribeTopics), Meaning::topic_named)
+    }
+
     fn line(&self, _names: &Names) -> String {
         let json = if self.is_json { " -J" } else { "" };
         format!("kcat -L{}{json}", flag("-t", self.topic.as_ref()))
@@ -184,6 +192,10 @@ impl Resolver<'_> {
 }
 
 impl Query for Offsets {
+    fn meaning(&self, _config: &Config) -> Meaning {
+        Meaning::read(Verb::GetOffsets)
+    }
+
     fn line(&self, _names: &Names) -> String {
         let flag = |(topic, number, time): &(String, u32, i64)| {
             format!(" -t {}:{number}:{time}", shell_words::quote(topic))
