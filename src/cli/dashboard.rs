@@ -1,6 +1,7 @@
 //! Starts the dashboard or plain front end.
 
 use std::io::{self, IsTerminal};
+use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use super::ScreenArgs;
@@ -34,6 +35,12 @@ pub(super) fn has_terminal() -> bool {
 /// A run of `scenario` at time zero.
 pub(super) fn start(scenario: Loaded) -> Start {
     Start::Run(Box::new(Session::open(scenario, Memory::Snapshots)))
+}
+
+/// Listens for scrapes, if `--serve-metrics` was given.
+pub(super) fn serve(address: Option<SocketAddr>) -> Result<Option<Exporter>, Exit> {
+    let exporter = address.map(Exporter::bind).transpose();
+    exporter.map_err(|error| refuse(format!("error: {error}")))
 }
 
 /// Shows the front end until the user quits.

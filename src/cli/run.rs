@@ -10,7 +10,6 @@ use super::{OutputArgs, RunOptions, ScreenArgs, duration};
 use crate::app::headless::{self, Request};
 use crate::app::{catalog, refuse};
 use crate::os::Exit;
-use crate::report::serve::Exporter;
 use crate::report::{Format, Report};
 use crate::scenario::{Overrides, select};
 use crate::sim::time::SimSpan;
@@ -116,9 +115,8 @@ fn on_screen(args: &RunArgs, options: &RunOptions) -> Result<ExitCode, Exit> {
         None => Start::Picker,
         Some(wanted) => dashboard::start(select::open_one(wanted, &overrides).map_err(refuse)?),
     };
-    let exporter = args.outputs.serve_metrics.map(Exporter::bind).transpose();
     let extras = Extras {
-        exporter: exporter.map_err(|error| refuse(format!("error: {error}")))?,
+        exporter: dashboard::serve(args.outputs.serve_metrics)?,
         picker_set: options.monitor.overrides(),
         ..Extras::default()
     };

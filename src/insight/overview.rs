@@ -1,5 +1,7 @@
 //! The overview that an operator has on call: a few queries over exported metrics, with history.
 
+pub(crate) mod board;
+
 use std::sync::LazyLock;
 
 use super::Insight;
@@ -12,6 +14,7 @@ use crate::kafka::metric_name::MetricUnit::{
 use crate::promql::{Labels, Query, Store, Value};
 use crate::sim::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
+use board::{Board, Tool};
 
 const INTERVAL: SimSpan = SimSpan::from_seconds(2);
 /// Longer than the window of any query.
@@ -127,6 +130,7 @@ pub(crate) struct Overview {
     store: Store,
     next_scrape: SimTime,
     signals: Vec<Signal>,
+    pub(crate) board: Board,
 }
 
 /// The history of one query.
@@ -200,6 +204,7 @@ impl Insight {
             largest: None,
         };
         self.overview = Some(Overview {
+            board: Board::new(&mut self.monitor),
             store: Store::default(),
             next_scrape: SimTime::ZERO,
             signals: SIGNALS.iter().map(signal).collect(),
@@ -212,6 +217,11 @@ impl Insight {
 
     pub(super) fn sample_overview(&mut self, simulation: &Simulation) {
         let now = simulation.now();
+        if let Some(overview) = &mut self.overview {
+            overview
+                .board
+                .sample(now, &self.monitor, Tool::new(simulation));
+        }
         if let Some(mut overview) = self.overview.take_if(|it| it.next_scrape <= now) {
             let wanted = |name: &str| QUERIES.1.contains(name);
             overview.record(now, self.scrape_as(&Naming::default(), simulation, &wanted));

@@ -5,7 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use crate::tui::key::Key;
 use crate::tui::line_edit::Edit;
 use crate::tui::model::{Detail, Layer, Model, Origin, Rehearsing, Sheet};
-use crate::tui::msg::{Life, Msg};
+use crate::tui::msg::{Life, Msg, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::preset::Preset;
 use crate::tui::view::action::Action;
@@ -98,6 +98,9 @@ pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Opti
             && (context.types() || !matches!(binding.msg, Msg::Edit(_)))
     };
     if let Some(binding) = KEYMAP.iter().find(here) {
+        if model.is_some_and(|it| is_disabled_on_call(&binding.msg, it)) {
+            return Some(Msg::Refused(Trouble::new("hidden until the debrief")));
+        }
         return Some(binding.msg.clone());
     }
     match (context.types(), pressed.code) {
@@ -113,14 +116,23 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
     KEYMAP.iter().filter(move |binding| {
         binding.context == context
             && !binding.footer.is_empty()
-            && !(matches!(binding.msg, Msg::Preset(_) | Msg::AskWhy)
-                && model.is_some_and(Model::is_on_call))
+            && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))
             && !keys(binding, model).is_empty()
             && is_so(binding.when, model)
     })
+}
+
+/// Whether a key leads to something that operator mode hides.
+fn is_disabled_on_call(msg: &Msg, model: &Model) -> bool {
+    model.is_on_call()
+        && match *msg {
+            Msg::Focus(pane) => model.hides(pane),
+            Msg::AskWhy | Msg::Tour => true,
+            _ => Action::of(msg) == Some(Action::Captions),
+        }
 }
 
 /// Whether a binding does something now. Where no run is shown, no run goes anywhere.

@@ -13,6 +13,7 @@
 //! footer                    footer                       footer
 //! ```
 
+pub(super) mod on_call;
 pub(super) mod overview;
 
 use ratatui::layout::Rect;
@@ -257,23 +258,6 @@ pub(super) fn with_console(body: Rect, lines: u16) -> [Rect; 2] {
         0 | 1 => [Rect { height: 0, ..body }, body],
         above => rows(body, above + 1),
     }
-}
-
-/// The panes of operator mode: playbook and metrics above the logs.
-pub(crate) fn on_call(body: Rect, focus: Pane) -> Vec<Slot> {
-    let [upper, logs] = rows(body, share(body.height, 70));
-    let [playbook, metrics] = columns(upper, 44);
-    // A chart that the operator asked for takes the place of the metrics.
-    let beside = if focus == Pane::Wait {
-        focus
-    } else {
-        Pane::Fill
-    };
-    vec![
-        one(playbook, Pane::Expectations.alone()),
-        one(metrics, beside.alone()),
-        one(logs, Pane::Events.alone()),
-    ]
 }
 
 const fn one(outline: Rect, panes: &'static [Pane]) -> Slot {

@@ -402,9 +402,9 @@ impl Teller<'_> {
     /// The title of every pane.
     fn status(&mut self) -> io::Result<()> {
         if self.run.model.is_on_call() {
-            return self
-                .show(Pane::Expectations)
-                .and_then(|()| self.show(Pane::Fill));
+            let mut panes = self.run.model.on_call_panes().unwrap_or_default();
+            panes.retain(|it| *it != Pane::Events);
+            return panes.into_iter().try_for_each(|pane| self.show(pane));
         }
         Pane::ALL.into_iter().try_for_each(|pane| self.title(pane))
     }
@@ -428,7 +428,16 @@ impl Teller<'_> {
 
     /// The words and figures of a pane.
     fn show(&mut self, pane: Pane) -> io::Result<()> {
+        if self.run.model.hides(pane) {
+            return writeln!(self.out, "error: hidden until the debrief");
+        }
         self.title(pane)?;
+        if let Some(table) = panel::board::read(&self.run.scene(), pane, PAGE) {
+            return table
+                .lines()
+                .iter()
+                .try_for_each(|it| writeln!(self.out, "{it}"));
+        }
         let area = match pane {
             _ if self.run.scene().pane_view(pane) == View::Metrics => METRICS,
             Pane::Fill | Pane::Wait => Rect {

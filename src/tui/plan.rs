@@ -152,7 +152,9 @@ fn shown(model: &Model, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<Slot>
         model.settings.layouts.rows(model.settings.preset),
     ) {
         _ if body.is_empty() => Vec::new(),
-        (Detail::Dashboard, _) if model.is_on_call() => layout::on_call(body, model.focus),
+        (Detail::Dashboard, _) if model.is_on_call() => {
+            layout::on_call::slots(body, model.settings.preset, model.focus)
+        }
         (Detail::Dashboard, None) => overview::slots(body, wants, usage),
         (Detail::Dashboard, Some(rows)) => layout::preset_slots(body, rows, wants, usage),
         (Detail::Expanded, _) => vec![Slot {

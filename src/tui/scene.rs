@@ -1,5 +1,6 @@
 //! What a frame is drawn from: the screen's state and the run, both only read.
 
+mod on_call;
 mod views;
 
 use std::borrow::Cow;
@@ -35,6 +36,8 @@ use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::timeline::Mark;
 use crate::tui::zoom::TimeWindow;
 
+pub(super) use on_call::follow_producer;
+
 /// Partitions whose rates panes ask for at most.
 const PARTITIONS_ASKED_MAX: usize = 128;
 /// Beyond this many producers, tables read the last sample.
@@ -54,7 +57,7 @@ pub struct Scene<'a> {
     pub branch: Option<Branch>,
     /// The other branch, where the run was split: axes are shared with it.
     beside: Option<&'a Session>,
-    /// Index of the producer that both branches show.
+    /// Index of the producer that both branches show; on call, its row of the board.
     producer: usize,
 }
 
@@ -150,7 +153,7 @@ impl<'a> Scene<'a> {
             producer: if model.is_pinned() {
                 model.producer
             } else {
-                session.insight().sampler().pressure().followed
+                on_call::followed(session)
             },
         }
     }
@@ -179,6 +182,9 @@ impl<'a> Scene<'a> {
 
     /// The pane that shows in a slot.
     pub(crate) fn shown(&self, slot: &Slot) -> Pane {
+        if self.model.is_on_call() {
+            return slot.panes[0];
+        }
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
@@ -265,6 +271,8 @@ impl<'a> Scene<'a> {
             _ if self.pane_view(pane) == View::Logs => "Logs",
             _ if self.pane_view(pane) == View::Activity => "Activity",
             _ if self.pane_view(pane) == View::Runbook => "Runbook",
+            _ if self.pane_view(pane) == View::Metrics => "Metrics",
+            Content::Playbook if self.model.is_on_call() => "Playbook",
             Content::Playbook => "Play",
             _ => pane.short_name(),
         }
@@ -394,7 +402,7 @@ impl<'a> Scene<'a> {
     /// The producer that panes of one producer show, if there is any.
     pub fn producer(&self) -> Option<ProducerIndex> {
         let last = self.config().producers.len().checked_sub(1)?;
-        Some(ProducerIndex(self.producer.min(last) as u16))
+        Some(ProducerIndex(self.producer_index().min(last) as u16))
     }
 
     /// A producer's state now.

@@ -293,7 +293,8 @@ fn no_pane_key_or_completion_reveals_the_cause() {
     for size in [(80, 24), (120, 36)] {
         let mut stage = stage(on_call(), size)
             .shows("UnderReplicatedPartitions")
-            .shows("brokers down");
+            .type_in("5")
+            .shows("records sent/s");
         for key in "123456789wv".chars().chain("8v7v1v5w".chars()) {
             stage = stage.press(&[KeyCode::Esc, KeyCode::Char(key)]);
             for secret in [

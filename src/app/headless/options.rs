@@ -63,7 +63,7 @@ pub struct RunOptions {
 }
 
 /// An address with a port; a port alone, or one of `localhost`, is on loopback.
-fn address(text: &str) -> Result<SocketAddr, &'static str> {
+pub(crate) fn address(text: &str) -> Result<SocketAddr, &'static str> {
     let port = text.strip_prefix("localhost:").unwrap_or(text);
     let local = port.parse().map(|port| (Ipv4Addr::LOCALHOST, port).into());
     local

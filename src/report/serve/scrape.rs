@@ -27,7 +27,7 @@ pub(super) struct Scrape {
     naming: Naming,
     config: Arc<Config>,
     at: SimTime,
-    /// All sampled metrics, and those that the registry marks as served.
+    /// All sampled metrics, and those that the registry marks as served; none on call.
     values: Vec<(MetricId, f64)>,
     /// Whether [`UNSAMPLED_MAX`] left some out.
     is_limited: bool,
@@ -51,6 +51,7 @@ impl Scrape {
             .filter(|&metric| insight.sampler().series_of(metric).is_none());
         let values = sampled
             .chain(unsampled.by_ref().take(UNSAMPLED_MAX))
+            .take_while(|_| !session.is_on_call())
             .filter(|metric| metric.is_exported(simulation))
             .filter_map(|metric| Some((metric, insight.value(metric, simulation)?)))
             .collect();
@@ -61,7 +62,7 @@ impl Scrape {
                 |it| Arc::clone(&it.targets),
             );
         Self {
-            scenario: session.scenario().name.clone(),
+            scenario: session.shown_name().to_owned(),
             naming,
             config: Arc::clone(config),
             at: session.now(),
@@ -77,7 +78,7 @@ impl Scrape {
             return Page::Json(self.targets.discovery(host, &self.scenario));
         }
         let mut families = Families::default();
-        if path == PATH && self.naming.profile == Profile::Kdrill {
+        if path == PATH && self.naming.profile == Profile::Kdrill && !self.targets.is_on_call {
             self.push_own_names(&mut families);
         } else if path == PATH {
             for scraped in &self.targets.all {
@@ -102,7 +103,7 @@ impl Scrape {
             let own = family.labels(profile, subject, &self.targets.config);
             push(families, (&family.name, family.kind), &own, common, value);
         }
-        if scraped.target == Target::Simulator {
+        if scraped.target == Target::Simulator && !self.targets.is_on_call {
             let role = |it: &MetricId| profile.role(it.scope, it.definition());
             let values = self
                 .values

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use crate::insight::exposition::{Family, Naming, Target};
+use crate::compact::SortedSet;
+use crate::insight::exposition::{Family, Naming, SIMULATOR_PREFIX, Target};
 use crate::insight::metrics::subject::Subject;
 use crate::session::Session;
 use crate::sim::config::Config;
@@ -18,6 +19,8 @@ const LARGE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 pub(crate) struct Targets {
     pub(super) config: Arc<Config>,
     at: SimTime,
+    /// Whether they have only what an operator could scrape.
+    pub(super) is_on_call: bool,
     pub(crate) all: Vec<Scraped>,
 }
 
@@ -32,10 +35,14 @@ pub(crate) struct Scraped {
 impl Targets {
     pub(crate) fn of(session: &Session, naming: &Naming) -> Self {
         let (simulation, profile) = (session.simulation(), naming.profile);
-        let (reading, families) = (
-            session.insight().reading(simulation),
-            profile.real_families(),
-        );
+        let (reading, is_on_call) = (session.insight().reading(simulation), session.is_on_call());
+        let families = if is_on_call {
+            let all = profile.catalog().iter();
+            all.filter(|it| !it.name.starts_with(SIMULATOR_PREFIX))
+                .collect()
+        } else {
+            profile.real_families()
+        };
         let scrape = |(target, is_up): (Target, bool)| Scraped {
             target,
             is_up,
@@ -46,13 +53,27 @@ impl Targets {
                 Vec::new()
             },
         };
+        let mut all: Vec<_> = Target::all(profile, &reading)
+            .into_iter()
+            .map(scrape)
+            .collect();
+        if is_on_call {
+            // Under kdrill's own names, the simulator reports in place of each partition's leader.
+            let views = reading.partitions.iter();
+            let led = views.filter(|it| it.leader.is_some_and(|it| simulation.is_serving(it)));
+            let led: SortedSet<_> = led.map(|it| Subject::Partition(it.name())).collect();
+            all.retain_mut(|it| {
+                if it.target == Target::Simulator {
+                    it.values.retain(|(_, subject, _)| led.contains(subject));
+                }
+                it.target != Target::Simulator || !it.values.is_empty()
+            });
+        }
         Self {
             config: Arc::clone(simulation.shared_config()),
             at: session.now(),
-            all: Target::all(profile, &reading)
-                .into_iter()
-                .map(scrape)
-                .collect(),
+            is_on_call,
+            all,
         }
     }
 
@@ -62,6 +83,7 @@ impl Targets {
             && Arc::ptr_eq(&self.config, session.simulation().shared_config())
             && (self.at..self.at + LARGE_INTERVAL).contains(&session.now())
             && !session.is_over()
+            && self.is_on_call == session.is_on_call()
     }
 
     pub(super) fn find(&self, path: &str) -> Option<&Scraped> {

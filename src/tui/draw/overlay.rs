@@ -7,7 +7,7 @@ use ratatui::widgets::{Clear, Paragraph, Widget};
 
 use crate::tui::layout::centered;
 use crate::tui::model::{Extent, Layer, Sheet};
-use crate::tui::panel::{self, card, help, lesson, settings, sheet, why};
+use crate::tui::panel::{self, board, card, help, lesson, settings, sheet, why};
 use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -132,6 +132,12 @@ fn searched(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'s
 fn whole(scene: &Scene<'_>, sheet: &Sheet, room: u16) -> (String, Vec<Line<'static>>) {
     let (theme, width) = (scene.theme(), room.min(LINE_CELLS));
     let content = scene.content(scene.model.focus);
+    if *sheet == Sheet::Card
+        && let Some(pane) = board::read(scene, scene.model.focus, Rect::ZERO)
+    {
+        let title = format!("Sources: {}", scene.pane_name(scene.model.focus));
+        return (title, sheet::paragraphs(theme, &pane.sources(), width));
+    }
     match sheet {
         Sheet::Help => (
             "Keys and commands".to_owned(),

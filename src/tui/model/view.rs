@@ -113,10 +113,22 @@ impl Model {
 
     /// The panes of operator mode, in the order of Tab.
     pub(crate) fn on_call_panes(&self) -> Option<Vec<Pane>> {
-        let chart = (!self.view().charted.is_empty()).then_some(Pane::Wait);
-        let panes = [Pane::Expectations, Pane::Fill].into_iter().chain(chart);
-        self.is_on_call()
-            .then(|| panes.chain([Pane::Events]).collect())
+        use Pane::{Cluster, Events, Expectations, Fill, Markers, Partitions, Wait};
+        let panes = [
+            Expectations,
+            Fill,
+            Wait,
+            Partitions,
+            Markers,
+            Cluster,
+            Events,
+        ];
+        self.is_on_call().then(|| panes.to_vec())
+    }
+
+    /// Whether operator mode hides this pane.
+    pub(crate) fn hides(&self, pane: Pane) -> bool {
+        self.on_call_panes().is_some_and(|it| !it.contains(&pane))
     }
 
     pub(crate) const fn checklist(&self) -> Option<&Checklist> {

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use super::board::raised;
 use super::trend::{places, unit};
 use super::{Panel, list};
 use crate::insight::overview::{Overview, Signal};
@@ -15,10 +16,9 @@ use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
 use crate::tui::text;
-use crate::tui::widget::chart::{Chart, Layer, Sample, Shape, plot_columns};
+use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, plot_columns};
 use crate::tui::widget::raster::DOTS_X;
 use crate::tui::widget::sparkline::Sparkline;
-use crate::tui::zoom::TimeWindow;
 
 const TITLE_CELLS: u16 = 16;
 const VALUE_CELLS: u16 = 11;
@@ -41,19 +41,9 @@ impl<'a> OverviewPane<'a> {
         Self { scene, signals }
     }
 
-    /// The window of the charts, without the future.
-    fn window(&self) -> TimeWindow {
-        let window = self.scene.window();
-        let now = self.scene.now().max(window.from + SimSpan::from_seconds(1));
-        TimeWindow {
-            to: window.to.min(now),
-            ..window
-        }
-    }
-
     /// The signal over the window of the charts, and the top of its axis.
     fn history(&self, signal: &Signal, columns: usize) -> (Vec<Option<f64>>, f64) {
-        let window = self.window();
+        let window = self.scene.past_window();
         let step = window.to.since(window.from).as_nanos() / columns.max(1) as u64;
         let times = (0..columns as u64).map(|it| window.from + SimSpan::from_nanos(it * step));
         let values: Vec<_> = times
@@ -99,7 +89,7 @@ impl<'a> OverviewPane<'a> {
         let (values, top) = self.history(signal, line.width.into());
         Sparkline {
             theme,
-            values: &values,
+            values: &raised(values, top),
             top,
         }
         .render(line, buffer);
@@ -131,14 +121,14 @@ impl<'a> OverviewPane<'a> {
         }];
         let chart = Chart {
             theme,
-            window: self.window(),
+            window: self.scene.past_window(),
             top,
             label,
             layers: &layers,
             thresholds: &[],
             marks: &self.scene.marks,
         };
-        chart.render(area, buffer);
+        chart.draw_by(self.scene.clock(), &Extras::default(), area, buffer);
     }
 }
 
@@ -163,7 +153,9 @@ impl Panel for OverviewPane<'_> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
-        let visible = self.scene.visible(Pane::Fill, &self.signals, area.height);
+        let visible = self
+            .scene
+            .visible(Pane::Cluster, &self.signals, area.height);
         for (signal, row) in visible.iter().zip(area.rows()) {
             self.draw_line(signal, row, buffer);
         }

@@ -265,7 +265,7 @@ impl Trend {
             previous: &previous.collect::<Vec<_>>(),
             ..Extras::default()
         };
-        chart.draw(&extras, area, buffer);
+        chart.draw_by(scene.clock(), &extras, area, buffer);
     }
 
     fn draw_line(

@@ -11,6 +11,7 @@ use crate::tui::model::{Detail, Layer, Notice, Sheet};
 use crate::tui::msg::Msg;
 use crate::tui::pane::Pane;
 use crate::tui::panel::{events, producers};
+use crate::tui::scene::follow_producer;
 use crate::tui::settings::{meant, round};
 use crate::tui::view::View;
 use crate::tui::view::action::Action;
@@ -77,10 +78,7 @@ impl Run {
     pub(super) fn follow(&mut self) {
         rehearsing::follow(self);
         self.hold_logs();
-        if !self.model.is_pinned() {
-            self.model.producer = self.session.insight().sampler().pressure().followed;
-            self.model.view_mut().followed = Some(self.model.producer);
-        }
+        follow_producer(&mut self.model, &self.session);
         let config = self.session.simulation().config();
         if (PRODUCERS_SHOWN_MAX..config.producers.len()).contains(&self.model.producer) {
             for metric in shown_of_producer(config, ProducerIndex(self.model.producer as u16)) {

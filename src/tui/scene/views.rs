@@ -18,7 +18,9 @@ impl Scene<'_> {
         let is_on_call = self.model.is_on_call();
         match pane {
             Pane::Events if is_on_call => &[View::Logs],
-            Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => &[Chart],
+            Pane::Wait if is_on_call && !self.model.view().charted.is_empty() => {
+                &[View::Metrics, Chart]
+            }
             Pane::Expectations if is_on_call && self.model.checklist().is_some() => {
                 &[View::Runbook, Standard]
             }
@@ -60,7 +62,13 @@ impl Scene<'_> {
             View::UnfoldedEvents => "Events, unfolded",
             View::Logs => "Logs",
             View::Runbook => "Runbook",
-            View::Metrics => "Metrics",
+            View::Metrics => match pane {
+                Pane::Fill => "Buffer fill",
+                Pane::Wait => pane.name(),
+                Pane::Partitions => "Partitions",
+                Pane::Markers => "Transactions",
+                _ => "Metrics",
+            },
             View::Producers => "Producers",
         }
     }

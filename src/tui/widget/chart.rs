@@ -176,6 +176,17 @@ impl Widget for &Chart<'_> {
 
 impl Chart<'_> {
     pub(crate) fn draw(&self, extras: &Extras<'_>, area: Rect, buffer: &mut Buffer) {
+        self.draw_by(None, extras, area, buffer);
+    }
+
+    /// `clock` is the epoch milliseconds of time zero, if the axis shows the time of day.
+    pub(crate) fn draw_by(
+        &self,
+        clock: Option<u64>,
+        extras: &Extras<'_>,
+        area: Rect,
+        buffer: &mut Buffer,
+    ) {
         let area = area.intersection(buffer.area);
         if !self.has_data(extras) {
             text::put(buffer, area, (0, 0), "no data", self.theme.styles.text.dim);
@@ -211,7 +222,8 @@ impl Chart<'_> {
             window: self.window,
             marks: self.marks,
         };
-        axis.draw(
+        axis.draw_by(
+            clock,
             Rect::new(plot.x, plot.bottom(), plot.width, axis_height),
             buffer,
         );

@@ -3,6 +3,7 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::text;
 use crate::tui::theme::Theme;
@@ -11,6 +12,8 @@ use crate::tui::zoom::TimeWindow;
 
 /// Cells per tick, at least.
 const TICK_CELLS: u16 = 7;
+const CLOCK_TICK_CELLS: u16 = 10;
+const DAY_MS: u64 = 86_400_000;
 /// The joint with lines to the left, right and bottom.
 const TICK_JOINT: usize = 0b1110;
 
@@ -21,8 +24,33 @@ pub(crate) struct TimeAxis<'a> {
 }
 
 impl TimeAxis<'_> {
-    /// In two rows, draws a line with marks above the labels; in one row, both are on it.
+    /// Draws it with simulated time.
     pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        self.draw_by(None, area, buffer);
+    }
+
+    /// Round moments and their labels. With a `clock`, they are round times of day.
+    fn ticks(&self, clock: Option<u64>, width: u16) -> Vec<(SimTime, String)> {
+        let Some(epoch_ms) = clock else {
+            let ticks = self.window.ticks((width / TICK_CELLS).max(1)).into_iter();
+            return ticks.map(|at| (at, number::moment(at))).collect();
+        };
+        let offset = SimSpan::from_millis(epoch_ms % DAY_MS);
+        let day = TimeWindow {
+            from: self.window.from + offset,
+            to: self.window.to + offset,
+        };
+        // With fewer, the step could be longer than the window.
+        let ticks = day.ticks((width / CLOCK_TICK_CELLS).max(3)).into_iter();
+        let seconds = ticks.filter(|it| it.as_millis() % 1000 == 0);
+        seconds
+            .map(|it| (it - offset, time_of_day(it.as_millis())))
+            .collect()
+    }
+
+    /// In two rows, draws a line with marks above the labels; in one row, both are on it.
+    /// `clock` is the epoch milliseconds of time zero, for labels in UTC.
+    pub(crate) fn draw_by(&self, clock: Option<u64>, area: Rect, buffer: &mut Buffer) {
         let (glyphs, style) = (self.theme.glyphs, self.theme.styles.chart.axis);
         text::put(
             buffer,
@@ -37,8 +65,7 @@ impl TimeAxis<'_> {
             .filter_map(|mark| Some((self.window.column(mark.at, area.width)?, mark.kind)))
             .collect();
         let mut free = 0;
-        for at in self.window.ticks((area.width / TICK_CELLS).max(1)) {
-            let label = number::moment(at);
+        for (at, label) in self.ticks(clock, area.width) {
             let width = text::width(&label);
             let is_clear =
                 |&x: &u16| row > 0 || marks.iter().all(|it| !(x..x + width).contains(&it.0));
@@ -61,4 +88,14 @@ impl TimeAxis<'_> {
             cell.set_symbol(glyph).set_style(style);
         }
     }
+}
+
+fn time_of_day(millis: u64) -> String {
+    let seconds = millis % DAY_MS / 1000;
+    format!(
+        "{:02}:{:02}:{:02}",
+        seconds / 3600,
+        seconds / 60 % 60,
+        seconds % 60
+    )
 }

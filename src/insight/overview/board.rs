@@ -1,0 +1,279 @@
+//! The data of the four main panes on call: figures by producer and by partition, with history.
+//!
+//! Invariant: a board is given only the simulated Prometheus, which `query` reads too, and the
+//! answers of `kafka-transactions.sh`. It changes only at a scrape, and clones share its data.
+
+mod figure;
+mod transactions;
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use strum::VariantArray;
+
+use crate::compact::{Sort, SortedMap};
+use crate::insight::monitor::{Monitor, RETENTION_MS};
+use crate::promql::{Labels, Query, Value};
+use crate::sim::time::{SimSpan, SimTime};
+
+pub(crate) use figure::{Figure, Table};
+pub(super) use transactions::Tool;
+pub(crate) use transactions::Transactions;
+
+/// Buffer fill and wait ratio rank producers in this many steps, so that noise reorders no rows.
+const PRESSURE_STEPS: f64 = 20.0;
+/// A partition ranks by its lag plus the records of this many seconds, in powers of two.
+const RATE_WEIGHT_SECONDS: f64 = 10.0;
+
+/// A producer's name, or a topic and a partition number.
+type Key = (String, Option<u32>);
+
+#[derive(Clone, Debug)]
+pub(crate) struct Board {
+    /// The expression of each [`Figure`].
+    queries: Arc<[(String, Query)]>,
+    next_scrape: SimTime,
+    /// Producers, then partitions.
+    rows: [Arc<Rows>; 2],
+    /// Ordered by time.
+    scrapes: Vec<Arc<Scrape>>,
+    /// The group with the largest lag, by partition row.
+    groups: Arc<SortedMap<usize, String>>,
+    transactions: Arc<Transactions>,
+    /// The rows of each [`Table`], worst first.
+    rankings: Arc<[Vec<usize>]>,
+    summary: Summary,
+}
+
+/// Numbers of partitions at the latest scrape.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Summary {
+    /// Those in the cluster's metadata; 0 if no broker responded.
+    pub(crate) partitions: usize,
+    /// Those of them without a leader that responds.
+    pub(crate) offline: usize,
+    pub(crate) under_replicated: usize,
+}
+
+/// Everything that has had a series, in the order of appearance.
+#[derive(Clone, Debug, Default)]
+struct Rows {
+    keys: Vec<Key>,
+    indices: SortedMap<Key, usize>,
+}
+
+#[derive(Debug)]
+struct Scrape {
+    at: SimTime,
+    /// By [`Figure`] and row; NaN where there was no series.
+    columns: Vec<Arc<[f64]>>,
+}
+
+impl Scrape {
+    fn value(&self, figure: Figure, row: usize) -> Option<f64> {
+        let value = self.columns[figure as usize].get(row).copied();
+        value.filter(|it| it.is_finite())
+    }
+}
+
+impl Board {
+    /// An empty board. The monitor scrapes its series from now on.
+    pub(super) fn new(monitor: &mut Monitor) -> Self {
+        let parse = |figure: &Figure| {
+            let text = figure.expression(monitor.setup());
+            let query = Query::parse(&text).expect("a valid built-in query");
+            (text, query)
+        };
+        let queries: Arc<[_]> = Figure::VARIANTS.iter().map(parse).collect();
+        for (_, query) in &*queries {
+            monitor.want(monitor.setup().inputs(query));
+        }
+        Self {
+            queries,
+            next_scrape: SimTime::ZERO,
+            rows: Default::default(),
+            scrapes: Vec::new(),
+            groups: Arc::default(),
+            transactions: Arc::default(),
+            rankings: vec![Vec::new(); Table::VARIANTS.len()].into(),
+            summary: Summary::default(),
+        }
+    }
+
+    /// Evaluates every figure, if the monitor has scraped at this sample.
+    pub(super) fn sample(&mut self, now: SimTime, monitor: &Monitor, tool: Tool<'_>) {
+        if now < self.next_scrape {
+            return;
+        }
+        let interval = monitor.setup().scrape_interval;
+        self.next_scrape = SimTime::ZERO + interval.times(now.as_nanos() / interval.as_nanos() + 1);
+        let mut columns = Vec::new();
+        for &figure in Figure::VARIANTS {
+            let query = &self.queries[figure as usize].1;
+            let vector = match query.eval(monitor.store(), monitor.timestamp(now)) {
+                Ok(Value::Vector(vector)) => vector,
+                _ => Vec::new(),
+            };
+            columns.push(self.column(figure, &vector));
+        }
+        let oldest = now - SimSpan::from_millis(RETENTION_MS as u64);
+        self.scrapes.retain(|it| oldest <= it.at);
+        self.scrapes.push(Arc::new(Scrape { at: now, columns }));
+        let keys = self.rows(Table::Transactions).keys.iter().enumerate();
+        let unstable = keys.filter(|(row, _)| self.value(Figure::LsoLag, *row) > Some(0.0));
+        self.transactions = Arc::new(tool.read(unstable));
+        self.rankings = Table::VARIANTS.iter().map(|it| self.rank(*it)).collect();
+        let rows = || 0..self.len(Table::Partitions);
+        self.summary = Summary {
+            partitions: rows()
+                .filter_map(|it| self.value(Figure::Replicas, it))
+                .count(),
+            offline: rows().filter(|&it| self.is_offline(it)).count(),
+            under_replicated: rows().filter(|&it| self.is_under_replicated(it)).count(),
+        };
+    }
+
+    /// The largest value of each row. An unchanged column is shared with the previous scrape.
+    fn column(&mut self, figure: Figure, vector: &[(Labels, f64)]) -> Arc<[f64]> {
+        let mut series: Vec<_> = vector
+            .iter()
+            .filter_map(|it| Some((key(&it.0)?, it)))
+            .collect();
+        series.stable_sort_by(|a, b| a.0.cmp(&b.0));
+        let rows = &mut self.rows[usize::from(!figure.is_of_producer())];
+        let (mut values, mut groups) = (Vec::new(), SortedMap::new());
+        for (key, (labels, value)) in series {
+            let row = rows.indices.get(&key).copied().unwrap_or_else(|| {
+                let rows = Arc::make_mut(rows);
+                rows.indices.insert(key.clone(), rows.keys.len());
+                rows.keys.push(key);
+                rows.keys.len() - 1
+            });
+            values.resize(rows.keys.len(), f64::NAN);
+            if values[row].is_nan() || values[row] < *value {
+                values[row] = *value;
+                groups.extend(labels.get("consumergroup").map(|it| (row, it.to_owned())));
+            }
+        }
+        if figure == Figure::Lag {
+            self.groups = Arc::new(groups);
+        }
+        let bits = |all: &[f64]| all.iter().map(|it| it.to_bits()).collect::<Vec<_>>();
+        let previous = self.scrapes.last().map(|it| &it.columns[figure as usize]);
+        let same = previous.filter(|it| bits(it) == bits(&values));
+        same.map_or_else(|| values.into(), Arc::clone)
+    }
+
+    fn rank(&self, table: Table) -> Vec<usize> {
+        let mut rows: Vec<_> = (0..self.len(table)).collect();
+        rows.stable_sort_by_cached_key(|&row| Reverse(self.severity(table, row)));
+        rows
+    }
+
+    fn severity(&self, table: Table, row: usize) -> (bool, bool, u64) {
+        let number = |figure| self.value(figure, row).unwrap_or(0.0);
+        match table {
+            Table::Fill | Table::Wait => {
+                let pressure = number(Figure::Fill).max(number(Figure::WaitRatio));
+                let steps = (pressure * PRESSURE_STEPS) as u64;
+                (steps > 1, self.is_down(table, row), steps)
+            }
+            Table::Partitions => {
+                let records = number(Figure::Lag) + number(Figure::Rate) * RATE_WEIGHT_SECONDS;
+                let size = (records as u64).checked_ilog2().unwrap_or(0).into();
+                (self.is_offline(row), self.is_under_replicated(row), size)
+            }
+            Table::Transactions => {
+                let lag = number(Figure::LsoLag) as u64;
+                (lag > 0, self.is_offline(row), lag)
+            }
+        }
+    }
+
+    fn rows(&self, table: Table) -> &Rows {
+        &self.rows[usize::from(!table.is_of_producers())]
+    }
+
+    /// The number of rows.
+    pub(crate) fn len(&self, table: Table) -> usize {
+        self.rows(table).keys.len()
+    }
+
+    /// `checkout` or `orders-3`.
+    pub(crate) fn name(&self, table: Table, row: usize) -> String {
+        match &self.rows(table).keys[row] {
+            (topic, Some(number)) => format!("{topic}-{number}"),
+            (producer, None) => producer.clone(),
+        }
+    }
+
+    pub(crate) fn worst_first(&self, table: Table) -> &[usize] {
+        &self.rankings[table as usize]
+    }
+
+    /// The value at the latest scrape.
+    pub(crate) fn value(&self, figure: Figure, row: usize) -> Option<f64> {
+        self.scrapes.last()?.value(figure, row)
+    }
+
+    /// Whether any scrape that is still kept had a value.
+    pub(crate) fn has_had(&self, figure: Figure, row: usize) -> bool {
+        let mut scrapes = self.scrapes.iter().rev();
+        scrapes.any(|it| it.value(figure, row).is_some())
+    }
+
+    /// The largest value that was current between two times; `None` if there was a gap.
+    pub(crate) fn peak(
+        &self,
+        figure: Figure,
+        row: usize,
+        from: SimTime,
+        to: SimTime,
+    ) -> Option<f64> {
+        let [first, end] = [from, to].map(|at| self.scrapes.partition_point(|it| it.at <= at));
+        let mut scrapes = self.scrapes[first.checked_sub(1)?..end].iter();
+        scrapes.try_fold(f64::MIN, |peak, it| Some(peak.max(it.value(figure, row)?)))
+    }
+
+    /// Whether the latest scrape of a producer failed, or a partition's leader did not respond.
+    pub(crate) fn is_down(&self, table: Table, row: usize) -> bool {
+        if table.is_of_producers() {
+            return self.value(Figure::Up, row).is_none_or(|it| it < 1.0);
+        }
+        self.value(Figure::HighWatermark, row).is_none()
+    }
+
+    fn is_offline(&self, row: usize) -> bool {
+        self.is_down(Table::Partitions, row) && self.value(Figure::Replicas, row).is_some()
+    }
+
+    pub(crate) fn is_under_replicated(&self, row: usize) -> bool {
+        self.value(Figure::Isr, row) < self.value(Figure::Replicas, row)
+    }
+
+    /// The consumer group that a partition's [`Figure::Lag`] belongs to.
+    pub(crate) fn group(&self, row: usize) -> Option<&str> {
+        self.groups.get(&row).map(String::as_str)
+    }
+
+    pub(crate) const fn summary(&self) -> Summary {
+        self.summary
+    }
+
+    pub(crate) fn transactions(&self) -> &Transactions {
+        &self.transactions
+    }
+
+    /// What to type after `query` for a figure.
+    pub(crate) fn expression(&self, figure: Figure) -> &str {
+        &self.queries[figure as usize].0
+    }
+}
+
+fn key(labels: &Labels) -> Option<Key> {
+    if let Some(producer) = labels.get("producer") {
+        return Some((producer.to_owned(), None));
+    }
+    let number = labels.get("partition")?.parse().ok()?;
+    Some((labels.get("topic")?.to_owned(), Some(number)))
+}

@@ -1,0 +1,280 @@
+//! The four main panes of operator mode: tables of a [`Board`], with history.
+//!
+//! Invariant: [`read`] is the only function that sees the scene. A pane holds the board and the
+//! state of the screen, so it cannot read the simulation.
+
+mod columns;
+mod history;
+
+use std::borrow::Cow;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use super::{Panel, highlight, list};
+use crate::insight::overview::board::{Board, Figure, Table};
+use crate::text::number;
+use crate::tui::layout::{below, right_of};
+use crate::tui::listing::{Listing, Order};
+use crate::tui::model::Extent;
+use crate::tui::pane::Pane;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::theme::Theme;
+use crate::tui::widget::table::{self, Column, total_cells};
+use crate::tui::widget::timeline::Mark;
+use crate::tui::zoom::TimeWindow;
+use columns::{Cell, Spec};
+
+pub(super) use history::raised;
+
+/// Names are shortened to no fewer cells than this.
+const NAME_CELLS_MIN: u16 = 9;
+const WORD_CELLS_MAX: u16 = 24;
+/// Optional columns leave this many cells to the history.
+const HISTORY_CELLS: u16 = 18;
+/// From this height on, a long table leaves a third of the pane to charts.
+const CHARTED_HEIGHT_MIN: u16 = 16;
+/// Rows that plain mode prints at most.
+const PLAIN_ROWS_MAX: u16 = 50;
+
+#[derive(Debug)]
+pub(in crate::tui) struct BoardPane<'a> {
+    board: &'a Board,
+    table: Table,
+    spec: &'static Spec,
+    /// The rows that pass the filter, in the order shown.
+    rows: Cow<'a, [usize]>,
+    /// The figure that the rows are sorted by.
+    sorted_by: Option<Figure>,
+    scroll: u16,
+    /// The row of the selected producer, and whether it is pinned.
+    selected: Option<(usize, bool)>,
+    theme: &'a Theme,
+    window: TimeWindow,
+    clock: Option<u64>,
+    marks: &'a [Mark],
+}
+
+/// The pane, if it shows a table of the board.
+pub(in crate::tui) fn read<'a>(
+    scene: &'a Scene<'a>,
+    pane: Pane,
+    area: Rect,
+) -> Option<BoardPane<'a>> {
+    let (board, table) = scene.table(pane)?;
+    let (spec, order, count) = (
+        Spec::of(table),
+        scene.model.orders[pane.index()],
+        board.len(table),
+    );
+    let sorted_by = order.column.and_then(|it| Some(spec.figures().nth(it)?.1));
+    let mut rows: Cow<'_, [usize]> =
+        if order == Order::default() && count > rows_fitting(area).into() {
+            board.worst_first(table).into()
+        } else {
+            let value = |row| {
+                sorted_by
+                    .and_then(|it| board.value(it, row))
+                    .unwrap_or(-1.0)
+            };
+            let values: Vec<f64> = (0..count).map(value).collect();
+            let order = Order {
+                column: Some(0),
+                ..order
+            };
+            order.places(&values, &[("", |it| *it)]).into()
+        };
+    if let Some(filter) = scene.filter(pane) {
+        rows.to_mut()
+            .retain(|&row| filter.is_found_in(&board.name(table, row)));
+    }
+    let selected = scene.producer_row().filter(|_| table.is_of_producers());
+    Some(BoardPane {
+        board,
+        table,
+        spec,
+        rows,
+        sorted_by,
+        scroll: scene.model.scroll[pane.index()],
+        selected: selected.map(|row| (row, scene.model.is_pinned())),
+        theme: scene.theme(),
+        window: scene.past_window(),
+        clock: scene.clock(),
+        marks: &scene.marks,
+    })
+}
+
+/// The rows that fit below the headings.
+const fn rows_fitting(area: Rect) -> u16 {
+    if area.height < CHARTED_HEIGHT_MIN {
+        area.height.saturating_sub(1)
+    } else {
+        area.height - area.height / 3 - 2
+    }
+}
+
+impl BoardPane<'_> {
+    /// A line for each of the worst rows, for plain mode.
+    pub(in crate::tui) fn lines(&self) -> Vec<String> {
+        let line = |&row: &usize| {
+            let cells = self.spec.columns.iter().filter_map(|&(heading, cell)| {
+                Some(format!("{heading} {}", self.cell(cell, row)?.0))
+            });
+            let cells: Vec<_> = cells.chain(self.note(row).map(str::to_owned)).collect();
+            format!("{}: {}", self.name(row), cells.join(", "))
+        };
+        let worst = self.board.worst_first(self.table);
+        let mut lines: Vec<_> = worst.iter().take(PLAIN_ROWS_MAX.into()).map(line).collect();
+        if worst.len() > lines.len() {
+            lines.push(format!("and {} more", worst.len() - lines.len()));
+        }
+        lines
+    }
+
+    /// Where the figures come from, with the `query` for each.
+    pub(in crate::tui) fn sources(&self) -> String {
+        let query =
+            |(heading, figure)| format!("{heading}: query {}", self.board.expression(figure));
+        let queries = self.spec.figures().map(query);
+        let paragraphs: Vec<_> = [self.spec.about.to_owned()]
+            .into_iter()
+            .chain(queries)
+            .collect();
+        paragraphs.join("\n\n")
+    }
+
+    fn name(&self, row: usize) -> String {
+        text::visible(&self.board.name(self.table, row)).into_owned()
+    }
+
+    fn span(&self, cell: Cell, row: usize) -> Span<'static> {
+        let (styles, glyphs) = (self.theme.styles, self.theme.glyphs);
+        match self.cell(cell, row) {
+            None => Span::styled(glyphs.none, styles.text.dim),
+            Some((words, true)) => {
+                Span::styled(format!("{}{words}", glyphs.alert), styles.tone.warn)
+            }
+            Some((words, false)) => Span::styled(words, styles.text.plain),
+        }
+    }
+
+    /// Draws the columns that fit, and returns their width. A number is never cut: names are
+    /// shortened, and then whole columns are left out.
+    fn draw_table(&self, rows: &[usize], area: Rect, buffer: &mut Buffer) -> u16 {
+        let name = |&row: &usize| vec![Span::styled(self.name(row), self.theme.styles.text.plain)];
+        let mut lines: Vec<_> = rows.iter().map(name).collect();
+        let names = text::widest(lines.iter().map(|it| &*it[0].content)).min(area.width / 2);
+        let subject = if self.table.is_of_producers() {
+            "producer"
+        } else {
+            "partition"
+        };
+        let mut columns = vec![Column::words(subject, names.max(NAME_CELLS_MIN))];
+        for (index, &(heading, cell)) in self.spec.columns.iter().enumerate() {
+            let spans: Vec<_> = rows.iter().map(|&row| self.span(cell, row)).collect();
+            let cells = text::widest(spans.iter().map(|it| &*it.content).chain([heading]));
+            let column = match cell {
+                Cell::Group | Cell::TransactionalId | Cell::State => {
+                    Column::words(heading, cells.min(WORD_CELLS_MAX))
+                }
+                _ => Column::numbers(heading, cells),
+            };
+            if index >= self.spec.essential {
+                if rows.iter().all(|&row| self.cell(cell, row).is_none()) {
+                    continue;
+                }
+                if total_cells(&columns) + 1 + column.cells + HISTORY_CELLS > area.width {
+                    break;
+                }
+            }
+            columns.push(column);
+            for (line, span) in lines.iter_mut().zip(spans) {
+                line.push(span);
+            }
+        }
+        let excess = total_cells(&columns).saturating_sub(area.width);
+        columns[0].cells = columns[0].cells.saturating_sub(excess).max(NAME_CELLS_MIN);
+        table::Table::new(self.theme, &columns, &lines).render(area, buffer);
+        total_cells(&columns)
+    }
+
+    /// The selected producer, or what the table has too many rows to show.
+    fn summary(&self) -> Vec<String> {
+        let (board, transactions) = (self.board, self.board.transactions());
+        let count = |count: usize, what| format!("{} {what}", number::count(count as u64));
+        let summary = board.summary();
+        match (self.table, self.selected) {
+            (_, Some((row, is_pinned))) => {
+                let pinned = is_pinned.then(|| "pinned".to_owned());
+                [self.name(row)].into_iter().chain(pinned).collect()
+            }
+            _ if summary.partitions == 0 => vec!["no data".to_owned()],
+            (Table::Partitions, _) => [
+                (summary.offline, "offline"),
+                (summary.under_replicated, "under-replicated"),
+                (summary.partitions, "in all"),
+            ]
+            .into_iter()
+            .filter(|it| it.0 > 0)
+            .map(|it| count(it.0, it.1))
+            .collect(),
+            (Table::Transactions, _) if transactions.listed == 0 => vec!["none listed".to_owned()],
+            (Table::Transactions, _) => vec![
+                count(transactions.ongoing, "ongoing"),
+                count(transactions.listed, "listed"),
+            ],
+            (Table::Fill | Table::Wait, None) => Vec::new(),
+        }
+    }
+}
+
+impl Panel for BoardPane<'_> {
+    fn value(&self, room: u16) -> Line<'static> {
+        let mut parts = self.summary();
+        while text::width(&parts.join(", ")) > room {
+            parts.pop();
+        }
+        Span::styled(parts.join(", "), self.theme.styles.text.dim).into()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        list(self.rows.len(), rows_fitting(area))
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::Table(self.spec.figures().map(|it| it.0).collect())
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let (area, extent) = (area.intersection(buffer.area), self.extent(area));
+        let first = usize::from(self.scroll.min(extent.scroll_max()));
+        let rows = &self.rows[first..self.rows.len().min(first + usize::from(extent.visible))];
+        if rows.is_empty() {
+            let has_rows = self.board.len(self.table) > 0;
+            let words = if has_rows {
+                "no matching rows"
+            } else {
+                "no data"
+            };
+            text::put(buffer, area, (0, 0), words, self.theme.styles.text.dim);
+            return;
+        }
+        let width = self.draw_table(rows, area, buffer);
+        self.draw_sparklines(rows, right_of(area, width + 1), buffer);
+        let selected = self.selected.map(|it| it.0);
+        for (line, &row) in below(area, 1).rows().zip(rows) {
+            if selected == Some(row) && self.board.len(self.table) > 1 {
+                let width = width.min(line.width);
+                highlight(buffer, self.theme, Rect { width, ..line });
+            }
+        }
+        // The worst row, unless the user has scrolled, sorted or filtered.
+        let worst = self.board.worst_first(self.table).first();
+        let worst = worst.filter(|it| self.sorted_by.is_none() && rows.contains(it));
+        let charted = selected.or(worst.copied()).unwrap_or(rows[0]);
+        self.draw_charts(charted, below(area, rows.len() as u16 + 1), buffer);
+    }
+}

@@ -1,0 +1,170 @@
+//! The columns of each table, and the words in their cells.
+
+use super::BoardPane;
+use crate::insight::overview::board::{Figure, Table};
+use crate::kafka::metric_name::MetricUnit;
+use crate::sim::time::SimSpan;
+use crate::text::number;
+use crate::tui::panel::trend::unit;
+use crate::tui::text;
+
+/// Values from these on are flagged.
+const FILL_FLAGGED: f64 = 0.8;
+const WAIT_RATIO_FLAGGED: f64 = 0.1;
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Cell {
+    Figure(Figure),
+    Group,
+    OpenTransactions,
+    ProducerId,
+    TransactionalId,
+    State,
+    Duration,
+}
+
+#[derive(Debug)]
+pub(super) struct Spec {
+    pub(super) columns: &'static [(&'static str, Cell)],
+    /// So many columns come before the history; the others are shown where there is room.
+    pub(super) essential: usize,
+    /// The figures that get charts. The first also has the sparklines.
+    pub(super) charted: &'static [Figure],
+    pub(super) about: &'static str,
+}
+
+const FILL: Spec = Spec {
+    columns: &[
+        ("fill", Cell::Figure(Figure::Fill)),
+        ("used", Cell::Figure(Figure::UsedBytes)),
+        ("messages", Cell::Figure(Figure::Messages)),
+    ],
+    essential: 1,
+    charted: &[Figure::Fill],
+    about: "The used share of buffer.memory at the last scrape. For librdkafka it is the share of \
+            the nearer queue limit, in messages or bytes.",
+};
+const WAIT: Spec = Spec {
+    columns: &[
+        ("ratio", Cell::Figure(Figure::WaitRatio)),
+        ("waiting threads", Cell::Figure(Figure::WaitingThreads)),
+    ],
+    essential: 1,
+    charted: &[Figure::WaitRatio],
+    about: "What the Java client reported at the last scrape. It records a wait when the wait \
+            ends, so the ratio rises late and can exceed 1. librdkafka has no such metric.",
+};
+const PARTITIONS: Spec = Spec {
+    columns: &[
+        ("rec/s", Cell::Figure(Figure::Rate)),
+        ("leader", Cell::Figure(Figure::Leader)),
+        ("ISR", Cell::Figure(Figure::Isr)),
+        ("lag", Cell::Figure(Figure::Lag)),
+        ("group", Cell::Group),
+    ],
+    essential: 4,
+    charted: &[Figure::Rate, Figure::Lag],
+    about: "From kafka_exporter at the last scrape. The rate is the rise of the high watermark \
+            since the scrape before. The lag is that of the group that is furthest behind.",
+};
+const TRANSACTIONS: Spec = Spec {
+    columns: &[
+        ("LSO lag", Cell::Figure(Figure::LsoLag)),
+        ("LSO", Cell::Figure(Figure::Lso)),
+        ("open", Cell::OpenTransactions),
+        ("PID", Cell::ProducerId),
+        ("open for", Cell::Duration),
+        ("state", Cell::State),
+        ("transactional.id", Cell::TransactionalId),
+    ],
+    essential: 2,
+    charted: &[Figure::LsoLag],
+    about: "Broker metrics and kafka-transactions.sh at the last scrape. For a partition with LSO \
+            lag, describe-producers gives the number of open transactions and the producer id \
+            (PID) of the oldest. list gives that producer's transactional.id and state, and \
+            describe the duration, if the coordinator's transaction includes the partition.",
+};
+
+impl Spec {
+    pub(super) const fn of(table: Table) -> &'static Self {
+        match table {
+            Table::Fill => &FILL,
+            Table::Wait => &WAIT,
+            Table::Partitions => &PARTITIONS,
+            Table::Transactions => &TRANSACTIONS,
+        }
+    }
+
+    /// The columns that are queries, with their headings.
+    pub(super) fn figures(&self) -> impl Iterator<Item = (&'static str, Figure)> {
+        self.columns
+            .iter()
+            .filter_map(|&(heading, cell)| match cell {
+                Cell::Figure(figure) => Some((heading, figure)),
+                _ => None,
+            })
+    }
+}
+
+/// The labels of a figure's axis, and the top of an axis that reaches `peak`.
+pub(super) fn axis(figure: Figure, peak: f64) -> (fn(f64) -> String, f64) {
+    let (unit, least) = match figure {
+        Figure::Fill => return (|it| format!("{:.0}%", it * 100.0), 1.0),
+        Figure::WaitRatio => (MetricUnit::Ratio, WAIT_RATIO_FLAGGED),
+        Figure::UsedBytes => (MetricUnit::Bytes, 1.0),
+        _ => (MetricUnit::Count, 1.0),
+    };
+    (unit::label(unit), unit::top(unit, peak.max(least)))
+}
+
+impl BoardPane<'_> {
+    /// The words of a cell, and whether it is flagged; `None` if it does not apply to the row.
+    pub(super) fn cell(&self, cell: Cell, row: usize) -> Option<(String, bool)> {
+        let open = || self.board.transactions().open.get(&row);
+        let words = match cell {
+            Cell::Figure(figure) => return self.figure(figure, row),
+            Cell::Group => self.board.group(row)?.to_owned(),
+            Cell::OpenTransactions => open()?.count.to_string(),
+            Cell::ProducerId => open()?.producer_id.to_string(),
+            Cell::TransactionalId => open()?.listed.as_ref()?.transactional_id.clone(),
+            Cell::State => {
+                let listed = open()?.listed.as_ref();
+                listed.map_or("not listed", |it| it.state.name()).to_owned()
+            }
+            Cell::Duration => number::span(SimSpan::from_millis(open()?.duration_ms?)),
+        };
+        Some((text::visible(&words).into_owned(), false))
+    }
+
+    fn figure(&self, figure: Figure, row: usize) -> Option<(String, bool)> {
+        let board = self.board;
+        let replicas = || board.value(Figure::Replicas, row);
+        let Some(value) = board.value(figure, row) else {
+            return match figure {
+                Figure::Leader if replicas().is_some() => Some(("none".to_owned(), true)),
+                Figure::WaitRatio | Figure::WaitingThreads if self.note(row).is_some() => None,
+                Figure::Lag | Figure::Messages if !board.has_had(figure, row) => None,
+                _ => Some(("no data".to_owned(), false)),
+            };
+        };
+        Some(match figure {
+            Figure::Fill => (number::percent(value), value >= FILL_FLAGGED),
+            Figure::WaitRatio => (number::ratio(value), value >= WAIT_RATIO_FLAGGED),
+            Figure::UsedBytes => (number::bytes_f64(value), false),
+            Figure::Rate => (unit::label(MetricUnit::PerSecond)(value), false),
+            Figure::Isr => (
+                format!("{value}/{}", replicas()?),
+                board.is_under_replicated(row),
+            ),
+            // As the tools print and accept them.
+            Figure::Leader | Figure::Lso => (value.to_string(), false),
+            _ => (number::count(value as u64), false),
+        })
+    }
+
+    /// Why a row can have no history.
+    pub(super) fn note(&self, row: usize) -> Option<&'static str> {
+        let is_librdkafka = || self.board.has_had(Figure::Messages, row);
+        (self.table == Table::Wait && is_librdkafka()).then_some("not in librdkafka")
+    }
+}

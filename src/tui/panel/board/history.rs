@@ -1,0 +1,105 @@
+//! Sparklines and charts of a board's figures. A scrape without a value leaves a gap.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::widgets::Widget;
+
+use super::BoardPane;
+use super::columns::axis;
+use crate::insight::overview::board::Figure;
+use crate::tui::layout::below;
+use crate::tui::panel::trend::places;
+use crate::tui::text;
+use crate::tui::widget::chart::{Chart, Extras, Layer, Sample, Shape, TimeAxis, plot_columns};
+use crate::tui::widget::raster::DOTS_X;
+use crate::tui::widget::sparkline::Sparkline;
+
+const SPARKLINE_CELLS_MIN: u16 = 6;
+/// The least size of a chart with its heading.
+const CHART_MIN: (u16, u16) = (32, 4);
+
+impl BoardPane<'_> {
+    fn history(&self, figure: Figure, row: usize, columns: u16) -> Vec<Option<f64>> {
+        let start = |column| self.window.start_of(column, columns);
+        let peak = |column| {
+            self.board
+                .peak(figure, row, start(column), start(column + 1))
+        };
+        (0..columns).map(peak).collect()
+    }
+
+    /// A time axis, and below it a line for each row on a common scale. Zero is the lowest bar.
+    pub(super) fn draw_sparklines(&self, rows: &[usize], area: Rect, buffer: &mut Buffer) {
+        if area.width < SPARKLINE_CELLS_MIN {
+            return;
+        }
+        let (theme, figure) = (self.theme, self.sorted_by.unwrap_or(self.spec.charted[0]));
+        let time_axis = TimeAxis {
+            theme,
+            window: self.window,
+            marks: self.marks,
+        };
+        time_axis.draw_by(self.clock, Rect { height: 1, ..area }, buffer);
+        let history = |&row: &usize| self.history(figure, row, area.width);
+        let histories: Vec<_> = rows.iter().map(history).collect();
+        let top = axis(figure, peak(histories.iter().flatten())).1;
+        for ((&row, values), line) in rows.iter().zip(histories).zip(below(area, 1).rows()) {
+            if let Some(note) = self.note(row) {
+                let note = text::fit(note, line.width, theme.glyphs.ellipsis);
+                text::put(buffer, line, (0, 0), &note, theme.styles.text.dim);
+            }
+            let values = &raised(values, top);
+            Sparkline { theme, values, top }.render(line, buffer);
+        }
+    }
+
+    /// Charts of one row, if there is room.
+    pub(super) fn draw_charts(&self, row: usize, area: Rect, buffer: &mut Buffer) {
+        let room = (area.width / (CHART_MIN.0 + 3)).max(1) * (area.height / 6).max(1);
+        if area.width < CHART_MIN.0 || area.height < CHART_MIN.1 {
+            return;
+        }
+        let is_charted =
+            |it: &(_, Figure)| self.spec.charted.contains(&it.1) && self.board.has_had(it.1, row);
+        let figures: Vec<_> = self
+            .spec
+            .figures()
+            .filter(is_charted)
+            .take(room.into())
+            .collect();
+        for (&(heading, figure), place) in figures.iter().zip(places(area, figures.len() as u16)) {
+            let theme = self.theme;
+            let title = format!("{} {heading}", self.name(row));
+            let title = text::fit(&title, place.width, theme.glyphs.ellipsis);
+            text::put(buffer, place, (0, 0), &title, theme.styles.text.heading);
+            let dots = |cells: u16| self.history(figure, row, cells.saturating_mul(DOTS_X as u16));
+            let (label, top) = axis(figure, peak(dots(place.width).iter()));
+            let values = dots(plot_columns(place, Chart::label_width(top, label)));
+            let layers = [Layer {
+                samples: values.iter().map(|it| it.map(Sample::of)).collect(),
+                shape: Shape::Line,
+                style: theme.styles.chart.reading,
+            }];
+            let chart = Chart {
+                theme,
+                window: self.window,
+                top,
+                label,
+                layers: &layers,
+                thresholds: &[],
+                marks: self.marks,
+            };
+            chart.draw_by(self.clock, &Extras::default(), below(place, 1), buffer);
+        }
+    }
+}
+
+fn peak<'a>(values: impl Iterator<Item = &'a Option<f64>>) -> f64 {
+    values.flatten().fold(0.0, |a, b| a.max(*b))
+}
+
+/// Values for a sparkline in which zero has the lowest bar, so that only a gap is blank.
+pub(in crate::tui::panel) fn raised(values: Vec<Option<f64>>, top: f64) -> Vec<Option<f64>> {
+    let raise = |value: Option<f64>| value.map(|it| it.max(top * f64::EPSILON));
+    values.into_iter().map(raise).collect()
+}

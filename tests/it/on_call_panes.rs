@@ -1,0 +1,243 @@
+//! The four panes on call, and `/metrics` on call: both have only what an operator can get.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use crossterm::event::KeyCode;
+use kdrill::headless::rehearse::begin;
+use kdrill::report::serve::Exporter;
+use kdrill::scenario::{self, Overrides, Source};
+use kdrill::session::Session;
+use kdrill::tui::Run;
+use kdrill::tui::model::Origin;
+use kdrill::tui::number;
+use kdrill::tui::pace::Speed;
+use kdrill::tui::pane::Pane;
+use kdrill::tui::panel;
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+
+use crate::serve::get;
+use crate::stage::{MEDIUM, SMALL, Stage};
+use crate::support::seconds;
+
+/// A slow disk fills the buffers. Then `shop` crashes, and broker 2 dies with its only replica.
+const NIGHT: &str = r#"
+scenario = { format = 1, duration = "120s", start = "2026-01-01T03:00:00Z" }
+cluster = { brokers = 2 }
+topic = [
+    { name = "orders", partitions = 1, replication-factor = 1, leaders = [1] },
+    { name = "pay", partitions = 1, replication-factor = 1, leaders = [2] },
+]
+timeline = [
+    { at = "11s", do = "disk slow 1 10KiB/s" },
+    { at = "31s", do = "producer crash shop" },
+    { at = "31s", do = "broker kill 2" },
+]
+consumer = [{ group = "billing", topic = "pay", isolation = "read_committed" }]
+prometheus = { naming = "PROFILE", scrape-interval = "5s", evaluation-interval = "5s" }
+rehearsal = { briefing = "You are on call.", cause = "A disk." }
+alert = [{ name = "Late", expr = "vector(time() % 3600) >= 20" }]
+victory = [{ name = "never", metric = "broker.1.UnderReplicatedPartitions", above = 5 }]
+
+[[producer]]
+name = "shop"
+config.buffer.memory = 200000
+load = [{ topic = "orders", rate = 20, value = { bytes = 2000 } }]
+
+[[producer]]
+name = "clicks"
+client = "librdkafka"
+config.queue.buffering.max.messages = 1000
+load = [{ topic = "orders", rate = 5 }]
+
+[[producer]]
+name = "payer"
+config.transactional.id = "payer-1"
+load = [{ topic = "pay", rate = 7, transaction = { every = "50s" } }]
+"#;
+
+fn on_call(profile: &str) -> Session {
+    let (name, text) = ("night".to_owned(), NIGHT.replace("PROFILE", profile));
+    let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
+    begin(&loaded.unwrap(), Some(kdrill::rehearsal::Mode::Operator)).unwrap()
+}
+
+fn stage(profile: &str, size: (u16, u16)) -> Stage {
+    let mut stage = Stage::new("full-buffer", size);
+    let settings = stage.run.model.settings.clone();
+    stage.run = Run::new(on_call(profile), settings, Speed::REAL, Origin::CommandLine);
+    stage.at(25.0)
+}
+
+/// The line of a pane's table that begins with this name.
+fn line(stage: &Stage, pane: Pane, name: &str) -> String {
+    let (scene, area) = (stage.run.scene(), Rect::new(0, 0, 120, 4));
+    let mut buffer = Buffer::empty(Rect::new(0, 0, 121, 4));
+    panel::read(&scene, pane, area).draw(Rect { x: 1, ..area }, &mut buffer);
+    let text = |y| {
+        (1..121)
+            .map(|x| buffer[(x, y)].symbol())
+            .collect::<String>()
+    };
+    let found = (1..4).map(text).find(|it| it.starts_with(name));
+    found.unwrap().replace('▲', " ")
+}
+
+/// Its first cells, without the name.
+fn cells(stage: &Stage, pane: Pane, name: &str, count: usize) -> Vec<String> {
+    let line = line(stage, pane, name);
+    let cells = line.split_whitespace().skip(1).take(count);
+    cells.map(str::to_owned).collect()
+}
+
+fn query(stage: &mut Stage, expr: &str) -> f64 {
+    let output = stage.run.session.command(&format!("query scalar({expr})"));
+    output.unwrap().lines().next().unwrap().parse().unwrap()
+}
+
+#[test]
+fn every_figure_is_what_a_query_or_a_tool_returns_under_every_profile() {
+    for profile in ["kdrill", "strimzi", "jmx", "wikimedia"] {
+        let stage = &mut stage(profile, MEDIUM);
+        let [free, ratio, threads] = [
+            "buffer_available_bytes",
+            "bufferpool_wait_ratio",
+            "waiting_threads",
+        ]
+        .map(|it| {
+            query(
+                stage,
+                &format!("kafka_producer_producer_metrics_{it}{{producer='shop'}}"),
+            )
+        });
+        let used = 200_000.0 - free;
+        assert!(used > 100_000.0 && ratio > 0.0, "{used} {ratio}");
+        let fill = format!(
+            "{} {}",
+            number::percent(used / 200_000.0),
+            number::bytes_f64(used)
+        );
+        assert_eq!(cells(stage, Pane::Fill, "shop", 3).join(" "), fill);
+        let wait = cells(stage, Pane::Wait, "shop", 2);
+        // The pane rounds to 0.01, and `query` to 0.001.
+        assert!((wait[0].parse::<f64>().unwrap() - ratio).abs() <= 0.0055);
+        assert_eq!(wait[1], threads.to_string());
+        let queued = query(stage, "librdkafka_msg_cnt");
+        assert_eq!(
+            cells(stage, Pane::Fill, "clicks", 1),
+            [number::percent(queued / 1000.0)]
+        );
+        assert!(line(stage, Pane::Wait, "clicks").contains("not in librdkafka"));
+
+        let offset = "kafka_topic_partition_current_offset{topic='pay'}";
+        let [now, before, leader, isr, lso_lag] = [
+            offset,
+            &format!("{offset} offset 5s"),
+            "kafka_topic_partition_leader{topic='pay'}",
+            "kafka_topic_partition_in_sync_replica{topic='pay'}",
+            "{__name__=~'kafka_cluster_.artition_.ast.table.ffset.ag',topic='pay'}",
+        ]
+        .map(|it| query(stage, it));
+        let load = [
+            ((now - before) / 5.0).to_string(),
+            leader.to_string(),
+            format!("{isr}/1"),
+        ];
+        assert_eq!(cells(stage, Pane::Partitions, "pay-0", 3), load);
+
+        assert!(lso_lag > 0.0);
+        let tool = "kafka-transactions.sh describe --transactional-id payer-1";
+        let output = stage.run.session.command(tool).unwrap();
+        let tool: Vec<_> = output.lines().nth(1).unwrap().split_whitespace().collect();
+        let open_for = tool[7].parse::<f64>().unwrap() / 1e3;
+        let (lso, [id, producer, state]) = (now - lso_lag, [tool[1], tool[2], tool[4]]);
+        assert_eq!(
+            cells(stage, Pane::Markers, "pay-0", 8).join(" "),
+            format!("{lso_lag} {lso} 1 {producer} {open_for:.1} s {state} {id}")
+        );
+    }
+}
+
+#[test]
+fn figures_change_only_at_a_scrape_and_a_target_that_is_down_leaves_a_gap() {
+    let rows = [
+        (Pane::Fill, "shop"),
+        (Pane::Wait, "shop"),
+        (Pane::Partitions, "pay-0"),
+        (Pane::Markers, "pay-0"),
+    ];
+    for profile in ["kdrill", "jmx"] {
+        let stage = stage(profile, MEDIUM).at(30.0);
+        let first = |stage: &Stage| rows.map(|(pane, name)| cells(stage, pane, name, 2));
+        let before = first(&stage);
+        let stage = stage.at(34.9);
+        assert_eq!(first(&stage), before);
+        let stage = stage.at(35.0);
+        assert_eq!(
+            first(&stage),
+            rows.map(|_| ["no", "data"].map(str::to_owned).to_vec())
+        );
+        let stage = stage.at(45.0);
+        for (pane, name) in rows {
+            let line = line(&stage, pane, name);
+            let has_history = line.contains(|it| ('▁'..='█').contains(&it));
+            assert!(has_history && line.ends_with("     "), "{line}");
+        }
+    }
+}
+
+#[test]
+fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
+    let mut stage = stage("jmx", SMALL).shows("Late");
+    for title in [
+        "1 Buffer fill",
+        "2 bufferpool-wait-ratio",
+        "3 Partitions",
+        "4 Transactions",
+    ] {
+        stage = stage.shows(title);
+    }
+    let stage = stage.type_in("6").shows("hidden until the debrief");
+    let stage = stage.type_in("5").shows("records sent/s").shows("Late");
+    let stage = stage
+        .press(&[KeyCode::F(1)])
+        .shows("shop fill")
+        .shows("03:00:10");
+    let stage = stage.press(&[KeyCode::Left]).shows("payer, pinned");
+    let stage = stage
+        .press(&[KeyCode::F(3)])
+        .shows("payer-1")
+        .lacks("Buffer fill");
+    stage.type_in("i").shows("describe-producers");
+}
+
+#[test]
+fn only_real_exporters_that_are_up_are_served() {
+    for profile in ["kdrill", "jmx"] {
+        let mut session = on_call(profile);
+        let exporter = Exporter::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).unwrap();
+        let mut page = |at| {
+            let _reached = session.advance_to(seconds(at), u64::MAX);
+            exporter.publish(&session);
+            let page = get(exporter.address(), "/metrics");
+            let all = page.clone() + &get(exporter.address(), "/metrics/kdrill");
+            assert!(!all.contains("kdrill_"), "{all}");
+            let has = |name, label| {
+                page.lines()
+                    .any(|it| it.starts_with(name) && it.contains(label))
+            };
+            [
+                has("kafka_producer", "producer=\"shop\""),
+                has(
+                    "kafka_cluster_partition_laststableoffsetlag",
+                    "topic=\"pay\"",
+                ),
+                has("librdkafka_msg_cnt", "clicks"),
+            ]
+        };
+        assert_eq!(page(25.0), [true; 3]);
+        assert_eq!(page(35.0), [false, false, true]);
+    }
+}
