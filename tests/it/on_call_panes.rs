@@ -24,8 +24,8 @@ use crate::support::seconds;
 
 /// A slow disk fills the buffers. Then `shop` crashes, and broker 2 dies with its only replica.
 const NIGHT: &str = r#"
-scenario = { format = 1, duration = "120s", start = "2026-01-01T03:00:00Z" }
-cluster = { brokers = 2 }
+scenario = { format = 1, title = "Night", duration = "120s", start = "2026-01-01T03:00:00Z" }
+cluster = { brokers = 3 }
 topic = [
     { name = "orders", partitions = 1, replication-factor = 1, leaders = [1] },
     { name = "pay", partitions = 1, replication-factor = 1, leaders = [2] },
@@ -35,7 +35,7 @@ timeline = [
     { at = "31s", do = "producer crash shop" },
     { at = "31s", do = "broker kill 2" },
 ]
-consumer = [{ group = "billing", topic = "pay", isolation = "read_committed" }]
+consumer = [{ group = "billing", topic = "pay" }]
 prometheus = { naming = "PROFILE", scrape-interval = "5s", evaluation-interval = "5s" }
 rehearsal = { briefing = "You are on call.", cause = "A disk." }
 alert = [{ name = "Late", expr = "vector(time() % 3600) >= 20" }]
@@ -146,6 +146,12 @@ fn every_figure_is_what_a_query_or_a_tool_returns_under_every_profile() {
             format!("{isr}/1"),
         ];
         assert_eq!(cells(stage, Pane::Partitions, "pay-0", 3), load);
+
+        let lag = query(stage, "kafka_consumergroup_lag");
+        assert_eq!(
+            cells(stage, Pane::Partitions, "pay-0", 5)[3..],
+            [&lag.to_string(), "billing"]
+        );
 
         assert!(lso_lag > 0.0);
         let tool = "kafka-transactions.sh describe --transactional-id payer-1";
