@@ -214,7 +214,7 @@ fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
     let stage = stage.press(&[KeyCode::Left]).shows("payer, pinned");
     let stage = stage
         .press(&[KeyCode::F(3)])
-        .shows("payer-1")
+        .shows("Ongoing")
         .lacks("Buffer fill");
     stage.type_in("i").shows("describe-producers");
 }
