@@ -1,5 +1,6 @@
 //! `kdrill rehearse`: chooses the incident, and plays it in the dashboard or from a script.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -8,6 +9,7 @@ use clap::{Args, ValueEnum};
 
 use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
+use crate::app::headless::options::address;
 use crate::app::refuse;
 use crate::app::rehearse::attempts::{self, Attempt};
 use crate::app::rehearse::{self, Format, Request, Setting, own_cluster, picker};
@@ -72,6 +74,10 @@ pub(super) struct Rehearse {
     options: rehearse::Options,
     #[command(flatten)]
     runbook: ChecklistOptions,
+    /// Serve Prometheus metrics at ADDRESS while you play, such as 127.0.0.1:9464; port 0 picks a
+    /// free port. On call, only the series of real exporters are served.
+    #[arg(long, value_name = "ADDRESS", value_parser = address, conflicts_with = "script")]
+    serve_metrics: Option<SocketAddr>,
 }
 
 impl Rehearse {
@@ -118,6 +124,12 @@ impl Rehearse {
         if is_interactive {
             return self.on_screen(&request, checklist);
         }
+        if self.serve_metrics.is_some() {
+            return Err(refuse(
+                "error: --serve-metrics requires a terminal: without one, a rehearsal ends at once"
+                    .to_owned(),
+            ));
+        }
         rehearse::execute(&request, &self.options).map(Into::into)
     }
 
@@ -147,6 +159,7 @@ impl Rehearse {
             session.hide_name();
         }
         let extras = Extras {
+            exporter: dashboard::serve(self.serve_metrics)?,
             checklist,
             ..Extras::default()
         };

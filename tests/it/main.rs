@@ -43,6 +43,7 @@ mod monitoring;
 mod narration;
 mod observed;
 mod old_versions;
+mod on_call_panes;
 mod openmetrics;
 mod operator;
 mod operator_mode;
