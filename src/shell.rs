@@ -106,6 +106,8 @@ pub(crate) struct State {
     pub(crate) folders: Vec<PathBuf>,
     /// When each process was last asked to start.
     starts: SortedMap<Process, SimTime>,
+    /// When each broker or producer was last stopped by scaling its workload down.
+    scaled_down: SortedMap<Process, SimTime>,
     /// The credentials in everything that has entered the shell.
     pub(crate) secrets: Secrets,
     pub(crate) status: u8,

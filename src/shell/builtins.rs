@@ -199,7 +199,7 @@ impl Machine<'_> {
     }
 
     pub(super) fn print_variables(&mut self) -> Status {
-        let mut text = String::new();
+        let mut text = self.host_variables();
         for (name, value) in &self.state.variables {
             append(&mut text, format_args!("{name}={}\n", expand::shown(value)));
         }

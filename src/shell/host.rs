@@ -325,10 +325,7 @@ impl Machine<'_> {
                 let start = simulation.deployed_at(it).unwrap_or(SimTime::ZERO);
                 // Scaling up creates a new pod, which has no history.
                 if life.restarts > 0 && life.started == start && !life.is_down {
-                    life = Life {
-                        started: start,
-                        ..Life::default()
-                    };
+                    life = Life::new(start);
                 }
                 (Some(simulation.consumer(it).state), start)
             }

@@ -4,6 +4,7 @@ mod blocks;
 mod evidence;
 mod filters;
 mod hosts;
+mod kubernetes;
 mod markdown;
 mod prompt;
 mod runbook_lines;

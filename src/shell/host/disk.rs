@@ -16,7 +16,7 @@ use crate::text::strings::append;
 const FILLER: &str = "debug.log";
 const DEVICE: &str = "sdb";
 /// The free space that is shown for a disk without `disk-size`.
-const UNLIMITED_BYTES: u64 = 1 << 40;
+pub(super) const UNLIMITED_BYTES: u64 = 1 << 40;
 /// The throughput against which the utilization of a disk without a limit is shown.
 const UNLIMITED_RATE: f64 = 1e9;
 

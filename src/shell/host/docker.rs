@@ -125,7 +125,7 @@ impl Machine<'_> {
             }
             "client".clone_into(&mut host);
         }
-        self.on_host(&host, &options.operands)
+        self.in_container(&host, &options.operands)
     }
 
     fn docker_ps(&mut self, words: &[String], is_compose: bool) -> Status {

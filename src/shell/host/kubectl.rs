@@ -1,29 +1,51 @@
 //! `kubectl`. Brokers are the stateful set `kafka`, and each client is a deployment.
 
-use super::{Control, Phase, exit_code, row, table};
+mod describe;
+mod events;
+mod platform;
+mod releases;
+
+use super::{Control, Phase, row, table};
 use crate::logs::processes::Exit;
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::options::Options;
-use crate::shell::{clock, expand, filters, tool};
+use crate::shell::{clock, expand, filters};
 use crate::sim::fact::BrokerState;
 use crate::sim::log_event::Process;
-use crate::sim::time::SimTime;
 use crate::text::pattern::is_in;
-use crate::text::strings::append;
+use platform::{RESIZE, VOLUMES};
 
 const OPTIONS: &str = "namespace,n= context= kubeconfig= c,container= A,all-namespaces i,stdin \
     t,tty q,quiet o,output= l,selector= w,watch no-headers all force grace-period= now wait? \
     timeout= replicas= n,tail= S,since,since-time= f,follow p,previous timestamps all-containers \
-    prefix for= show-labels to-revision=";
-const VERBS: &str = "use get, describe, logs, exec, delete pod, rollout restart, status or undo, wait, \
-    scale, set env or cp";
+    prefix for= show-labels to-revision= revision= list sort-by= field-selector= types=";
+const VERBS: &str = "use get, describe, events, logs, exec, delete pod, wait, scale, set env, \
+    patch pvc, cp, or rollout restart, status, history or undo";
+const TOP: &str = "`kubectl top` is not simulated; use `query jvm_memory_used_bytes` or `iostat`";
 const PODS: &str = "pod pods po";
 const WORKLOADS: &str = "deployment deployments deploy statefulset statefulsets sts";
 /// A rollout checks this often whether a pod is ready.
 const PROBE_SECONDS: u64 = 5;
 
+const fn workload_kind(process: Process) -> &'static str {
+    match process {
+        Process::Broker(_) => "statefulset",
+        _ => "deployment",
+    }
+}
+
 impl Machine<'_> {
     pub(super) fn kubectl(&mut self, words: &[String]) -> Status {
+        // These have options of their own.
+        let start = Options::parse_until(words, OPTIONS, 0)?.operands;
+        match start.first().map(String::as_str) {
+            Some("patch") => return self.patch(words),
+            Some("top") => return Err(unsupported(TOP)),
+            Some("edit") if start.iter().any(|it| it.starts_with("pvc")) => {
+                return Err(unsupported(format!("editing is not simulated; {RESIZE}")));
+            }
+            _ => {}
+        }
         // Without `--`, the command of `exec` starts after the pod.
         let is_old_exec = words.iter().any(|it| it == "exec") && !words.iter().any(|it| it == "--");
         let last = if is_old_exec { 2 } else { usize::MAX };
@@ -32,11 +54,23 @@ impl Machine<'_> {
         if is_in(&verb, "rollout set") {
             verb = format!("{verb} {}", options.shift("a subcommand")?);
         }
+        let is_events = |it: &String| is_in(it, "events event ev");
+        if verb == "get" && options.operands.first().is_some_and(is_events) {
+            verb = "events".to_owned();
+            options.operands.remove(0);
+        }
+        if verb != "events" && (options.has("sort-by") || options.has("field-selector")) {
+            return Err(unsupported(
+                "only events can be sorted or selected by field; use `sort` or `grep`",
+            ));
+        }
         match verb.as_str() {
             "exec" => {
                 let pod = options.shift("a pod")?;
-                self.on_host(pod.rsplit('/').next().unwrap_or(&pod), &options.operands)
+                self.in_container(pod.rsplit('/').next().unwrap_or(&pod), &options.operands)
             }
+            "events" => self.print_events(&options),
+            "rollout history" => self.history(&mut options),
             "cp" => self.copy_operands(&options),
             "get" => self.get(&mut options),
             "describe" => self.describe(&mut options),
@@ -59,7 +93,7 @@ impl Machine<'_> {
         let kind = first.split(['/', '.']).next().unwrap_or_default();
         let is_workload = is_in(kind, WORKLOADS);
         if !is_workload && !is_in(kind, PODS) {
-            let hint = "only pods, deployments and stateful sets are";
+            let hint = "use pods, deployments, statefulsets, or `get` of events, nodes or pvc";
             return Err(unsupported(format!(
                 "the resource type `{kind}` is not simulated\n{hint}"
             )));
@@ -75,6 +109,11 @@ impl Machine<'_> {
             } else {
                 self.find(name)?
             });
+        }
+        if !is_workload && !processes.is_empty() && self.pods(&processes).is_empty() {
+            let name = self.host_name(processes[0]);
+            let text = format!("pods \"{name}\" not found\nits workload is scaled down");
+            return Err(Stop::Failed(problem(&text)));
         }
         if options.operands.is_empty() {
             processes = self.selected(options.value("l"))?;
@@ -123,29 +162,68 @@ impl Machine<'_> {
         workloads
     }
 
+    /// The ready and the desired replicas of a workload.
+    fn replicas(&self, processes: &[Process]) -> (usize, usize) {
+        let pods = self.pods(processes);
+        let ready = (pods.iter()).filter(|it| self.see(**it).phase == Phase::Running);
+        (ready.count(), pods.len())
+    }
+
     fn get(&mut self, options: &mut Options) -> Status {
+        let first = options.operands.first().cloned().unwrap_or_default();
+        let (kind, mut rows) = if is_in(&first, "nodes node no") {
+            ("node", self.node_rows())
+        } else if is_in(&first, VOLUMES) {
+            if !self.is_captured() {
+                self.note(&format!("note: {RESIZE}, or `kubectl patch pvc`"));
+            }
+            ("persistentvolumeclaim", self.volume_rows())
+        } else {
+            return self.get_pods(options);
+        };
+        let names = &options.operands[1..];
+        expand::check_set(names)?;
+        if let Some(name) = names
+            .iter()
+            .find(|it| rows.iter().all(|row| row[0] != **it))
+        {
+            return Err(Stop::Failed(problem(&format!("{kind} `{name}` not found"))));
+        }
+        rows.retain(|it| names.is_empty() || it[0] == "NAME" || names.contains(&it[0]));
+        self.print_rows(kind, &rows, options)
+    }
+
+    fn get_pods(&mut self, options: &mut Options) -> Status {
         let (is_workload, processes) = self.resources(options)?;
         self.inspected_pods(options, &processes);
-        let is_ready = |it: &&Process| self.see(**it).phase == Phase::Running;
-        let (mut rows, kind) = (
-            Vec::new(),
-            if is_workload {
-                "deployment.apps"
-            } else {
-                "pod"
-            },
-        );
-        if is_workload {
-            rows.push(row(&["NAME", "READY", "AGE"]));
-            for (name, pods) in self.workloads(&processes) {
-                let pods = self.deployed(&pods);
-                let ready = format!("{}/{}", pods.iter().filter(is_ready).count(), pods.len());
-                rows.push(row(&[&name, &ready, &self.age_of(SimTime::ZERO)]));
-            }
-        } else {
-            rows.push(row(&["NAME", "READY", "STATUS", "RESTARTS", "AGE"]));
-            rows.extend(self.deployed(&processes).iter().map(|it| self.pod_row(*it)));
+        if matches!(options.value("o"), Some("yaml" | "json")) {
+            return self.print(&self.manifests(is_workload, &processes, options));
         }
+        let (kind, narrow, mut rows) = if is_workload {
+            let mut rows = vec![row(&["NAME", "READY", "AGE", "IMAGES"])];
+            for (name, pods) in self.workloads(&processes) {
+                let (ready, desired) = self.replicas(&pods);
+                let created = self.releases(&pods).first().map(|it| it.at.min(self.now()));
+                let (age, image) = (self.age_of(created.unwrap_or_default()), self.image(&pods));
+                rows.push(row(&[&name, &format!("{ready}/{desired}"), &age, &image.0]));
+            }
+            ("deployment.apps", 3, rows)
+        } else {
+            let header = "NAME READY STATUS RESTARTS AGE IP NODE ZONE".split(' ');
+            let mut rows = vec![header.map(str::to_owned).collect()];
+            rows.extend(self.pods(&processes).iter().map(|it| self.pod_row(*it)));
+            ("pod", 5, rows)
+        };
+        if options.value("o") != Some("wide") {
+            for row in &mut rows {
+                row.truncate(narrow);
+            }
+        }
+        self.print_rows(kind, &rows, options)
+    }
+
+    /// Prints a header and rows that start with a name, in the format of `-o`.
+    fn print_rows(&mut self, kind: &str, rows: &[Vec<String>], options: &Options) -> Status {
         let names = rows[1..].iter().map(|it| it[0].as_str());
         let text = match options.value("o") {
             None | Some("wide") => table(&rows[usize::from(options.has("no-headers"))..]),
@@ -153,7 +231,7 @@ impl Machine<'_> {
             Some("jsonpath={.items[*].metadata.name}") => names.collect::<Vec<_>>().join(" "),
             Some("jsonpath={.items[0].metadata.name}") => names.take(1).collect(),
             Some(other) => {
-                let hint = "use `-o wide`, `-o name` or `kubectl describe pod`";
+                let hint = "use `-o wide`, `-o name` or `-o yaml` of a pod or deployment";
                 return Err(unsupported(format!(
                     "kubectl: the output `{other}` is not supported\n{hint}"
                 )));
@@ -166,7 +244,7 @@ impl Machine<'_> {
     }
 
     fn pod_row(&self, process: Process) -> Vec<String> {
-        let seen = self.see(process);
+        let seen = self.pod(process);
         let (ready, status) = match seen.phase {
             Phase::Created => ("0/1", "Pending"),
             Phase::Starting if seen.life.is_down => ("0/1", "ContainerCreating"),
@@ -180,57 +258,9 @@ impl Machine<'_> {
             0 => "0".to_owned(),
             count => format!("{count} ({} ago)", self.age_of(seen.life.started)),
         };
-        let age = self.age_of(self.created(process).unwrap_or_default().min(self.now()));
-        row(&[&self.host_name(process), ready, status, &restarts, &age])
-    }
-
-    fn describe(&mut self, options: &mut Options) -> Status {
-        let (_, processes) = self.resources(options)?;
-        self.inspected_pods(options, &processes);
-        let mut pods = Vec::new();
-        for process in self.deployed(&processes) {
-            let (seen, mut text) = (self.see(process), String::new());
-            let time = |at| self.time_of(at, "%a, %d %b %Y %T +0000");
-            let mut line = |name: &str, value: &dyn std::fmt::Display| {
-                append(&mut text, format_args!("{name:<20}{value}\n"));
-            };
-            line("Name:", &self.host_name(process));
-            line("Labels:", &format!("app={}", self.service_name(process)));
-            let is_ended = matches!(seen.phase, Phase::Ended(_));
-            if seen.is_up() && !seen.life.is_down {
-                line("State:", &"Running");
-                line("  Started:", &time(seen.since));
-            } else if !is_ended {
-                line("State:", &"Waiting");
-            }
-            if let Some((at, exit)) = seen.life.last_exit {
-                line(
-                    if is_ended { "State:" } else { "Last State:" },
-                    &"Terminated",
-                );
-                line(
-                    "  Reason:",
-                    &if exit == Exit::Stopped {
-                        "Completed"
-                    } else {
-                        "Error"
-                    },
-                );
-                line("  Exit Code:", &exit_code(exit));
-                line("  Finished:", &time(at));
-            }
-            line(
-                "Ready:",
-                &if seen.phase == Phase::Running {
-                    "True"
-                } else {
-                    "False"
-                },
-            );
-            line("Restart Count:", &seen.life.restarts);
-            pods.push(text);
-        }
-        self.print(&pods.join("\n"))
+        let (name, age) = (self.host_name(process), self.age_of(seen.life.created));
+        let [ip, node, zone] = self.placement(process);
+        row(&[&name, ready, status, &restarts, &age, &ip, &node, &zone])
     }
 
     fn pod_logs(&mut self, options: &mut Options) -> Status {
@@ -246,7 +276,7 @@ impl Machine<'_> {
         let mut selection = self.selection(options)?;
         let epoch = |at| Some(clock::epoch_ms(self.backend.simulation(), at));
         if let [process] = processes[..] {
-            let life = self.see(process).life;
+            let life = self.pod(process).life;
             let mut start = life.started;
             if options.has("p") && !life.is_down {
                 let (ended, _) = life.last_exit.ok_or_else(|| {
@@ -291,10 +321,8 @@ impl Machine<'_> {
 
     fn report(&mut self, processes: &[Process], what: &str) -> Status {
         let workloads = self.workloads(processes).into_iter();
-        let lines = workloads.map(|(name, pods)| match pods[0] {
-            Process::Broker(_) => format!("statefulset.apps/{name} {what}"),
-            _ => format!("deployment.apps/{name} {what}"),
-        });
+        let lines =
+            workloads.map(|(name, pods)| format!("{}.apps/{name} {what}", workload_kind(pods[0])));
         self.print(&filters::unlines(lines))
     }
 
@@ -331,29 +359,6 @@ impl Machine<'_> {
         Ok(0)
     }
 
-    fn undo(&mut self, options: &mut Options) -> Status {
-        let revision: usize = options.number("to-revision")?.unwrap_or(0);
-        let (is_workload, processes) = self.resources(options)?;
-        if !is_workload || options.operands.is_empty() && !options.has("l") {
-            return Err("usage: kubectl rollout undo deployment/NAME [--to-revision=N]".into());
-        }
-        if processes.iter().any(|it| matches!(it, Process::Broker(_))) {
-            return Err(unsupported(
-                "the brokers' revisions are not simulated\nuse `kafka-configs.sh --alter`",
-            ));
-        }
-        for (service, pods) in self.workloads(&processes) {
-            let name = match pods[..] {
-                [only @ Process::Producer(_)] => self.grammar_name(only),
-                _ => service,
-            };
-            let mut words = vec!["rollback".to_owned(), name];
-            words.extend((revision > 0).then(|| format!("--to-revision={revision}")));
-            self.ask(&tool::join(&words))?;
-        }
-        self.report(&processes, "rolled back")
-    }
-
     fn await_ready(&mut self, options: &mut Options) -> Status {
         let condition = options.value("for").map(str::to_lowercase);
         if condition.is_some_and(|it| !is_in(&it, "condition=ready condition=available")) {
@@ -384,40 +389,4 @@ impl Machine<'_> {
         }
         self.report(&processes, "scaled")
     }
-
-    fn set_env(&mut self, options: &mut Options) -> Status {
-        let operands = std::mem::take(&mut options.operands).into_iter();
-        let (settings, names): (Vec<_>, Vec<_>) = operands.partition(|it| it.contains('='));
-        options.operands = names;
-        let (_, processes) = self.resources(options)?;
-        expand::check_set(&settings)?;
-        if settings.is_empty() || options.operands.is_empty() {
-            return Err("usage: kubectl set env deployment/NAME KEY=VALUE…".into());
-        }
-        if processes.iter().any(|it| matches!(it, Process::Broker(_))) {
-            let hint = "change a broker with `kafka-configs.sh --alter`";
-            return Err(unsupported(format!(
-                "the brokers' environment is not simulated\n{hint}"
-            )));
-        }
-        for (_, name) in self.grammar_names(&processes) {
-            let mut words = vec!["deploy".to_owned(), name];
-            words.extend(settings.iter().map(|it| setting(it)));
-            self.ask(&tool::join(&words))?;
-        }
-        self.report(&processes, "env updated")
-    }
-}
-
-/// `KAFKA_PRODUCER_LINGER_MS=5` as `linger.ms=5`.
-fn setting(variable: &str) -> String {
-    let (name, value) = variable.split_once('=').unwrap_or((variable, ""));
-    if name.contains(char::is_lowercase) {
-        return variable.to_owned();
-    }
-    let prefixes = ["SPRING_", "KAFKA_", "PRODUCER_", "CONSUMER_", "PROPERTIES_"];
-    let key = prefixes
-        .iter()
-        .fold(name, |name, it| name.strip_prefix(it).unwrap_or(name));
-    format!("{}={value}", key.to_lowercase().replace('_', "."))
 }

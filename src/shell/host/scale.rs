@@ -1,7 +1,8 @@
 //! Scales a workload, and tells which of its processes have a pod or container.
 
-use super::Control;
-use crate::shell::machine::{Machine, Stop, unsupported};
+use super::{Control, Phase, Seen};
+use crate::logs::processes::Life;
+use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::tool;
 use crate::sim::config::Peer;
 use crate::sim::log_event::Process;
@@ -20,6 +21,51 @@ impl Machine<'_> {
     pub(super) fn deployed(&self, processes: &[Process]) -> Vec<Process> {
         let all = processes.iter().copied();
         all.filter(|it| self.created(*it).is_some()).collect()
+    }
+
+    /// When a broker or producer was scaled away, unless a rewind has undone that.
+    fn scaled_down(&self, process: Process) -> Option<SimTime> {
+        let at = self.state.scaled_down.get(&process).copied();
+        at.filter(|it| *it <= self.now())
+    }
+
+    /// [`Self::deployed`], without brokers and producers that have ended because of scaling.
+    pub(super) fn pods(&self, processes: &[Process]) -> Vec<Process> {
+        let mut pods = self.deployed(processes);
+        pods.retain(|&process| {
+            let seen = self.see(process);
+            let is_gone = |at| matches!(seen.phase, Phase::Ended(_)) && seen.life.started <= at;
+            !self.scaled_down(process).is_some_and(is_gone)
+        });
+        pods
+    }
+
+    /// [`Self::see`] for a pod, whose history starts with its release or with scaling up.
+    pub(super) fn pod(&self, process: Process) -> Seen {
+        let mut seen = self.see(process);
+        let life = &mut seen.life;
+        let is_new = |at| (life.previous_start..=life.started).contains(&at);
+        if life.restarts > 0 && !life.is_down && self.scaled_down(process).is_some_and(is_new) {
+            *life = Life::new(life.started);
+        }
+        let start = match process {
+            Process::Producer(it) => self.backend.simulation().config().producers[it.index()].start,
+            _ => self.created(process).unwrap_or_default(),
+        };
+        life.created = life.created.max(start).min(self.now());
+        seen
+    }
+
+    /// Runs a command in a container, which must be running.
+    pub(super) fn in_container(&mut self, name: &str, command: &[String]) -> Status {
+        let processes = self.find(name).unwrap_or_default();
+        let is_ended = |it: &Process| matches!(self.see(*it).phase, Phase::Ended(_));
+        if !processes.is_empty() && processes.iter().all(is_ended) {
+            return Err(Stop::Failed(problem(&format!(
+                "the container `{name}` is not running\nuse `ssh {name} COMMAND` for its host"
+            ))));
+        }
+        self.on_host(name, command)
     }
 
     /// The processes that have a pod. Starting also brings back a group that is scaled to zero.
@@ -56,7 +102,9 @@ impl Machine<'_> {
     pub(super) fn scale_workload(&mut self, pods: &[Process], replicas: usize) -> Result<(), Stop> {
         self.check_replicas(pods, replicas)?;
         let Some(&first @ Process::Consumer(member)) = pods.first() else {
+            let (now, removed) = (self.now(), self.pods(&pods[replicas..]));
             self.control(&pods[replicas..], Control::Stop)?;
+            (self.state.scaled_down).extend(removed.into_iter().map(|it| (it, now)));
             return self.control(&pods[..replicas], Control::Start).map(drop);
         };
         let (name, deployed) = (self.service_name(first), self.deployed(pods));

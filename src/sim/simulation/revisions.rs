@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use crate::kafka::config::shown;
-use crate::sim::config::{Config, ConsumerConfig, ProducerConfig};
+use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig};
 use crate::sim::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
 use crate::sim::environment::{ClientHost, ClientIndex, Environment};
 use crate::sim::operation::{Operation, Step};
@@ -76,6 +76,17 @@ impl Template {
         let instance = (self.instance.iter()).map(|it| (INSTANCE_ID.to_owned(), it.to_string()));
         let given = given.map(|(key, value)| (key.clone(), shown(key, value).to_owned()));
         given.chain(instance).collect()
+    }
+
+    /// The client library and its version.
+    pub(crate) fn library(&self) -> String {
+        match &self.client {
+            Client::Producer(producer) => match &producer.client {
+                ClientConfig::Java(it) => format!("kafka-clients-{}", it.version),
+                ClientConfig::Rdkafka(it) => format!("librdkafka-{}", it.version),
+            },
+            Client::Consumer(it) => format!("kafka-clients-{}", it.settings.version),
+        }
     }
 
     /// Puts it into a configuration.
@@ -237,12 +248,12 @@ impl Simulation {
         undone.retain(|it| it.target.within(&deploy.target).is_some());
         let mut deploy = deploy.clone();
         if let Target::Producers(all) = &mut deploy.target {
-            let has = |target: &Target, producer| matches!(target, Target::Producers(it) if it.binary_search(producer).is_ok());
-            *all = (all
-                .iter()
-                .filter(|it| undone.iter().any(|by| has(&by.target, *it))))
-            .copied()
-            .collect();
+            all.retain(|producer| {
+                undone.iter().any(|release| match &release.target {
+                    Target::Producers(it) => it.binary_search(producer).is_ok(),
+                    Target::Group(_) => false,
+                })
+            });
         }
         let changes = &mut deploy.application;
         changes.rate = undone.iter().find_map(|it| it.changes.rate);

@@ -74,7 +74,7 @@ fn a_deleted_pod_stops_in_order_and_starts_again() {
         .shows("kubectl logs -p kafka-2 | tail -1", "shut down completed")
         .prints("kubectl get pods -l app=kafka -o name | wc -l", "4\n")
         .fails("kubectl delete pod zookeeper-1", "no host")
-        .fails("kubectl get pvc", "not simulated");
+        .fails("kubectl get ingress", "not simulated");
 }
 
 #[test]
@@ -141,6 +141,8 @@ fn hidden_causes_do_not_show() {
     for text in [
         "kubectl get pods",
         "kubectl describe pods",
+        "kubectl get events",
+        "kubectl get nodes",
         "docker ps -a",
         "ssh kafka-1 systemctl status kafka -n 0",
         "ssh kafka-2 systemctl status kafka -n 0",

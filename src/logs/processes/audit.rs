@@ -1,0 +1,81 @@
+//! The latest applied changes, and the latest starts and exits of processes.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use super::Change;
+use crate::sim::command::Command;
+use crate::sim::config::Config;
+use crate::sim::deploy::Target;
+use crate::sim::event_batch::{Emitted, EventBatch};
+use crate::sim::extension::Occurrence;
+use crate::sim::fact::Fact;
+use crate::sim::log_event::Process;
+use crate::sim::operation::{Operation, Step};
+use crate::sim::time::SimTime;
+
+/// Of each kind, so that a crash loop does not displace the change that caused it.
+const ENTRIES_MAX: usize = 1_000;
+
+/// Oldest first.
+type Entries<T> = Arc<VecDeque<(SimTime, T)>>;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Audit {
+    /// Includes faults, which readers must not reveal.
+    pub(crate) operations: Entries<Arc<Operation>>,
+    pub(crate) processes: Entries<Change>,
+}
+
+pub(super) fn push<T: Clone>(entries: &mut Entries<T>, at: SimTime, entry: T) {
+    let entries = Arc::make_mut(entries);
+    if entries.len() == ENTRIES_MAX {
+        entries.pop_front();
+    }
+    entries.push_back((at, entry));
+}
+
+impl Audit {
+    pub(super) fn observe(&mut self, batch: &EventBatch) {
+        for event in &batch.events {
+            let operation = match event {
+                Emitted::Fact(stamped) => match &stamped.fact {
+                    Fact::CommandApplied(it) if !matches!(**it, Command::Inquire(_)) => {
+                        Some(Arc::new(Command::clone(it).into()))
+                    }
+                    _ => None,
+                },
+                Emitted::Occurrence(it) => match it.occurrence {
+                    Occurrence::OperationApplied(_) => it.operation.clone(),
+                    _ => None,
+                },
+            };
+            if let Some(operation) = operation {
+                push(&mut self.operations, event.at(), operation);
+            }
+        }
+    }
+
+    /// Whether a deploy is why a process that started at `started` ends or starts at `at`.
+    pub(super) fn replaces(
+        &self,
+        process: Process,
+        (started, at): (SimTime, SimTime),
+        config: &Config,
+    ) -> bool {
+        let is_target = |target: &Target| match (target, process) {
+            (Target::Producers(all), Process::Producer(it)) => all.binary_search(&it).is_ok(),
+            (Target::Group(group), Process::Consumer(it)) => {
+                config.consumers[it.index()].group == *group
+            }
+            _ => false,
+        };
+        let since = self.operations.iter().rev();
+        let mut since = since.take_while(|it| started < it.0 || at <= it.0);
+        since.any(|(applied, operation)| {
+            // Scaling acts at once, but a release waits for the old process to close.
+            matches!(&operation.steps[..], [Step::Deploy(it)] if is_target(&it.target)
+                && (*applied == at || *applied < at && !it.only_scales()))
+        })
+    }
+}
