@@ -90,9 +90,15 @@ impl fmt::Display for Untypable {
 
 impl std::error::Error for Untypable {}
 
-/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it.
-pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit> {
-    let (set, mode) = (options.overrides(), options.mode);
+/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it, and so does
+/// `replay`, the command that opens a variant again.
+pub(crate) fn execute(
+    request: &Request,
+    options: &Options,
+    replay: Option<String>,
+) -> Result<Exit, Exit> {
+    let set = options.overrides();
+    let mode = options.mode.or(replay.as_ref().map(|_| Mode::default()));
     let scenario = open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
     let lines = match &request.script {
         Some(path) => read_script(path).map_err(refuse)?,
@@ -101,6 +107,7 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let file = open_debrief(request, scenario.files().iter().chain(&request.script))?;
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode.unwrap_or_default());
+    session.set_replay(replay);
     let progress = supervise(&session.scenario().name, None);
     if let Err(problem) = play(&mut session, &lines) {
         drop(progress);

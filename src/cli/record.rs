@@ -10,6 +10,7 @@ use super::{LooksArgs, MonitorOptions};
 use crate::app::recording::attempt::Attempt;
 use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
+use crate::app::rehearse::own_cluster::variant_number;
 use crate::os::{Exit, protect_inputs};
 use crate::scenario::Overrides;
 use crate::sim::time::SimSpan;
@@ -88,7 +89,11 @@ pub(super) struct Record {
     script: Option<PathBuf>,
     /// The variant of the incident that --script plays; 0 by default.
     #[arg(long, value_name = "N", requires = "script", display_order = 0)]
+    #[arg(value_parser = variant_number())]
     variant: Option<u64>,
+    /// The scenario that the incident of --script is applied to.
+    #[arg(long, value_name = "SCENARIO", requires = "script", display_order = 0)]
+    on: Option<PathBuf>,
 }
 
 impl Record {
@@ -99,7 +104,8 @@ impl Record {
             args.keys
                 .iter()
                 .chain(&args.looks.config)
-                .chain(&self.script),
+                .chain(&self.script)
+                .chain(&self.on),
         )?;
         let script = args
             .keys
@@ -133,6 +139,7 @@ impl Record {
             attempt: self.script.map(|script| Attempt {
                 script,
                 variant: self.variant.unwrap_or(0),
+                on: self.on,
             }),
             keeps_fps: matches.value_source("fps") == Some(ValueSource::CommandLine),
         };

@@ -10,9 +10,9 @@ use clap::{Args, ValueEnum};
 use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
 use crate::app::headless::options::address;
-use crate::app::refuse;
 use crate::app::rehearse::attempts::{self, Attempt};
 use crate::app::rehearse::{self, Format, Request, Setting, own_cluster, picker};
+use crate::app::{recording, refuse};
 use crate::os::{Exit, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
 use crate::scenario::{Source, select};
@@ -86,6 +86,11 @@ impl Rehearse {
         let checklist = self.runbook.open(has_terminal(), args.debrief.as_deref())?;
         let set = &self.options.overrides();
         let is_interactive = has_terminal() && args.script.is_none();
+        if self.serve_metrics.is_some() && !is_interactive {
+            return Err(refuse(
+                "error: --serve-metrics requires a terminal: without one, a rehearsal ends at once",
+            ));
+        }
         let named = args.scenario.as_ref().map(named_incident);
         let named = named.transpose().map_err(refuse)?;
         let own = &self.options.own;
@@ -107,12 +112,15 @@ impl Rehearse {
         };
         // A combined scenario does not refer to the incident's file.
         protect_inputs(args.debrief.as_deref(), &args.scenario)?;
-        let source = match named {
-            Some(incident) => own_cluster::arrange(&incident, setting),
+        let arranged = match named.zip(args.scenario.as_ref()) {
+            Some((incident, name)) => own_cluster::arrange(&incident, setting)
+                .map(|source| (name.display().to_string(), source)),
             None => self.any_incident(setting),
         };
+        let (name, source) = arranged.map_err(refuse)?;
+        let arguments = setting.arguments(&name);
         let request = Request {
-            source: source.map_err(refuse)?,
+            source,
             seed,
             script: args.script.clone(),
             debrief: args.debrief.clone(),
@@ -122,18 +130,14 @@ impl Rehearse {
             },
         };
         if is_interactive {
-            return self.on_screen(&request, checklist);
+            return self.on_screen(&request, checklist, &arguments);
         }
-        if self.serve_metrics.is_some() {
-            return Err(refuse(
-                "error: --serve-metrics requires a terminal: without one, a rehearsal ends at once"
-                    .to_owned(),
-            ));
-        }
-        rehearse::execute(&request, &self.options).map(Into::into)
+        let replay = (variant > 0).then(|| replay_command(&arguments));
+        rehearse::execute(&request, &self.options, replay).map(Into::into)
     }
 
-    fn any_incident(&self, setting: Setting<'_>) -> Result<Source, String> {
+    /// The name of a drawn incident, and that incident in `setting`.
+    fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Source), String> {
         let (draw, level) = (setting.seed.unwrap_or(setting.variant), self.args.level);
         if setting.on.is_some() {
             return own_cluster::arrange_any(draw, level, setting);
@@ -143,18 +147,26 @@ impl Rehearse {
         // With a seed or variant of one's own the same incident comes again.
         let is_chosen = self.args.seed.is_some() || self.options.own.variant > Some(0);
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
-        let incident = picker::pick_for(setting.variant, draw, level, last);
-        let incident = incident.ok_or("error: the library has no incident of this level")?;
-        own_cluster::arrange(&incident, setting)
+        let name = picker::pick_for(setting.variant, draw, level, last);
+        let name = name.ok_or("error: the library has no incident of this level")?;
+        let source = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
+        Ok((name, source))
     }
 
-    fn on_screen(&self, request: &Request, checklist: Option<Checklist>) -> Result<ExitCode, Exit> {
+    /// `arguments` select the same incident again.
+    fn on_screen(
+        &self,
+        request: &Request,
+        checklist: Option<Checklist>,
+        arguments: &str,
+    ) -> Result<ExitCode, Exit> {
         let (screen, set) = (&self.args.screen, self.options.overrides());
         let scenario =
             rehearse::open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.looks.config);
         let file = rehearse::open_debrief(request, inputs)?;
         let mut session = rehearse::begin(&scenario, self.options.mode).map_err(refuse)?;
+        session.set_replay(Some(replay_command(arguments)));
         if self.args.scenario.is_none() {
             session.hide_name();
         }
@@ -165,10 +177,12 @@ impl Rehearse {
         };
         let outcome = dashboard::show(Start::Run(Box::new(session)), screen, extras)?;
         let is_decided = (outcome.run.as_ref()).is_some_and(|run| run.is_decided());
-        let Some(review) = outcome.run.and_then(|mut run| run.review()) else {
+        let reviewed = outcome.run.and_then(|mut run| Some((run.review()?, run)));
+        let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());
         };
         let exit = rehearse::publish_review(&review, file, request.format);
+        recording::attempt::save(&run.session, arguments);
         if is_decided && review.is_scored {
             remember(&review.debrief);
         }
@@ -179,6 +193,10 @@ impl Rehearse {
             exit => exit.into(),
         })
     }
+}
+
+fn replay_command(arguments: &str) -> String {
+    format!("kdrill rehearse {arguments}")
 }
 
 /// A seed that nobody has seen.

@@ -1,8 +1,7 @@
 //! Shows simulated times on the clock of logs and tools.
 
 use crate::sim::time::SimTime;
-
-const DAY_SECONDS: i64 = 86_400;
+use crate::text::number;
 
 /// The start of the run in milliseconds since 1970; `None` shows seconds since that start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,14 +13,7 @@ impl Clock {
         let Some(start) = self.0 else {
             return format!("{seconds:.1} s");
         };
-        let millis = start.max(0) + (seconds * 1e6).round() as i64 / 1_000;
-        let of_day = millis / 1_000 % DAY_SECONDS;
-        format!(
-            "{:02}:{:02}:{:02}",
-            of_day / 3_600,
-            of_day / 60 % 60,
-            of_day % 60
-        )
+        number::time_of_day(start.max(0) + (seconds * 1e6).round() as i64 / 1_000)
     }
 
     /// `HH:MM:SS` in UTC, or `12.500s`.

@@ -38,21 +38,8 @@ impl Session {
     }
 
     /// Sets the command with which the debrief says to replay the incident.
-    pub(crate) fn set_replay(&mut self, command: String) {
-        self.attempt.replay = Some(command);
-    }
-
-    /// The command that opens the same variant again.
-    pub(super) fn replay(&self) -> Option<String> {
-        let (variant, name) = (
-            self.playbook().variant,
-            shell_words::quote(&self.scenario.name),
-        );
-        let seed = self.scenario.origin.overrides.seed;
-        let seed = seed.map_or_else(String::new, |it| format!(" --seed {it}"));
-        let own =
-            || (variant > 0).then(|| format!("kdrill rehearse {name} --variant {variant}{seed}"));
-        self.attempt.replay.clone().or_else(own)
+    pub(crate) fn set_replay(&mut self, command: Option<String>) {
+        self.attempt.replay = command;
     }
 
     /// The scenario's name, as the player may see it.

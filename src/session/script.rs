@@ -114,7 +114,7 @@ impl Session {
         let rehearsal = self.rehearsal.as_ref()?;
         let mut review = Review::of(self.debrief()?, rehearsal, &self.attempt, self.clock());
         review.left_behind = self.left_behind();
-        review.replay = self.replay();
+        review.replay = self.attempt.replay.clone();
         Some(review)
     }
 }

@@ -115,6 +115,13 @@ pub(crate) fn seconds(seconds: f64) -> String {
     }
 }
 
+/// `HH:MM:SS` in UTC, from milliseconds since 1970.
+pub(crate) fn time_of_day(epoch_ms: i64) -> String {
+    let seconds = epoch_ms / 1000 % 86_400;
+    let (hours, minutes) = (seconds / 3600, seconds / 60 % 60);
+    format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
+}
+
 /// A timestamp on an axis or in a list of events, as short as it is exact enough: `60s`, `7.7s`,
 /// `2m`.
 pub fn moment(at: SimTime) -> String {

@@ -110,7 +110,6 @@ fn a_team_in_a_variant_acts_only_on_the_right_subject() {
     assert!(session.command("wait 15s").unwrap().contains("firewall"));
     let review = session.review().unwrap().markdown();
     assert_eq!(review.matches("needless escalation").count(), 1);
-    assert!(review.contains("kdrill rehearse night --variant 2"));
 }
 
 #[test]

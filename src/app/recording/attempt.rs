@@ -15,11 +15,12 @@ use crate::scenario::{Loaded, select};
 use crate::session::Session;
 use crate::text::strings::escaped;
 
-/// The attempt that `--script` and `--variant` name.
+/// The attempt that `--script`, `--variant` and `--on` name.
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub(crate) script: PathBuf,
     pub(crate) variant: u64,
+    pub(crate) on: Option<PathBuf>,
 }
 
 /// Saves an attempt in operator mode in the state directory, and says how to record it.
@@ -55,7 +56,7 @@ impl Attempt {
             input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
         let lines = script::parse(&text).map_err(|it| invalid(it.to_string()))?;
         let setting = Setting {
-            on: None,
+            on: self.on.as_deref(),
             variant: self.variant,
             seed,
             set,

@@ -5,6 +5,7 @@ mod compat;
 use std::path::PathBuf;
 
 use clap::Args;
+use clap::builder::RangedU64ValueParser;
 
 use crate::os::progress::supervise;
 use crate::scenario::Source;
@@ -15,8 +16,6 @@ use super::{open_rehearsal_with, picker};
 
 pub use compat::{apply, open, pick};
 
-/// The highest number of a variant.
-const VARIANT_MAX: u64 = 999_999_999;
 /// The progress line does not name the incident, which may be a blind one.
 const FITTING: &str = "fitting the incident";
 
@@ -33,8 +32,13 @@ pub struct OwnClusterOptions {
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
     /// Change the incident's victims, names and timing; 0 is the incident as written.
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(..=VARIANT_MAX))]
+    #[arg(long, value_name = "N", value_parser = variant_number())]
     pub(crate) variant: Option<u64>,
+}
+
+/// Parses the value of `--variant`.
+pub(crate) fn variant_number() -> RangedU64ValueParser {
+    clap::value_parser!(u64).range(..=999_999_999)
 }
 
 /// An incident as it happens in `setting`. Open it with the same `seed` and `set`.
@@ -50,18 +54,19 @@ pub(crate) fn arrange(incident: &Source, setting: Setting<'_>) -> Result<Source,
 }
 
 /// [`arrange`] for the incident of the library that `draw` picks among those that apply.
+/// Also returns its name.
 pub(crate) fn arrange_any(
     draw: u64,
     level: Option<u8>,
     setting: Setting<'_>,
-) -> Result<Source, String> {
+) -> Result<(String, Source), String> {
     let _progress = supervise(FITTING, None);
     let trial = Trial::new(setting)?;
     let mut reasons = format!("error: no incident applies to {}", trial.host.shown);
     for name in picker::shuffled(draw, level, setting.variant) {
         let incident = open_rehearsal_with(&Source::Embedded(name.clone()), None, &[])?;
         match trial.fit(incident) {
-            Ok(source) => return Ok(source),
+            Ok(source) => return Ok((name, source)),
             Err(why) => append(&mut reasons, format_args!("\n  {name}: {why}")),
         }
     }

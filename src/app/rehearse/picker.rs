@@ -10,16 +10,16 @@ const RELEASED_LEVEL: (&str, u8) = ("dark-brokers", 3);
 /// An incident of the library, drawn by `seed` among those of `level` (1 is the easiest); the one
 /// that came `last` only where there is no other.
 pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> {
-    pick_for(0, seed, level, last)
+    pick_for(0, seed, level, last).map(Source::Embedded)
 }
 
-/// [`pick`] for a variant.
+/// The name of the incident that [`pick`] draws for a variant.
 pub(crate) fn pick_for(
     variant: u64,
     seed: u64,
     level: Option<u8>,
     last: Option<&str>,
-) -> Option<Source> {
+) -> Option<String> {
     let mut names = names(level, variant);
     if 1 < names.len() {
         names.retain(|name| Some(name.as_str()) != last);
@@ -27,7 +27,7 @@ pub(crate) fn pick_for(
     let count = names.len() as u64;
     // The same numbers vary the incident by the same seed: this draw must not be one of those.
     let place = mixed(seed).checked_rem(count)? as usize;
-    names.get(place).cloned().map(Source::Embedded)
+    names.get(place).cloned()
 }
 
 /// The names of the incidents of `level`, in an order that `seed` draws.

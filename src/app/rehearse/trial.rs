@@ -13,6 +13,7 @@ use crate::scenario::transplant::{
     Host, Incident, PartitionLoad, Victims, changes_host, generated_cluster,
 };
 use crate::scenario::{self, Loaded, Overrides, Source, select};
+use crate::secrets;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{escaped, listed};
@@ -35,6 +36,21 @@ pub(crate) struct Setting<'a> {
     pub(crate) seed: Option<u64>,
     /// Values of `--set`.
     pub(crate) set: &'a [String],
+}
+
+impl Setting<'_> {
+    /// The arguments that select `incident` in this setting, without credentials.
+    pub(crate) fn arguments(&self, incident: &str) -> String {
+        let on = self.on.map(|it| ("--on", it.display().to_string()));
+        let variant = (self.variant > 0).then(|| ("--variant", self.variant.to_string()));
+        let seed = self.seed.map(|it| ("--seed", it.to_string()));
+        let set = self.set.iter().map(|it| ("--set", it.clone()));
+        let options = [on, variant, seed].into_iter().flatten().chain(set);
+        let words = options.flat_map(|(flag, value)| [flag.to_owned(), value]);
+        secrets::masked(&shell_words::join(
+            [incident.to_owned()].into_iter().chain(words),
+        ))
+    }
 }
 
 /// The host, with the value of `extends` and the name in messages that stand for it.

@@ -41,6 +41,8 @@ const CLUSTER: &str = r#"
 link = { rtt = "1ms", bandwidth = "1Gbit/s" }
 disk-size = "500GB"
 disk-used = "310GB"
+heap-size = "6GB"
+heap-used = "2GB"
 config.connections.max.reauth.ms = 60000
 
 [prometheus]

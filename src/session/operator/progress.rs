@@ -56,6 +56,7 @@ fn kind_of(goal: &Predicate) -> &'static str {
         Subject::Producer(_)
         | Subject::JavaTopic(..)
         | Subject::JavaNode(..)
+        | Subject::Quota(..)
         | Subject::Rdkafka(..) => match bound {
             Bound::Above(_) => "a producer delivers less than it should",
             _ => "a producer is not healthy",

@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::logs::{self, Level};
 use crate::sim::time::SimTime;
+use crate::text::number;
 use crate::tui::clock;
 use crate::tui::model::Extent;
 use crate::tui::pane::Pane;
@@ -116,7 +117,7 @@ fn shortened(line: &logs::Line) -> String {
     };
     format!(
         "{} {label}{level}{message}",
-        clock::time_of_day(line.epoch_ms)
+        number::time_of_day(line.epoch_ms)
     )
 }
 

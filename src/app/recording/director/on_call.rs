@@ -35,6 +35,7 @@ impl Director {
             Origin::CommandLine,
         )
         .briefed();
+        run.open_console();
         run.patience = Patience::Whole;
         let mut director = Self::of(run, scenario, journal, request);
         director.style = Style::Attempt;

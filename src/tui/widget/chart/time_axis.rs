@@ -44,7 +44,7 @@ impl TimeAxis<'_> {
         let ticks = day.ticks((width / CLOCK_TICK_CELLS).max(3)).into_iter();
         let seconds = ticks.filter(|it| it.as_millis() % 1000 == 0);
         seconds
-            .map(|it| (it - offset, time_of_day(it.as_millis())))
+            .map(|it| (it - offset, number::time_of_day(it.as_millis() as i64)))
             .collect()
     }
 
@@ -88,14 +88,4 @@ impl TimeAxis<'_> {
             cell.set_symbol(glyph).set_style(style);
         }
     }
-}
-
-fn time_of_day(millis: u64) -> String {
-    let seconds = millis % DAY_MS / 1000;
-    format!(
-        "{:02}:{:02}:{:02}",
-        seconds / 3600,
-        seconds / 60 % 60,
-        seconds % 60
-    )
 }
