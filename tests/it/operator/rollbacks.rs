@@ -44,7 +44,14 @@ fn a_rollback_restores_code_and_unset_settings_and_a_second_one_undoes_it() {
     desk.waits(5.0)
         .types("kubectl rollout undo deploy/shop --to-revision=1");
     assert_rate(desk.waits(2.0).sent_in_four_seconds(), 100);
-    assert_eq!(desk.saved().0.digest(), desk.0.digest());
+
+    // `scenario::load` returns a `Config`, whose timeline cannot hold deploys.
+    let folder = tempfile::tempdir().expect("there is room");
+    let path = desk.0.save(Some(&folder.path().join("kept")));
+    let text = std::fs::read_to_string(path.expect("it can be saved")).expect("it can be read");
+    let mut saved = open_text(&text, Memory::ForwardsOnly);
+    let _ = saved.advance_to(desk.0.now(), u64::MAX);
+    assert_eq!(saved.digest(), desk.0.digest());
 }
 
 #[test]

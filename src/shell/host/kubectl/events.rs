@@ -147,6 +147,10 @@ impl Machine<'_> {
             events.extend(self.change_event(*at, operation));
         }
         for (&process, &at) in &self.state.scaled_down {
+            // The shell's state outlasts a rewind.
+            if self.see(process).life.last_exit.is_none() {
+                continue;
+            }
             let (kind, name) = (super::workload_kind(process), self.service_name(process));
             let message = format!("Scaled down: removed pod {}", self.host_name(process));
             events.push(event(at, "ScalingReplicaSet", (kind, &name), message));
