@@ -1,4 +1,5 @@
-//! `deploy NAME KEY=VALUE...` and `rollback NAME`: names and keys. The engine validates the settings together.
+//! `deploy NAME KEY=VALUE...` and `rollback NAME`: names and keys. The engine validates the
+//! settings together.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::kafka::config::catalog::Component;

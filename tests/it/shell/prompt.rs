@@ -71,7 +71,7 @@ fn a_watched_sheet_is_renewed_until_it_is_closed() {
 fn a_wide_table_keeps_its_columns_and_scrolls_sideways() {
     pasted("kafka-consumer-groups.sh --describe --all-groups")
         .press(&[ENTER])
-        .shows("PARTITION  CURRENT-OFFSET  LOG-END-OFFSET")
+        .shows("PARTITION CURRENT-OFFSET LOG-END-OFFSET")
         .lacks("CLIENT-ID")
         .press(&[KeyCode::Right; 30])
         .shows("CLIENT-ID");
