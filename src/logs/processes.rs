@@ -1,5 +1,8 @@
 //! What a host knows about its processes: when they started and ended, and what its disk wrote.
 
+mod audit;
+
+use std::cmp::Reverse;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -27,6 +30,8 @@ pub(crate) enum Exit {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Life {
+    /// When a deploy last replaced the process. The other fields start anew then.
+    pub(crate) created: SimTime,
     pub(crate) started: SimTime,
     pub(crate) restarts: u32,
     /// When the process before this one started.
@@ -36,8 +41,20 @@ pub(crate) struct Life {
     pub(crate) is_down: bool,
 }
 
+impl Life {
+    pub(crate) fn new(created: SimTime) -> Self {
+        Self {
+            created,
+            started: created,
+            previous_start: created,
+            ..Self::default()
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Processes {
+    pub(crate) audit: audit::Audit,
     /// Only those that have ended at least once.
     lives: Arc<SortedMap<Process, Life>>,
     /// The bytes that each broker had written, oldest first.
@@ -66,22 +83,31 @@ impl Processes {
             .chain(of_brokers(batch))
             .collect();
         // At one moment, a process ends before its successor starts.
-        changes.stable_sort_by_key(|(at, (_, exit))| (*at, exit.is_none()));
-        for (at, (process, exit)) in changes {
-            self.change(process, at, exit);
+        changes.stable_sort_by_key(|(at, (_, exit))| (*at, Reverse(*exit)));
+        self.audit.observe(batch);
+        for (at, change) in changes {
+            self.change(at, change, simulation);
         }
         self.read_disks(simulation);
     }
 
-    fn change(&mut self, process: Process, at: SimTime, exit: Option<Exit>) {
+    fn change(&mut self, at: SimTime, (process, exit): Change, simulation: &Simulation) {
         let mut life = self.life(process);
-        match (exit, life.is_down) {
-            (None, false) => return,
-            (None, true) => {
+        if exit.is_none() && !life.is_down {
+            return;
+        }
+        let is_replaced = (self.audit).replaces(process, (life.started, at), simulation.config());
+        let exit = exit.map(|it| if is_replaced { Exit::Stopped } else { it });
+        if exit.is_none() || !life.is_down {
+            audit::push(&mut self.audit.processes, at, (process, exit));
+        }
+        match exit {
+            None if is_replaced => life = Life::new(at),
+            None => {
                 (life.previous_start, life.started) = (life.started, at);
                 life.restarts += 1;
             }
-            (Some(exit), _) => life.last_exit = life.last_exit.max(Some((at, exit))),
+            Some(exit) => life.last_exit = life.last_exit.max(Some((at, exit))),
         }
         life.is_down = exit.is_some();
         Arc::make_mut(&mut self.lives).insert(process, life);
