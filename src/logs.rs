@@ -8,6 +8,8 @@ pub(crate) mod export;
 mod fold;
 pub(crate) mod processes;
 mod render;
+mod routine;
+mod settings;
 mod templates;
 
 use std::collections::{BinaryHeap, VecDeque};
@@ -18,7 +20,9 @@ use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::event_batch::EventBatch;
 use crate::sim::ids::ConsumerIndex;
-use crate::sim::log_event::{LogEntry, Process};
+use crate::sim::log_event::{
+    ConsumerEvent, LogEntry, LogEvent, Process, ProducerEvent, RdkafkaEvent,
+};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use fold::Fold;
@@ -38,6 +42,36 @@ const ENTRY_BYTES: usize = size_of::<LogEntry>() + 64;
 struct Tail {
     entries: VecDeque<LogEntry>,
     dropped: u64,
+    /// How many of the entries are starts of a client.
+    starts: usize,
+    /// The time of the latest entry that is not routine.
+    eventful_at: SimTime,
+}
+
+impl Tail {
+    /// The client's latest start is never dropped, because it has the settings.
+    fn push(&mut self, entry: LogEntry, capacity: usize) {
+        self.starts += usize::from(is_client_start(&entry));
+        if !matches!(entry.event, LogEvent::Routine(..)) {
+            self.eventful_at = entry.at;
+        }
+        if self.entries.len() >= capacity {
+            let is_kept = self.starts == 1 && is_client_start(&self.entries[0]);
+            let oldest = self.entries.remove(usize::from(is_kept));
+            self.starts -= usize::from(oldest.as_ref().is_some_and(is_client_start));
+            self.dropped += 1;
+        }
+        self.entries.push_back(entry);
+    }
+}
+
+const fn is_client_start(entry: &LogEntry) -> bool {
+    matches!(
+        entry.event,
+        LogEvent::Producer(ProducerEvent::Started { .. })
+            | LogEvent::Consumer(ConsumerEvent::Subscribed)
+            | LogEvent::Rdkafka(RdkafkaEvent::Started)
+    )
 }
 
 #[derive(Clone, Debug, Default)]
@@ -46,13 +80,14 @@ pub(crate) struct Logs {
     pub(crate) processes: processes::Processes,
     /// By kind of process, then by its index.
     tails: [Vec<Option<Arc<Tail>>>; 4],
+    next_routine: SimTime,
 }
 
 impl Logs {
     pub(crate) fn observe(&mut self, batch: &EventBatch, simulation: &Simulation) {
         self.processes.observe(batch, simulation);
         let config = simulation.config();
-        for entry in self.fold.entries(batch) {
+        for entry in self.fold.entries(batch, config) {
             let sharing = match entry.process {
                 Process::Controller => 1,
                 Process::Broker(_) => config.brokers.len(),
@@ -62,11 +97,8 @@ impl Logs {
             let tails = &mut self.tails[kind];
             tails.resize(tails.len().max(index + 1), None);
             let tail = Arc::make_mut(tails[index].get_or_insert_default());
-            if tail.entries.len() >= (SHARED_ENTRIES / sharing.max(1)).clamp(TAIL_MIN, TAIL_MAX) {
-                tail.entries.pop_front();
-                tail.dropped += 1;
-            }
-            tail.entries.push_back(entry);
+            let capacity = (SHARED_ENTRIES / sharing.max(1)).clamp(TAIL_MIN, TAIL_MAX);
+            tail.push(entry, capacity);
         }
     }
 
@@ -93,7 +125,8 @@ impl Logs {
     }
 
     /// The lines of each entry up to `until`, newest entry first. If `source` stands for several
-    /// processes, every line starts with the name of its process.
+    /// processes, every line starts with the name of its process. A Java client's settings are
+    /// left to [`Line::with_settings`].
     pub(crate) fn newest_first<'a>(
         &'a self,
         source: Peer,

@@ -473,7 +473,7 @@ impl Session {
         }
     }
 
-    /// Where the engine must stop next: a sample, a command, or the target.
+    /// Where the engine must stop next: a sample, a command, a routine log line, or the target.
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self.pending().map_or(SimTime::NEVER, |entry| entry.at);
         // A fleet's output of a whole sample interval would not stay in the cache.
@@ -483,7 +483,13 @@ impl Session {
         } else {
             SimTime::NEVER
         };
+        let routine = if self.playbook().variant > 0 {
+            self.logs.next_routine()
+        } else {
+            SimTime::NEVER
+        };
         target
+            .min(routine)
             .min(self.next_sample)
             .min(command)
             .min(drain)
@@ -494,6 +500,9 @@ impl Session {
     fn observe(&mut self) -> u64 {
         self.simulation.drain_batch(&mut self.output);
         self.insight.observe_batch(&self.output);
+        if self.playbook().variant > 0 {
+            self.output.log.extend(self.logs.routine(&self.simulation));
+        }
         self.logs.observe(&self.output, &self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
             rehearsal.observe_batch(&self.output);

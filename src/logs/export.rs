@@ -11,17 +11,20 @@ use same_file::is_same_file;
 use tempfile::TempDir;
 
 use super::fold::Fold;
-use super::{processes, render};
+use super::{processes, render, settings};
 use crate::compact::SortedMap;
 use crate::insight::names;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::event_batch::EventBatch;
-use crate::sim::log_event::Process;
+use crate::sim::log_event::{LogEntry, Process};
+use crate::sim::time::{SimSpan, SimTime};
 
 const BUFFER_BYTES: usize = 4 << 20;
 const NAME_CHARS_MAX: usize = 100;
+/// An application that creates a client per record repeats unchanged settings at most this often.
+const SETTINGS_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Debug)]
 pub(crate) struct Export {
@@ -29,6 +32,8 @@ pub(crate) struct Export {
     /// Each file, and the text that it does not have yet.
     files: SortedMap<Process, (PathBuf, String)>,
     buffered: usize,
+    /// When each process last wrote its settings, and the properties among them that it set.
+    settings: SortedMap<Process, (SimTime, Vec<(String, String)>)>,
     staging: TempDir,
 }
 
@@ -66,6 +71,7 @@ impl Export {
             fold: Fold::default(),
             files,
             buffered: 0,
+            settings: SortedMap::default(),
             staging,
         })
     }
@@ -76,11 +82,19 @@ impl Export {
         batch: &EventBatch,
         simulation: &Simulation,
     ) -> Result<(), WriteError> {
-        for entry in self.fold.entries(batch) {
+        for entry in self.fold.entries(batch, simulation.config()) {
+            let mut lines = render::lines(&entry, simulation);
+            if lines.iter().any(|it| it.settings_of.is_some()) && !self.repeats(&entry, simulation)
+            {
+                let all = lines
+                    .into_iter()
+                    .flat_map(|it| it.with_settings(simulation));
+                lines = all.collect();
+            }
             let Some((_, text)) = self.files.get_mut(&entry.process) else {
                 continue;
             };
-            for line in render::lines(&entry, simulation) {
+            for line in lines {
                 text.extend([&line.text, "\n"]);
                 self.buffered += line.text.len() + 1;
             }
@@ -89,6 +103,18 @@ impl Export {
             }
         }
         Ok(())
+    }
+
+    /// Whether a starting client has the settings that its process has just written.
+    fn repeats(&mut self, start: &LogEntry, simulation: &Simulation) -> bool {
+        let template = settings::template(start, simulation);
+        let given = template.map(|it| it.properties()).unwrap_or_default();
+        let last = self.settings.get(&start.process);
+        let repeats = last.is_some_and(|it| start.at < it.0 + SETTINGS_INTERVAL && it.1 == given);
+        if !repeats {
+            self.settings.insert(start.process, (start.at, given));
+        }
+        repeats
     }
 
     /// Puts the files in place. A link is replaced, not followed.

@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::listeners::Disagreement;
+use crate::sim::config::Config;
 use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::exception::SSL_HANDSHAKE_FAILED;
 use crate::sim::fact::{Fact, Stamped};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::log_event::{BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process};
+use crate::sim::log_event::{
+    BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process, RdkafkaEvent,
+};
 use crate::sim::symptom::{Detail, Symptom};
 use crate::sim::time::SimTime;
 
@@ -20,7 +23,7 @@ pub(super) struct Fold {
 
 impl Fold {
     /// The entries of a batch, in time order.
-    pub(super) fn entries(&mut self, batch: &EventBatch) -> Vec<LogEntry> {
+    pub(super) fn entries(&mut self, batch: &EventBatch, config: &Config) -> Vec<LogEntry> {
         let entry = |at: SimTime, (process, event)| LogEntry {
             at,
             process,
@@ -35,7 +38,7 @@ impl Fold {
             .chain(
                 batch
                     .facts()
-                    .filter_map(|it| Some(entry(it.at, of_fact(it)?))),
+                    .filter_map(|it| Some(entry(it.at, of_fact(it, config)?))),
             )
             .collect();
         entries.stable_sort_by_key(|it| (it.at, it.process));
@@ -92,7 +95,7 @@ fn of_symptom(symptom: &Symptom) -> Option<(Process, LogEvent)> {
 }
 
 #[expect(clippy::too_many_lines, reason = "one match")]
-fn of_fact(stamped: &Stamped) -> Option<(Process, LogEvent)> {
+fn of_fact(stamped: &Stamped, config: &Config) -> Option<(Process, LogEvent)> {
     let at_broker = |broker, event| Some((Process::Broker(broker), LogEvent::Broker(event)));
     let (producer, failure, exception) = match stamped.fact {
         Fact::ControllerChanged {
@@ -101,6 +104,11 @@ fn of_fact(stamped: &Stamped) -> Option<(Process, LogEvent)> {
         } => {
             let event = LogEvent::Controller(node, ControllerEvent::Elected { epoch });
             return Some((Process::Controller, event));
+        }
+        Fact::ClientStarted { producer, .. } => {
+            let is_rdkafka = config.producers[producer.index()].client.java().is_none();
+            let event = LogEvent::Rdkafka(RdkafkaEvent::Started);
+            return is_rdkafka.then_some((Process::Producer(producer), event));
         }
         Fact::TailCut {
             partition,

@@ -1,12 +1,14 @@
 //! Turns an entry into lines, in the layout of Kafka's `log4j2.yaml` or of librdkafka.
 
 mod client;
+mod routine;
 mod server;
 
 use std::fmt::Display;
 use std::time::{Duration, UNIX_EPOCH};
 
 use super::templates::Template;
+use super::{is_client_start, settings};
 use crate::command::tools::common::uuid;
 use crate::insight::names;
 use crate::sim::Simulation;
@@ -40,15 +42,38 @@ pub(crate) struct Line {
     pub(crate) epoch_ms: i64,
     /// The syslog severity, from 0 (emergency) to 7 (debug).
     pub(crate) severity: usize,
-    /// Empty for an exception.
+    /// Empty for an exception or a setting.
     pub(crate) logger: &'static str,
-    /// Whether it reports that a broker is starting.
+    /// Whether it reports that a broker or a client is starting.
     pub(crate) is_start: bool,
+    /// The start of a Java client, if this line is the heading of its settings.
+    pub(crate) settings_of: Option<Box<LogEntry>>,
 }
 
 impl Line {
     pub(crate) fn labelled(&self) -> String {
         format!("{}{}", self.label, self.text)
+    }
+
+    /// This line, and the settings whose heading it is. As in Kafka, the logger follows them.
+    pub(crate) fn with_settings(mut self, simulation: &Simulation) -> Vec<Self> {
+        let entry = self.settings_of.take();
+        let Some(settings) = entry.and_then(|it| settings::of_java(&it, simulation)) else {
+            return vec![self];
+        };
+        let logger = format!(" ({})", self.logger);
+        self.text.truncate(self.text.len() - logger.len());
+        let texts = settings.iter().map(|it| format!("\t{}", escaped(it)));
+        let rest = texts.chain([logger]).map(|text| Self {
+            label: self.label.clone(),
+            text,
+            body: 0,
+            logger: "",
+            is_start: false,
+            settings_of: None,
+            ..self
+        });
+        std::iter::once(self.clone()).chain(rest).collect()
     }
 }
 
@@ -86,6 +111,7 @@ pub(super) fn lines(entry: &LogEntry, simulation: &Simulation) -> Vec<Line> {
         }
         LogEvent::Rdkafka(event) => out.rdkafka(event),
         LogEvent::Application(failure, exception) => out.application(*failure, exception),
+        LogEvent::Routine(routine, drawn) => out.routine(*routine, *drawn),
     }
     out.lines
 }
@@ -146,10 +172,11 @@ impl Writer<'_> {
             4 => Level::Warn,
             _ => Level::Error,
         };
-        let is_start = matches!(
-            self.entry.event,
-            LogEvent::Broker(BrokerEvent::Starting { .. })
-        );
+        let is_start = is_client_start(self.entry)
+            || matches!(
+                self.entry.event,
+                LogEvent::Broker(BrokerEvent::Starting { .. })
+            );
         let exception = (!exception.is_empty()).then(|| (exception.to_owned(), 0, ""));
         for (text, body, logger) in std::iter::once((text, body, logger)).chain(exception) {
             self.lines.push(Line {
@@ -158,6 +185,7 @@ impl Writer<'_> {
                 severity,
                 logger,
                 is_start,
+                settings_of: None,
                 level,
                 text,
                 body,

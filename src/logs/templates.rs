@@ -45,8 +45,20 @@ templates! {
         CHANGING_SHUTDOWN INFO "enterControlledShutdown[%d]: changing %d partition(s)"
         UNCLEAN INFO "UNCLEAN partition change for %s with topic ID %s: isr: [%s] -> [%s], leader: %d -> %d, leaderRecoveryState: RECOVERED -> RECOVERING, leaderEpoch: %d -> %d, %spartitionEpoch: %d -> %d"
     }
+    "org.apache.kafka.controller.EventPerformanceMonitor" "[QuorumController id=%n] " {
+        PERFORMANCE INFO "In the last %d ms period, %d controller events were completed, which took an average of %s ms each. The slowest event was writeNoOpRecord, which took %s ms."
+    }
 
     // Brokers
+    "kafka.network.Processor" "" {
+        CLIENT_GONE WARN "Attempting to send response via channel for which there is no open connection, connection id %s"
+    }
+    "org.apache.kafka.server.FetchContext$IncrementalFetchContext" "" {
+        REPEATED_FETCH INFO "Incremental fetch session %d expected epoch %d, but got %d. Possible duplicate request."
+    }
+    "org.apache.kafka.clients.NetworkClient" "[TransactionCoordinator id=%n] " {
+        IDLE_PEER INFO "Node %d disconnected."
+    }
     "kafka.server.BrokerServer" "[BrokerServer id=%n] " {
         STARTING INFO "Transition from SHUTDOWN to STARTING"
         STOPPING INFO "Transition from STARTED to SHUTTING_DOWN"
@@ -120,6 +132,9 @@ templates! {
     }
 
     // Java clients
+    "org.apache.kafka.common.config.AbstractConfig" "" {
+        CONFIG_VALUES INFO "%sConfig values: "
+    }
     "org.apache.kafka.clients.NetworkClient" "[%c] " {
         DISCONNECTED INFO "Node %d disconnected."
         NOT_ESTABLISHED WARN "Connection to node %d (%s) could not be established. Node may not be available."
@@ -162,6 +177,7 @@ templates! {
         SUBSCRIBED INFO "Subscribed to topic(s): %s"
     }
     "org.apache.kafka.clients.FetchSessionHandler" "[%c] " {
+        SESSION_EVICTED INFO "Node %d was unable to process the fetch request with (sessionId=%d, epoch=%d): FETCH_SESSION_ID_NOT_FOUND."
         FETCH_LOST INFO "Error sending fetch request (sessionId=%s, epoch=%s) to node %d:\norg.apache.kafka.common.errors.DisconnectException"
     }
     "org.apache.kafka.clients.consumer.internals.ConsumerCoordinator" "[%c] " {
@@ -221,5 +237,10 @@ templates! {
         CALL_FAILED ERROR "%s failed\n%s: %s"
         EXITING ERROR "Exiting\n%s: %s"
         ALL_BROKERS_DOWN ERROR "Error callback\n_ALL_BROKERS_DOWN: %d/%d brokers are down"
+        RD_STARTED INFO "Created a producer with librdkafka version %s and configuration %s"
+        POSITION INFO "Reading %s at offset %d"
+        HEALTH_CHECK INFO "Answered the liveness probe in %d ms"
+        FLAGS_REFRESHED INFO "Refreshed feature flags in %d ms; none changed"
+        SPANS_DROPPED WARN "The trace exporter dropped %d span(s)"
     }
 }

@@ -10,7 +10,7 @@ use crate::sim::operation::Verb;
 use crate::sim::operation::meaning::Meaning;
 use crate::text::strings::append;
 
-/// The command prints at most this many lines, the newest.
+/// The command prints at most this many lines, the newest, and about as many lines of settings.
 const LINES_MAX: usize = 5_000;
 
 impl Session {
@@ -46,16 +46,32 @@ impl Session {
     pub(super) fn log_lines(&mut self, source: Peer, command: &LogsCommand) -> (Vec<Line>, bool) {
         self.record_logs_read(source);
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
-        let mut lines: Vec<Line> = entries
-            .flat_map(|lines| lines.into_iter().rev())
-            .take(command.tail.unwrap_or(usize::MAX))
-            .filter(|line| command.greps.iter().all(|it| it.passes(&line.labelled())))
-            .take(LINES_MAX + 1)
-            .collect();
+        let passes = |line: &Line| command.greps.iter().all(|it| it.passes(&line.labelled()));
         let mut processes = logs::processes(self.simulation.config(), source);
-        let is_cut = lines.len() > LINES_MAX
-            || command.tail.is_none() && processes.any(|it| self.logs.counts(it).1 > 0);
-        lines.truncate(LINES_MAX);
+        let mut is_cut = command.tail.is_none() && processes.any(|it| self.logs.counts(it).1 > 0);
+        let mut unread = command.tail.unwrap_or(usize::MAX);
+        // Settings are counted separately, so that many starts do not displace everything else.
+        let (mut lines, mut settings) = (Vec::new(), 0);
+        for line in entries.flat_map(|lines| lines.into_iter().rev()) {
+            if unread == 0 || lines.len() - settings > LINES_MAX {
+                break;
+            }
+            let whole = if settings < LINES_MAX {
+                line.with_settings(&self.simulation)
+            } else {
+                is_cut |= line.settings_of.is_some();
+                vec![line]
+            };
+            for (index, line) in whole.into_iter().enumerate().rev().take(unread) {
+                unread -= 1;
+                if passes(&line) {
+                    settings += usize::from(index > 0);
+                    lines.push(line);
+                }
+            }
+        }
+        is_cut |= lines.len() - settings > LINES_MAX;
+        lines.truncate(LINES_MAX + settings);
         lines.reverse();
         (lines, is_cut)
     }

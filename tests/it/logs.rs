@@ -8,9 +8,9 @@ use crate::stage::{ENTER, SMALL, Stage};
 use crate::support::{open_text, seconds};
 
 /// Three brokers that are also controllers, both kinds of producer, and a group of two.
-fn open(timeline: &[(u32, &str)]) -> Session {
+fn text(timeline: &[(u32, &str)]) -> String {
     let step = |(at, line): &(u32, &str)| format!("{{ at = \"{at}s\", do = \"{line}\" }}");
-    let text = format!(
+    format!(
         r#"
         scenario = {{ title = "logs", duration = "90s", start = "2024-02-29T23:59:50Z" }}
         cluster = {{ brokers = 3, controllers = [1, 2, 3] }}
@@ -29,8 +29,11 @@ fn open(timeline: &[(u32, &str)]) -> Session {
         client = "librdkafka"
         load = [{{ topic = "orders", rate = 50, key = {{ cycle = 30 }} }}]"#,
         timeline.iter().map(step).collect::<Vec<_>>().join(", ")
-    );
-    open_text(&text, Memory::Snapshots)
+    )
+}
+
+fn open(timeline: &[(u32, &str)]) -> Session {
+    open_text(&text(timeline), Memory::Snapshots)
 }
 
 fn run(timeline: &[(u32, &str)]) -> Session {
@@ -256,7 +259,7 @@ fn the_pane_follows_holds_filters_and_rewinds() {
         .shows("could not be established");
     let stage = stage
         .press(&[KeyCode::Up])
-        .shows("held at 30")
+        .shows("held at 00:00:30")
         .at(140.0)
         .lacks("Expiring");
     let stage = stage
@@ -285,5 +288,148 @@ fn each_branch_of_a_fork_has_its_own_logs() {
             .command("logs 2")
             .unwrap()
             .contains("controlled shutdown")
+    );
+}
+
+#[test]
+fn clients_log_their_library_version_and_settings() {
+    let mut session = open(&[]);
+    let _ = session.advance_to(seconds(1.0), u64::MAX);
+    let producer = [
+        "INFO ProducerConfig values: \n\tacks = -1\n\tbatch.size = 16384\n",
+        "\tbootstrap.servers = [bootstrap:9092]\n",
+        "\tclient.id = a\\u{1b}[2Jb\n",
+        "\tlinger.ms = 5\n",
+        "\tsasl.jaas.config = [hidden]\n",
+        "\tsasl.mechanism = PLAIN\n",
+        "\n (org.apache.kafka.common.config.AbstractConfig)\n",
+        "Kafka version: 4.",
+    ];
+    assert_logs(&mut session, "app", &producer);
+    let consumer = [
+        "ConsumerConfig values",
+        "\tgroup.id = readers\n",
+        "Kafka version: 4.",
+    ];
+    assert_logs(&mut session, "readers/2", &consumer);
+    assert_logs(&mut session, "native", &["librdkafka version 2.16.0"]);
+    let found = session.command("kubectl logs app | grep -A5 'ProducerConfig values'");
+    assert_eq!(found.unwrap().lines().count(), 6);
+    let tail = session.command("logs app --tail 20").unwrap();
+    assert_eq!(tail.lines().count(), 20);
+}
+
+#[test]
+fn each_start_logs_the_settings_of_its_time() {
+    let mut session = run(&[
+        (10, "deploy app linger.ms=70 acks=1 callback-time=1ms"),
+        (10, "deploy native linger.ms=80"),
+        (10, "deploy readers max.poll.records=7"),
+        (30, "producer restart app"),
+        (50, "rollback app"),
+    ]);
+    let lingers = session.command("logs app | grep linger.ms").unwrap();
+    let expected = [5, 70, 70, 5].map(|it| format!("\tlinger.ms = {it}\n"));
+    assert_eq!(lingers, expected.concat());
+    let idempotence = ["true", "false", "false", "true"].map(|it| format!("idempotence = {it}"));
+    assert_logs(
+        &mut session,
+        "app",
+        &idempotence.each_ref().map(String::as_str),
+    );
+    assert_logs(
+        &mut session,
+        "native",
+        &["9092} (application)", "linger.ms=80}"],
+    );
+    let records = ["max.poll.records = 500\n", "max.poll.records = 7\n"];
+    assert_logs(&mut session, "readers/1", &records);
+    assert!(
+        !session
+            .command("logs all")
+            .unwrap()
+            .contains("callback-time")
+    );
+}
+
+#[test]
+fn the_pane_shows_only_the_heading_of_the_settings() {
+    let stage = command(Stage::new("dead-leader", SMALL).at(1.0), "logs trips -f");
+    stage
+        .shows("ProducerConfig values")
+        .lacks("value.serializer");
+}
+
+#[test]
+fn many_clients_do_not_displace_other_lines() {
+    let mut session = run(&[
+        (5, "link reset app 1"),
+        (85, "deploy app records-per-client=1"),
+    ]);
+    let log = session.command("logs app").unwrap();
+    let count = |part| log.matches(part).count();
+    assert!(count("ProducerConfig values") > count("\tacks = ") && count("\tacks = ") > 0);
+    assert!(log.contains("omitted") && log.contains("Node 1 disconnected"));
+}
+
+fn variant(number: u32, timeline: &[(u32, &str)]) -> Session {
+    let rehearsal = format!("rehearsal = {{ briefing = 'b', cause = 'c', variant = {number} }}");
+    open_text(
+        &format!("{rehearsal}\n{}", text(timeline)),
+        Memory::Snapshots,
+    )
+}
+
+#[test]
+fn routine_lines_depend_on_neither_slicing_nor_rewinding_and_change_no_digest() {
+    let (mut plain, mut whole, mut sliced) = (variant(0, &[]), variant(1, &[]), variant(1, &[]));
+    for step in 1..=1_000 {
+        let _ = sliced.advance_to(seconds(f64::from(step) * 0.0371), 7);
+    }
+    let _ = sliced.advance_to(seconds(50.0), u64::MAX);
+    let earlier = sliced.command("logs all").unwrap();
+    for session in [&mut plain, &mut whole, &mut sliced] {
+        let _ = session.advance_to(session.end(), u64::MAX);
+    }
+    assert_eq!(whole.digest(), plain.digest());
+    let all = whole.command("logs all").unwrap();
+    assert_eq!(sliced.command("logs all").unwrap(), all);
+    let quiet = plain.command("logs all").unwrap();
+    for part in [
+        "controller events",
+        "no open connection",
+        "liveness",
+        "Reading orders-",
+    ] {
+        assert!(all.contains(part) && !quiet.contains(part), "{part}");
+    }
+    whole.rewind_to(seconds(50.0));
+    assert_eq!(whole.command("logs all").unwrap(), earlier);
+    let _ = whole.advance_to(whole.end(), u64::MAX);
+    assert_eq!(whole.command("logs all").unwrap(), all);
+}
+
+#[test]
+fn routine_lines_stop_with_their_process() {
+    let faults = [
+        (20, "broker pause 2"),
+        (20, "broker kill 3"),
+        (20, "producer pause app"),
+        (20, "producer crash native"),
+        (20, "consumer pause readers/1"),
+        (20, "consumer crash readers/2"),
+    ];
+    let mut session = variant(1, &faults);
+    let mut read_at = |at| {
+        let _ = session.advance_to(seconds(at), u64::MAX);
+        ["2", "3", "app", "native", "readers"].map(|it| session.command(&format!("logs {it}")))
+    };
+    assert_eq!(read_at(20.0), read_at(90.0));
+    // Without a majority there is no active controller.
+    assert!(
+        !session
+            .command("logs controller")
+            .unwrap()
+            .contains("controller events")
     );
 }

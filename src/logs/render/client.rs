@@ -10,13 +10,16 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::listeners::Disagreement;
 use crate::kafka::message;
 use crate::kafka::transport::ClientTransport;
+use crate::logs::settings;
 use crate::logs::templates::{self as t, Template};
+use crate::sim::config::ClientConfig;
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Node, Remedy};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex};
 use crate::sim::log_event::{
     ConsumerEvent, Endpoint, Failure, Lost, NetworkEvent, Process, ProducerEvent, RdkafkaEvent,
     Retry, ThreadEvent,
 };
+use crate::sim::simulation::revisions::Client;
 
 /// The one name in `bootstrap.servers`, which resolves to every broker.
 const BOOTSTRAP: &str = "bootstrap";
@@ -107,6 +110,7 @@ impl Writer<'_> {
                 is_idempotent,
                 is_transactional,
             } => {
+                self.config_values("Producer");
                 if is_transactional {
                     self.write(t::TRANSACTIONAL, &[]);
                 } else if is_idempotent {
@@ -134,6 +138,12 @@ impl Writer<'_> {
             ProducerEvent::Abortable(ref it) => self.write(t::ABORTABLE, &[&class(it), &it.text]),
             ProducerEvent::Fatal(ref it) => self.write(t::FATAL, &[&class(it), &it.text]),
         }
+    }
+
+    /// The heading of the settings, which [`super::Line::with_settings`] adds.
+    fn config_values(&mut self, kind: &str) {
+        self.write(t::CONFIG_VALUES, &[&kind]);
+        self.lines[0].settings_of = Some(Box::new(self.entry.clone()));
     }
 
     fn retry(&mut self, retry: Retry) {
@@ -177,6 +187,7 @@ impl Writer<'_> {
                 let topics = list(&config.topics, |it| {
                     names::topic(self.config, it).to_owned()
                 });
+                self.config_values("Consumer");
                 self.write(t::VERSION, &[&config.settings.version]);
                 self.write(t::SUBSCRIBED, &[&topics]);
             }
@@ -253,6 +264,15 @@ impl Writer<'_> {
 
     pub(super) fn rdkafka(&mut self, event: &RdkafkaEvent) {
         match *event {
+            RdkafkaEvent::Started => {
+                if let Some(template) = settings::template(self.entry, self.simulation)
+                    && let Client::Producer(producer) = &template.client
+                    && let ClientConfig::Rdkafka(client) = &producer.client
+                {
+                    let given = settings::of_rdkafka(&template);
+                    self.write(t::RD_STARTED, &[&client.version, &given]);
+                }
+            }
             RdkafkaEvent::Thread(ref it) => self.broker_thread(it.0, it.1, &it.2),
             RdkafkaEvent::AllBrokersDown => {
                 let count = self.config.brokers.len();

@@ -30,6 +30,7 @@ impl Writer<'_> {
                 self.write(t::NO_MAJORITY, &[&timeout_ms, &voters]);
                 self.write(t::RENOUNCING, &[&epoch, &(epoch + 1), &offset]);
             }
+            ControllerEvent::Performance(drawn) => self.performance(drawn),
             ControllerEvent::SessionExpired(broker) => {
                 self.write(t::FENCING, &[&self.id(broker), &0]);
             }
