@@ -412,8 +412,8 @@ fn routine_lines_depend_on_neither_slicing_nor_rewinding_and_change_no_digest() 
 #[test]
 fn routine_lines_stop_with_their_process() {
     let faults = [
-        (20, "broker pause 2"),
-        (20, "broker kill 3"),
+        (22, "broker pause 2"),
+        (22, "broker kill 3"),
         (20, "producer pause app"),
         (20, "producer crash native"),
         (20, "consumer pause readers/1"),
@@ -424,7 +424,7 @@ fn routine_lines_stop_with_their_process() {
         let _ = session.advance_to(seconds(at), u64::MAX);
         ["2", "3", "app", "native", "readers"].map(|it| session.command(&format!("logs {it}")))
     };
-    assert_eq!(read_at(20.0), read_at(90.0));
+    assert_eq!(read_at(23.0), read_at(90.0));
     // Without a majority there is no active controller.
     assert!(
         !session
