@@ -54,6 +54,23 @@ pub(crate) enum LogEvent {
     Rdkafka(RdkafkaEvent),
     /// An error that reached the application.
     Application(Failure, Arc<Exception>),
+    /// With a drawn number.
+    Routine(Routine, u32),
+}
+
+/// Something harmless that a process logs in a variant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Routine {
+    /// A client that is not simulated closed its connection before the response.
+    ClientGone,
+    RepeatedFetch,
+    /// An idle connection to this broker was closed.
+    IdlePeer(BrokerIndex),
+    FetchSessionEvicted(BrokerIndex),
+    Position(PartitionIndex, u64),
+    HealthCheck,
+    FlagsRefreshed,
+    SpansDropped,
 }
 
 #[derive(Clone, Debug)]
@@ -66,6 +83,8 @@ pub(crate) enum ControllerEvent {
         timeout_ms: u64,
     },
     SessionExpired(BrokerIndex),
+    /// The periodic summary, with a drawn number.
+    Performance(u32),
     /// A change of a broker's registration, and the number of partitions that it affects.
     Registration(BrokerIndex, Registration, u32),
     /// The states before and after, and the metadata version.
@@ -268,6 +287,7 @@ pub(crate) struct Position {
 
 #[derive(Clone, Debug)]
 pub(crate) enum RdkafkaEvent {
+    Started,
     Thread(Arc<(Node, ClientTransport, ThreadEvent)>),
     AllBrokersDown,
     PartitionCount {

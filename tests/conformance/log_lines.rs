@@ -10,7 +10,16 @@ mod templates;
 use templates::Template;
 
 /// The recording has no such lines; `docs/logs.md` lists them.
-const NOT_RECORDED: [&str; 3] = ["MEMBERS_LATE", "NO_MAJORITY", "OUT_OF_MEMORY"];
+const NOT_RECORDED: [&str; 8] = [
+    "CLIENT_GONE",
+    "CONFIG_VALUES",
+    "IDLE_PEER",
+    "MEMBERS_LATE",
+    "NO_MAJORITY",
+    "OUT_OF_MEMORY",
+    "PERFORMANCE",
+    "REPEATED_FETCH",
+];
 
 fn checked() -> impl Iterator<Item = (&'static str, &'static Template)> {
     let all = templates::ALL.iter().copied();

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::logs::{self, Level};
+use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::clock;
@@ -36,7 +37,7 @@ impl<'a> LogsPane<'a> {
         let until = view.held_at.unwrap_or(SimTime::NEVER);
         let entries = session
             .logs()
-            .newest_first(view.source(), until, session.simulation());
+            .newest_first(source(scene), until, session.simulation());
         let scrolled = usize::from(scene.model.scroll[Pane::Events.index()]);
         let rows = entries
             .take(SEARCHED_MAX)
@@ -57,6 +58,19 @@ impl<'a> LogsPane<'a> {
             rows,
             is_filtered,
         }
+    }
+}
+
+/// In a variant, the small pane follows the controller until the player opens or filters it: errors
+/// that repeat would show the cause in the merged log.
+fn source(scene: &Scene<'_>) -> Peer {
+    let view = &scene.model.view().logs;
+    let is_untouched =
+        view.source.is_none() && !scene.is_expanded() && scene.filter(Pane::Events).is_none();
+    if is_untouched && scene.session.playbook().variant > 0 {
+        Peer::Controller
+    } else {
+        view.source()
     }
 }
 
@@ -124,7 +138,7 @@ fn shortened(line: &logs::Line) -> String {
 impl Panel for LogsPane<'_> {
     fn value(&self, room: u16) -> Line<'static> {
         let (view, theme) = (&self.scene.model.view().logs, self.scene.theme());
-        let name = logs::source_name(self.scene.config(), view.source());
+        let name = logs::source_name(self.scene.config(), source(self.scene));
         let grep = if view.greps.is_empty() { "" } else { " | grep" };
         let state = view
             .held_at
