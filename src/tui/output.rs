@@ -1,13 +1,6 @@
 //! Lays out a command's output: prose wraps; a table loses its padding, then scrolls sideways.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
-use ratatui::text::Line;
-use ratatui::widgets::{Clear, Paragraph, Widget};
-
-use crate::tui::text::{self, cut};
-use crate::tui::theme::Theme;
-use crate::tui::widget::frame::inside;
+use crate::tui::text;
 
 /// Columns that one key press scrolls sideways.
 pub(super) const SIDEWAYS_CELLS: u16 = 20;
@@ -48,38 +41,4 @@ fn without_padding(lines: &[String], gap: usize) -> Vec<String> {
         kept.map(|it| it.1).collect()
     };
     lines.iter().map(narrowed).collect()
-}
-
-/// Draws lines inside a frame from column `left` on, and marks on the frame where they go on.
-pub(super) fn draw(
-    buffer: &mut Buffer,
-    theme: &Theme,
-    outline: Rect,
-    lines: &[Line<'_>],
-    left: u16,
-) {
-    for (row, line) in inside(outline).rows().zip(lines) {
-        let right = left.saturating_add(row.width);
-        let paragraph = Paragraph::new(line.clone()).scroll((0, left));
-        paragraph.render(row, buffer);
-        let text = line.to_string();
-        for number in [left, right]
-            .map(|it| cut::number_at(&text, it))
-            .into_iter()
-            .flatten()
-        {
-            let (from, to) = (number.start.max(left), number.end.min(right));
-            Clear.render(
-                Rect::new(row.x + (from - left), row.y, to - from, 1),
-                buffer,
-            );
-        }
-        let style = theme.styles.text.accent;
-        if left > 0 && line.width() > 0 {
-            buffer.set_string(outline.x, row.y, "<", style);
-        }
-        if line.width() > usize::from(right) {
-            buffer.set_string(outline.right() - 1, row.y, ">", style);
-        }
-    }
 }

@@ -203,7 +203,9 @@ fn tool(golden: &Golden) -> Comparison {
     let mut comparison = Comparison::new(golden.path("tool"), MECHANISM);
     for (flags, real) in golden.cases["tool"].as_object().expect("outputs by flag") {
         let line = format!("kafka-consumer-groups.sh --describe --group readers {flags}");
-        let real = rows(real.as_str().unwrap_or_default());
+        let real = rows(&crate::tools::readdressed(
+            real.as_str().unwrap_or_default(),
+        ));
         comparison = comparison.list(flags, &real, &rows(&group.command(&line)));
     }
     comparison

@@ -306,17 +306,18 @@ fn answer(session: &mut Session, line: &str) -> Vec<String> {
     lines(text.trim_end_matches('\n'))
 }
 
+/// A recorded output with the simulated hosts' addresses. The padding keeps the columns.
+pub fn readdressed(output: &str) -> String {
+    let output = output.replace(" /127.0.0.1 ", " /10.0.1.1  ");
+    (1..=3).fold(output, |text, id| {
+        let recorded = format!("127.0.0.1:1909{id}  ({id})");
+        text.replace(&recorded, &format!("broker-{id}:9092  ({id})  "))
+    })
+}
+
 /// The lines that the real tool printed: of a refusal its own words.
 pub fn printed(recorded: &Value) -> Vec<String> {
-    let output = recorded["output"].as_str().unwrap_or_default();
-    // The recorded hosts had other addresses. The padding keeps the columns.
-    let output = (1..=3).fold(
-        output.replace(" /127.0.0.1 ", " /10.0.1.1  "),
-        |text, id| {
-            let recorded = format!("127.0.0.1:1909{id}  ({id})");
-            text.replace(&recorded, &format!("broker-{id}:9092  ({id})  "))
-        },
-    );
+    let output = readdressed(recorded["output"].as_str().unwrap_or_default());
     let first = output.lines().find(|line| !line.is_empty());
     if let Some(words) = first.filter(|line| line.starts_with("Error: ")) {
         return vec![words.to_owned()];

@@ -37,8 +37,9 @@ fn the_view_state_is_plain_data() {
     let graph = graph();
     assert_eq!(
         Vec::from_iter(&graph["view"]),
-        ["dialog", "msg", "pane", "preset"]
+        ["console", "dialog", "msg", "pane", "preset"]
     );
+    assert_eq!(Vec::from_iter(&graph["console"]), ["msg", "output", "text"]);
     assert_eq!(
         Vec::from_iter(&graph["dialog"]),
         ["key", "line_edit", "msg"]

@@ -12,7 +12,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::fact::Node;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex, TopicPartition};
-use crate::sim::simulation::health::LOG_DIR;
+use crate::sim::simulation::health::MOUNT_POINT;
 use crate::sim::simulation::monitoring::{Meters, Voter};
 use crate::sim::view::{ProcessState, RdkafkaFigure};
 
@@ -203,12 +203,7 @@ impl Target {
                 }
                 match self {
                     Self::Burrow => add("cluster", CLUSTER),
-                    Self::Disk(it) => {
-                        add(
-                            "mountpoint",
-                            &format!("{LOG_DIR}{}", names::broker(config, it)),
-                        );
-                    }
+                    Self::Disk(_) => add("mountpoint", MOUNT_POINT),
                     _ => {}
                 }
             }

@@ -98,7 +98,7 @@ fn help_and_completion_offer_exactly_the_commands_that_an_operator_has() {
         producer resume shop; producer crash shop; producer restart shop; producer clone shop; \
         consumer pause audit; consumer resume audit; consumer crash audit; consumer close audit; \
         consumer restart audit; consumer rate audit 5; topic config orders retention.ms=1000; \
-        set producer shop linger.ms=5; deploy shop linger.ms=5; rate shop 5; \
+        set producer shop linger.ms=5; deploy shop linger.ms=5; rollback shop; rate shop 5; \
         broker stop 1 --for 5s; broker kill 1 --lose-tail 5; producer crash shop --for 5s";
     let session = open();
     for line in EXAMPLES.split("; ") {

@@ -10,6 +10,7 @@ use crate::shell::options::Options;
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::Verb;
+use crate::sim::simulation::health::MOUNT_POINT;
 use crate::text::strings::append;
 
 /// The file that `disk full` leaves in the log directory.
@@ -204,7 +205,7 @@ impl Machine<'_> {
     pub(super) fn df(&mut self, words: &[String]) -> Status {
         let options = Options::parse(words, "h,human-readable k m H,si P,portability T l x=")?;
         let path = options.operands.first().filter(|it| !expand::is_unset(it));
-        let (broker, directory) = self.inspect_disk("df", Verb::DiskUsage, path)?;
+        let (broker, _) = self.inspect_disk("df", Verb::DiskUsage, path)?;
         let simulation = self.backend.simulation();
         let stored = simulation.volume_used(broker);
         let total = simulation.disk_size(broker);
@@ -234,7 +235,7 @@ impl Machine<'_> {
                 "Use%",
                 "Mounted on",
             ]),
-            row(&[&device, "xfs", &total, &used, &rest, &share, &directory]),
+            row(&[&device, "xfs", &total, &used, &rest, &share, MOUNT_POINT]),
         ];
         if !options.has("T") {
             for row in &mut rows {

@@ -17,7 +17,9 @@ use crate::sim::view::Abort;
 
 pub(crate) use super::operations::NO_AUTHORIZER;
 
-/// A broker's `log.dirs`, and the mount point of its volume, is this and its id.
+/// The mount point of a broker's volume. Its log directory is a link into that volume.
+pub(crate) const MOUNT_POINT: &str = "/var/lib/kafka";
+/// A broker's `log.dirs` is this and its id.
 pub(crate) const LOG_DIR: &str = "/tmp/kafka-logs-";
 
 /// Shares of recent time, from 0 to about 1.

@@ -8,8 +8,8 @@ use ratatui::widgets::Widget;
 use crate::tui::console::{Console, Kind};
 use crate::tui::model::Model;
 use crate::tui::msg::Msg;
-use crate::tui::output;
 use crate::tui::widget::frame::Title;
+use crate::tui::widget::wide_lines;
 
 pub(super) fn draw(buffer: &mut Buffer, outline: Rect, model: &Model) {
     let Some(console) = model.console().filter(|_| !outline.is_empty()) else {
@@ -28,7 +28,7 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, model: &Model) {
     };
     let lines: Vec<_> = console.visible().map(line).collect();
     let left = console.left.min(console.left_max());
-    output::draw(buffer, &model.theme, outline, &lines, left);
+    wide_lines::draw(buffer, &model.theme, outline, &lines, left);
     (&title(model, console)).render(outline, buffer);
 }
 

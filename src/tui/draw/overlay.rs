@@ -13,6 +13,7 @@ use crate::tui::scene::Scene;
 use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::frame::{Grid, Title, inside};
+use crate::tui::widget::wide_lines;
 
 /// Cells of a line of sentences at most. What a tool prints may be as wide as the screen.
 const LINE_CELLS: u16 = 80;
@@ -94,7 +95,7 @@ impl Overlay {
         (&Title { theme, name, value }).render(outline, buffer);
         let left = self.left.min(self.left_max());
         let lines = &self.lines[usize::from(first)..];
-        output::draw(buffer, theme, outline, lines, left);
+        wide_lines::draw(buffer, theme, outline, lines, left);
     }
 }
 

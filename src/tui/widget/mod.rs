@@ -9,3 +9,4 @@ pub mod raster;
 pub mod sparkline;
 pub mod table;
 pub mod timeline;
+pub(super) mod wide_lines;

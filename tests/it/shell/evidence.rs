@@ -114,10 +114,10 @@ fn the_file_that_fills_a_disk_survives_a_resize() {
     // 100 GiB less 60 GiB of data, and the run's few records, which `-h` rounds up.
     after("disk full 2")
         .shows("ssh kafka-2", "broker 2")
-        .shows("df -h /var/log", "100%   /tmp/kafka-logs-2")
+        .shows("df -h /var/log", "100%   /var/lib/kafka")
         .shows(
             "query node_filesystem_avail_bytes == 0",
-            "mountpoint=/tmp/kafka-logs-2",
+            "mountpoint=/var/lib/kafka",
         )
         .shows(
             "du -sh /tmp/kafka-logs-2/*",

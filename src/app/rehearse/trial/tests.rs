@@ -71,31 +71,38 @@ fn check(name: &str, variant: u64) -> String {
     playbook.cause.clone()
 }
 
-/// Checks five variants of every second incident.
-fn check_half(skip: usize) {
-    for entry in library::incidents().iter().skip(skip).step_by(2) {
+/// Checks every fourth incident: five variants of each if `KDRILL_ALL_CASES` is set, as in CI, and
+/// otherwise one variant of the first.
+fn check_quarter(skip: usize) {
+    let mut incidents = library::incidents().iter().skip(skip).step_by(4);
+    if std::env::var_os("KDRILL_ALL_CASES").is_none() {
+        check(&incidents.next().unwrap().name, 1 + skip as u64);
+        return;
+    }
+    for entry in incidents {
         let causes: BTreeSet<_> = (1..=5).map(|variant| check(&entry.name, variant)).collect();
         assert!(causes.len() > 1, "{} has one victim", entry.name);
     }
 }
 
 #[test]
-fn only_a_targeted_fix_wins_a_sample_of_variants() {
-    for (name, variant) in [("slow-acks", 1), ("slow-receipts", 2), ("stuck-payroll", 3)] {
-        check(name, variant);
-    }
+fn only_a_targeted_fix_wins_the_first_quarter_of_the_incidents() {
+    check_quarter(0);
 }
 
 #[test]
-#[ignore = "a large grid; .ci/run runs it"]
-fn only_a_targeted_fix_wins_the_odd_incidents() {
-    check_half(0);
+fn only_a_targeted_fix_wins_the_second_quarter_of_the_incidents() {
+    check_quarter(1);
 }
 
 #[test]
-#[ignore = "a large grid; .ci/run runs it"]
-fn only_a_targeted_fix_wins_the_even_incidents() {
-    check_half(1);
+fn only_a_targeted_fix_wins_the_third_quarter_of_the_incidents() {
+    check_quarter(2);
+}
+
+#[test]
+fn only_a_targeted_fix_wins_the_fourth_quarter_of_the_incidents() {
+    check_quarter(3);
 }
 
 #[test]
