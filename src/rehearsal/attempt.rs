@@ -14,8 +14,8 @@ pub(crate) struct Attempt {
     pub(crate) is_unscored: bool,
     /// The cause was shown, so no diagnosis counts any more.
     pub(crate) is_revealed: bool,
-    /// kdrill chose the incident, so its name would give the cause away.
-    pub(crate) is_random: bool,
-    /// The command that opens the same incident, if the scenario's name does not tell it.
+    /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.
+    pub(crate) alias: Option<&'static str>,
+    /// The command that opens the same incident.
     pub(crate) replay: Option<String>,
 }

@@ -23,7 +23,7 @@ impl Session {
 
     /// Hides the incident's name until its cause is revealed.
     pub(crate) const fn hide_name(&mut self) {
-        self.attempt.is_random = true;
+        self.attempt.alias = Some("incident");
     }
 
     /// Attributes the following entries to an input, so that the debrief can quote it.
@@ -45,10 +45,8 @@ impl Session {
     /// The scenario's name, as the player may see it.
     pub(crate) fn shown_name(&self) -> &str {
         let is_secret = self.is_on_call() || self.verdict() == Verdict::UnderWay;
-        if self.attempt.is_random && is_secret {
-            return "incident";
-        }
-        &self.scenario.name
+        let alias = self.attempt.alias.filter(|_| is_secret);
+        alias.unwrap_or(&self.scenario.name)
     }
 
     /// What the page of an alert says at a time. A Prometheus rule has its expanded annotation.

@@ -80,15 +80,14 @@ impl Machine<'_> {
         };
         let is_unknown =
             matches!(problem.kind, Kind::UnknownCommand(it) if it != Resembles::KafkaTool);
-        let usages = || match is_operator {
-            true => command::operator_reference(),
-            false => command::reference(),
+        let usages = if is_operator {
+            command::operator_reference
+        } else {
+            command::reference
         };
         let word = |usage: &str, at| usage.split(' ').nth(at).map(str::to_owned);
         let has_verb = |it: &(String, String)| it.0.split(' ').next() == Some(name);
-        if !is_unknown && (words.len() > 1 || !is_operator)
-            || super::tool::is_tool(name) && !is_unknown
-        {
+        if !is_unknown && (words.len() > 1 || !is_operator || super::tool::is_tool(name)) {
             return stop;
         }
         if command::reference().iter().any(has_verb) {

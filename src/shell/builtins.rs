@@ -276,12 +276,12 @@ impl Machine<'_> {
                 let text = self.remove(from)?;
                 self.write_file(to, &text, false).map(|()| 0)
             }
-            ("rm", paths) => paths
-                .iter()
-                .try_fold(0, |_, it| match self.remove_filler(it)? {
-                    true => Ok(0),
-                    false => self.remove(it).map(|_| 0),
-                }),
+            ("rm", paths) => paths.iter().try_fold(0, |_, it| {
+                if !self.remove_filler(it)? {
+                    self.remove(it)?;
+                }
+                Ok(0)
+            }),
             (command, _) => Err(format!("usage: {command} FROM TO").into()),
         }
     }

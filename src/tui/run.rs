@@ -551,7 +551,7 @@ fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
                 std::mem::replace(&mut run.session, Session::open(scenario, Memory::Snapshots));
             run.session.inherit_from(&before);
             let has_console = run.model.console().is_some();
-            if before.attempt().is_random {
+            if before.attempt().alias.is_some() {
                 run.session.hide_name();
             }
             if before.mode() == Mode::Operator {

@@ -17,14 +17,14 @@ impl Writer<'_> {
                 }
             }
             Routine::RepeatedFetch => {
-                self.write(t::REPEATED_FETCH, &[&drawn, &epoch, &(epoch - 1)])
+                self.write(t::REPEATED_FETCH, &[&drawn, &epoch, &(epoch - 1)]);
             }
             Routine::IdlePeer(it) => self.write(t::IDLE_PEER, &[&self.id(it)]),
             Routine::FetchSessionEvicted(it) => {
                 self.write(t::SESSION_EVICTED, &[&self.id(it), &drawn, &epoch]);
             }
             Routine::Position(it, offset) => {
-                self.write(t::POSITION, &[&self.partition(it), &offset])
+                self.write(t::POSITION, &[&self.partition(it), &offset]);
             }
             Routine::HealthCheck => self.write(t::HEALTH_CHECK, &[&few]),
             Routine::FlagsRefreshed => self.write(t::FLAGS_REFRESHED, &[&(10 + drawn % 40)]),

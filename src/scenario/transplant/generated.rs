@@ -43,7 +43,6 @@ disk-size = "500GB"
 disk-used = "310GB"
 heap-size = "6GB"
 heap-used = "2GB"
-config.connections.max.reauth.ms = 60000
 
 [prometheus]
 scrape-interval = "5s"
@@ -100,19 +99,19 @@ pub(crate) fn cluster(variant: u64) -> Source {
                     let more = format!(
                         "config.transactional.id = '{instance}'\n{}\
                          transaction = {{ every = '1s' }}\non-fenced = {{ rebuild-after = '1s' }}\n",
-                        load(draw(8, 12), 1)
+                        load(draw(4, 6), 1)
                     );
                     text += &producer(&instance, topic, &more);
                 }
             }
             1 => {
                 text += &topic_and_group(topic, 3, group, "read_uncommitted");
-                let more = format!("client = 'librdkafka'\n{}", load(draw(3, 6), 1));
+                let more = format!("client = 'librdkafka'\n{}", load(draw(2, 4), 1));
                 text += &producer(name, topic, &more);
             }
             _ => {
                 text += &topic_and_group(topic, 12, group, "read_uncommitted");
-                text += &producer(name, topic, &load(draw(20, 30), draw(8, 12)));
+                text += &producer(name, topic, &load(draw(12, 18), draw(12, 15)));
             }
         }
     }

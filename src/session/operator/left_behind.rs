@@ -2,6 +2,7 @@
 
 use crate::kafka::config::broker::dynamic::THROTTLES;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
+use crate::rehearsal::Rehearsal;
 use crate::session::Session;
 use crate::sim::command::Command;
 use crate::sim::config::Rate;
@@ -53,7 +54,7 @@ impl Session {
             }
         }
         left.extend(self.changed_settings());
-        let pages = self.rehearsal.iter().flat_map(|it| it.pages());
+        let pages = self.rehearsal.iter().flat_map(Rehearsal::pages);
         let firing = pages.filter(|it| it.resolved.is_none());
         left.extend(
             firing.map(|it| format!("alert {} is firing", self.playbook().alerts[it.alert].name)),

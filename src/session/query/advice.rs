@@ -2,7 +2,7 @@
 
 use crate::command::Kind;
 use crate::compact::Sort;
-use crate::insight::exposition::Profile;
+use crate::insight::exposition::{Family, Profile};
 use crate::insight::metrics::registry::{Attribute, Origin};
 use crate::text::strings::{listed, nearest};
 
@@ -55,7 +55,7 @@ pub(super) fn unknown(name: &str, known: &[&str]) -> (String, Kind) {
 /// A note for a total whose name suggests a rate or a share.
 pub(super) fn total_note(name: &str, profile: Profile) -> Option<String> {
     let families = profile.catalog().iter().filter(|it| it.name == name);
-    let definitions: Vec<_> = families.map(|it| it.definition()).collect();
+    let definitions: Vec<_> = families.map(Family::definition).collect();
     let [definition] = definitions[..] else {
         return None;
     };

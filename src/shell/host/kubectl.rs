@@ -56,7 +56,7 @@ impl Machine<'_> {
         }
         let is_events = |it: &String| is_in(it, "events event ev");
         if verb == "get" && options.operands.first().is_some_and(is_events) {
-            verb = "events".to_owned();
+            "events".clone_into(&mut verb);
             options.operands.remove(0);
         }
         if verb != "events" && (options.has("sort-by") || options.has("field-selector")) {

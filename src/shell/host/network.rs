@@ -78,9 +78,10 @@ impl Machine<'_> {
             // A broker that advertises a wrong address is still reachable at its own.
             fault.filter(|_| !it.is_wrong(fault) && !skips_dns)
         });
-        let ips = match is_local {
-            true => vec![LOOPBACK.to_owned()],
-            false => brokers.iter().copied().map(broker_ip).collect(),
+        let ips = if is_local {
+            vec![LOOPBACK.to_owned()]
+        } else {
+            brokers.iter().copied().map(broker_ip).collect()
         };
         let from = from.or(config.producer_indices().next().map(Peer::Producer));
         let host = brokers.first().filter(|_| !is_bootstrap).copied();
@@ -241,9 +242,10 @@ impl Machine<'_> {
             ));
         }
         let (subject, from, until) = self.certificate(Process::Broker(broker))?;
-        let verdict = match until <= self.epoch_ms(self.now()) {
-            true => "10 (certificate has expired)",
-            false => "0 (ok)",
+        let verdict = if until <= self.epoch_ms(self.now()) {
+            "10 (certificate has expired)"
+        } else {
+            "0 (ok)"
         };
         self.print(&format!(
             "CONNECTED(00000003)\nServer certificate\n{BEGIN}\nsimulated:{from}:{until}:{subject}\n\

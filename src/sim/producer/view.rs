@@ -241,13 +241,12 @@ impl Client {
                 Some(self.connections.iter().filter(open).count() as f64)
             }
             M::IoWaitRatio => Some(self.time.share_outside_callbacks(now)),
-            M::IoRatio => Some(0.0),
             // KIP-773 added these names.
             M::IoWaitTimeNsTotal | M::IoTimeNsTotal if !self.settings.version.at_least(3, 1) => {
                 None
             }
             M::IoWaitTimeNsTotal => Some(self.time.outside_callbacks(now).as_nanos() as f64),
-            M::IoTimeNsTotal => Some(0.0),
+            M::IoRatio | M::IoTimeNsTotal => Some(0.0),
             metric => self.metrics.read(metric, now.as_millis()),
         }
     }

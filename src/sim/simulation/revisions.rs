@@ -98,7 +98,7 @@ impl Template {
     ) {
         match (self.client, index) {
             (Client::Producer(old), ClientIndex::Producer(it)) => {
-                config.producers[it.index()] = old
+                config.producers[it.index()] = old;
             }
             (Client::Consumer(old), ClientIndex::Consumer(it)) => {
                 let member = &mut config.consumers[it.index()];

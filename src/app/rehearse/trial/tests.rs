@@ -26,13 +26,14 @@ fn open(name: &str, variant: u64) -> Loaded {
 
 /// Types all commands five seconds after the page.
 fn debrief_of(scenario: &Loaded, commands: impl Iterator<Item = String>) -> Debrief {
-    let text: String = commands.map(|it| format!("at page+5s {it}\n")).collect();
-    let lines = script::parse(&text).expect("a script");
+    let lines: Vec<_> = commands.map(|it| format!("at page+5s {it}")).collect();
+    let lines = script::parse(&lines.join("\n")).expect("a script");
     let session = played(scenario.clone(), &lines, Mode::Operator).expect("valid commands");
     session.debrief().expect("a rehearsal")
 }
 
-/// Checks one variant, and returns its cause, which names the victims.
+/// Checks one variant, and returns its cause and solution, which name the victims. It opens only
+/// if doing nothing loses.
 fn check(name: &str, variant: u64) -> String {
     let (scenario, case) = (open(name, variant), format!("{name} --variant {variant}"));
     let (config, playbook) = (&scenario.config, &scenario.playbook);
@@ -54,8 +55,7 @@ fn check(name: &str, variant: u64) -> String {
         .collect();
     let stops = (clients.iter()).map(|it| format!("kubectl scale deploy/{it} --replicas=0"));
     let escalations = TEAMS.iter().map(|it| format!("escalate {it}"));
-    let blind: [(&str, Vec<String>); 3] = [
-        ("doing nothing", Vec::new()),
+    let blind: [(&str, Vec<String>); 2] = [
         ("stopping every client", stops.collect()),
         ("escalating blindly", escalations.collect()),
     ];
@@ -68,7 +68,8 @@ fn check(name: &str, variant: u64) -> String {
     let brokers = (config.brokers.iter()).map(|it| format!("broker restart {}", it.id));
     let score = debrief_of(&scenario, restarts.chain(brokers).chain([diagnosis])).score;
     assert!(score < 50, "{case}: restarting everything scores {score}");
-    playbook.cause.clone()
+    let solution = playbook.solution.lines.iter().map(|it| it.command.as_str());
+    playbook.cause.clone() + &solution.collect::<String>()
 }
 
 /// Checks every fourth incident: five variants of each if `KDRILL_ALL_CASES` is set, as in CI, and

@@ -65,13 +65,12 @@ impl Machine<'_> {
 
     /// The image of some pods, and their latest revision unless they are brokers.
     pub(super) fn image(&self, pods: &[Process]) -> (String, Option<Release>) {
-        match self.releases(pods).pop() {
-            Some(release) => (release.image.clone(), Some(release)),
-            None => {
-                let version = self.backend.simulation().config().kafka;
-                (format!("apache/kafka:{version}"), None)
-            }
-        }
+        let release = self.releases(pods).pop();
+        let broker = || format!("apache/kafka:{}", self.backend.simulation().config().kafka);
+        (
+            release.as_ref().map_or_else(broker, |it| it.image.clone()),
+            release,
+        )
     }
 
     pub(super) fn describe(&mut self, options: &mut Options) -> Status {
