@@ -79,6 +79,7 @@ fn source(words: &[&Word], names: &Names) -> Result<Peer, CommandProblem> {
         [name] => names
             .peer(name)
             .or_else(|| broker(name.strip_prefix("broker-")?))
+            .or_else(|| broker(name.strip_prefix("kafka-")?))
             .or((name == "all").then_some(Peer::Any)),
         _ => None,
     };

@@ -49,7 +49,7 @@ scrape-interval = "5s"
 evaluation-interval = "5s"
 "#;
 const SASL: &str =
-    "config.security.protocol = 'SASL_SSL'\nconfig.sasl.mechanism = 'SCRAM-SHA-512'\n";
+    "config.'security.protocol' = 'SASL_SSL'\nconfig.'sasl.mechanism' = 'SCRAM-SHA-512'\n";
 
 /// The services in the order that a variant draws.
 fn services(variant: u64) -> Vec<Service> {
@@ -106,7 +106,10 @@ pub(crate) fn cluster(variant: u64) -> Source {
             }
             1 => {
                 text += &topic_and_group(topic, 3, group, "read_uncommitted");
-                let more = format!("client = 'librdkafka'\n{}", load(draw(2, 4), 1));
+                let more = format!(
+                    "client = 'librdkafka'\nconfig.enable.idempotence = true\n{}",
+                    load(draw(2, 4), 1)
+                );
                 text += &producer(name, topic, &more);
             }
             _ => {
@@ -133,7 +136,7 @@ fn topic_and_group(topic: &str, partitions: u32, group: &str, isolation: &str) -
 /// `more` has further keys, and then the producer's loads.
 fn producer(name: &str, topic: &str, more: &str) -> String {
     format!(
-        "[[producer]]\nname = '{name}'\n{SASL}{more}{}{}",
+        "[[producer]]\nname = '{name}'\nconfig.'client.id' = '{name}'\n{SASL}{more}{}{}",
         acl(name, "Write", "topic", topic),
         acl(name, "Write", "transactional-id", "*")
     )
@@ -150,18 +153,22 @@ fn acl(principal: &str, operation: &str, kind: &str, resource: &str) -> String {
 pub(super) fn join(mut cluster: Table, mut incident: Table, topic: &str) -> Table {
     let mut acls = items(&cluster, "acl").to_vec();
     let mut producers = items(&cluster, "producer").to_vec();
-    for mut brought in items(&incident, "producer").iter().cloned() {
+    for brought in items(&incident, "producer")
+        .iter()
+        .filter_map(Value::as_table)
+    {
         let name = brought.get("name").and_then(Value::as_str).unwrap_or("");
         let own: Table = producer(name, topic, "").parse().unwrap_or_default();
         acls.extend_from_slice(items(&own, "acl"));
-        if let Value::Table(brought) = &mut brought {
-            brought.remove("principal");
-            overlay(brought, SASL.parse().unwrap_or_default());
-        }
-        producers.push(brought);
+        let mut joined = (items(&own, "producer").first().and_then(Value::as_table))
+            .cloned()
+            .unwrap_or_default();
+        overlay(&mut joined, brought.clone());
+        joined.remove("principal");
+        producers.push(joined.into());
     }
     // In the order of their names, so that the order does not show which one was added.
-    producers.stable_sort_by_key(|it| it["name"].to_string());
+    producers.stable_sort_by_key(|it| it.get("name").map(Value::to_string));
     incident.insert("producer".to_owned(), producers.into());
     incident.insert("acl".to_owned(), acls.into());
     let mut goals = items(&incident, "victory").to_vec();

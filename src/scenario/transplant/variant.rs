@@ -11,20 +11,37 @@ use super::victims::{Host, Victims};
 use super::{Incident, description, generated, items, table};
 
 /// The keys whose values are times from the start of the run.
-const TIMES: [&str; 6] = ["at", "start", "when", "begins", "deadline", "duration"];
+const TIMES: [&str; 4] = ["at", "start", "when", "duration"];
 /// The incident is postponed by one to three times this many seconds.
 const DELAY_SECONDS: u64 = 60;
 /// The last harmless change is at most this many seconds before the incident.
 const COINCIDENCE_SECONDS: u64 = 30;
 
 /// The same in every incident, so that it reveals nothing.
-const BRIEFING: &str = "Several teams share this cluster. They release often, and maintenance is \
-    done at night. Restore service, and name the cause. Producers must get timely \
-    acknowledgements at their usual rate, and groups must keep up; only a client that causes the \
-    incident may be throttled or stopped. No record that is acknowledged or buffered may be lost, \
-    and none may be duplicated. Keys must stay on their partitions. Leave the brokers running, in \
-    sync and leading their partitions. An escalation must name the affected host, client or \
-    principal.";
+const BRIEFING: &str = "Several teams share and change this cluster. Restore service, and name the \
+    cause. Producers need acknowledgements within a second at their usual rate, and groups must \
+    keep up; only a client that causes the incident may be throttled or stopped. Do nothing that \
+    loses or duplicates records, or moves keys. Aim to leave every broker running, in sync and \
+    leading its partitions.";
+
+/// Settings whose change has no noticeable effect, on either client library.
+const PRODUCER_CHANGES: [&str; 3] = [
+    "metadata.max.age.ms=240000",
+    "retry.backoff.ms=150",
+    "reconnect.backoff.ms=80",
+];
+const GROUP_CHANGES: [&str; 3] = [
+    "max.poll.records=400",
+    "fetch.max.wait.ms=400",
+    "max.partition.fetch.bytes=2097152",
+];
+const TOPIC_CHANGES: [&str; 3] = [
+    "segment.bytes=536870912",
+    "segment.ms=86400000",
+    "delete.retention.ms=43200000",
+];
+/// Client ids that get a quota, and do not run tonight.
+const ABSENT_CLIENTS: [&str; 4] = ["nightly-export", "reindex", "load-test", "migration"];
 
 /// Changes `root`, which has the incident's part of the scenario in the victims' names.
 pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Victims) -> Table {
@@ -62,16 +79,18 @@ pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Vic
     } else {
         description(host)
     };
-    let values: [(&str, Value); 4] = [
+    let objective = [("share", "90%"), ("within", "2s")];
+    let objective = objective.map(|(key, value)| (key.to_owned(), value.into()));
+    let end = show_duration(incident.loaded.config.duration + delay);
+    let values: [(&str, Value); 6] = [
         ("briefing", format!("{opening} {BRIEFING}").into()),
+        ("objective", Table::from_iter(objective).into()),
         ("begins", show_duration(begins.since(SimTime::ZERO)).into()),
+        ("deadline", end.into()),
         ("variant", (number as i64).into()),
         ("unavoidable", (victims.unavoidable as i64).into()),
     ];
     rehearsal.extend(values.map(|(key, value)| (key.to_owned(), value)));
-    let objective = [("share", "95%"), ("within", "2m")];
-    let objective = objective.map(|(key, value)| (key.to_owned(), value.into()));
-    (rehearsal.entry("objective")).or_insert(Table::from_iter(objective).into());
     root.insert("rehearsal".to_owned(), rehearsal.into());
     root
 }
@@ -105,20 +124,30 @@ fn postponed_line(line: &str, delay: SimSpan) -> String {
 /// Timeline entries before `begins`, in seconds. One of them looks like the cause by its timing.
 fn harmless_changes(host: &Host, begins: u64, draws: &mut Draws) -> Vec<Value> {
     let config = &host.loaded.config;
-    let mut one_of = |names: Vec<&String>| {
-        let index = draws.below(names.len() as u64) as usize;
-        names.get(index).map(|it| (*it).clone())
+    let mut one_of = |all: &[&str]| {
+        let index = draws.below(all.len() as u64) as usize;
+        all.get(index).map(|it| (*it).to_owned())
     };
-    let producer = one_of(config.producers.iter().map(|it| &it.name).collect());
-    let group = one_of(config.groups.iter().map(|it| &it.name).collect());
-    let topic = one_of(config.topics.iter().map(|it| &it.name).collect());
-    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name nightly-export \
-                 --add-config producer_byte_rate=1048576";
+    let mut change = |command: &str, names: Vec<&str>, settings: &[&str]| {
+        Some(format!(
+            "{command} {} {}",
+            one_of(&names)?,
+            one_of(settings)?
+        ))
+    };
+    let producers = config.producers.iter().map(|it| it.name.as_str());
+    let groups = config.groups.iter().map(|it| it.name.as_str());
+    let topics = config.topics.iter().map(|it| it.name.as_str());
+    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name";
+    let rates = [
+        "--add-config producer_byte_rate=1048576",
+        "--add-config producer_byte_rate=200000",
+    ];
     let changes = [
-        producer.map(|it| format!("deploy {it} metadata.max.age.ms=240000")),
-        group.map(|it| format!("deploy {it} max.poll.records=400")),
-        topic.map(|it| format!("topic config {it} segment.bytes=536870912")),
-        Some(quota.to_owned()),
+        change("deploy", producers.collect(), &PRODUCER_CHANGES),
+        change("deploy", groups.collect(), &GROUP_CHANGES),
+        change("topic config", topics.collect(), &TOPIC_CHANGES),
+        change(quota, ABSENT_CLIENTS.to_vec(), &rates),
     ];
     let mut changes: Vec<String> = changes.into_iter().flatten().collect();
     let first = draws.below(changes.len() as u64) as usize;

@@ -41,6 +41,13 @@ fn check(name: &str, variant: u64) -> String {
         assert!(producer.delivery_timeout_ms <= 120_000, "{case}");
     }
 
+    let ids: BTreeSet<_> = (config.producers.iter().map(|it| it.client.client_id())).collect();
+    assert_eq!(
+        ids.len(),
+        config.producers.len(),
+        "{case}: a quota would hit several"
+    );
+
     let solved = played(scenario.clone(), &playbook.solution.lines, Mode::Operator).unwrap();
     let mut log = solved.command_log().entries().iter();
     assert!(!log.any(|it| matches!(it.kind, Kind::Refused(_))), "{case}");
