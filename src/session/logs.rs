@@ -53,8 +53,14 @@ impl Session {
         // Settings are counted separately, so that many starts do not displace everything else.
         let (mut lines, mut settings) = (Vec::new(), 0);
         for line in entries.flat_map(|lines| lines.into_iter().rev()) {
-            if unread == 0 || lines.len() - settings > LINES_MAX {
+            let is_full = lines.len() - settings >= LINES_MAX;
+            is_cut |= is_full && unread > 0;
+            if unread == 0 || is_full && (settings > 0 || source == Peer::Any) {
                 break;
+            }
+            // A client's latest settings are printed however much it has logged since.
+            if is_full && line.settings_of.is_none() {
+                continue;
             }
             let whole = if settings < LINES_MAX {
                 line.with_settings(&self.simulation)
@@ -70,8 +76,6 @@ impl Session {
                 }
             }
         }
-        is_cut |= lines.len() - settings > LINES_MAX;
-        lines.truncate(LINES_MAX + settings);
         lines.reverse();
         (lines, is_cut)
     }

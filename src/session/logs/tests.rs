@@ -61,10 +61,10 @@ fn a_file_is_complete_although_the_session_keeps_a_tail() {
     );
     let (notice, tail) = printed.split_once('\n').unwrap();
     assert!(notice.contains("older lines are omitted"), "{notice}");
-    assert!(file.ends_with(tail));
-    // The start is kept although later entries are dropped.
-    let start = session.command("logs app | grep retry.backoff.ms").unwrap();
+    // The settings are printed although later entries are dropped.
+    let (start, tail) = tail.split_at(tail.find("\n[2026-01-01 00:01").unwrap());
     assert!(start.contains("\tretry.backoff.ms = 20\n"), "{start}");
+    assert!(file.contains(start) && file.ends_with(tail));
     assert!(file.len() > printed.len());
 }
 
