@@ -8,6 +8,7 @@ The builds alternate, and the median of each is reported. Linux only.
 """
 
 import argparse
+import json
 import os
 import statistics
 import subprocess
@@ -51,18 +52,27 @@ class Fleet:
     seconds: int = 20
     idle_partitions: int = 0
     has_rules: bool = False
+    focus: int = 0
+    """How many of the first services are in focus; 0 runs all of them exactly."""
+    background_rate: int = 1
+    background_pods: int = 1
+    """Factors for the services outside the focus."""
 
     def records(self) -> int:
-        return self.topics * self.pods * self.rate * self.seconds
+        factor = self.background_rate * self.background_pods
+        services = self.focus + (self.topics - self.focus) * factor
+        return services * self.pods * self.rate * self.seconds
 
     def scenario(self) -> str:
+        names = [f"service{number}" for number in range(self.focus)]
+        focus = f"focus = {json.dumps(names)}\n" if names else ""
         text = f"""# How does a fleet take the crash of a broker?
 [scenario]
 format = 1
 title = "A fleet"
 duration = "{self.seconds}s"
 seed = 7
-
+{focus}
 [cluster]
 brokers = {self.brokers}
 link = {{ rtt = "1ms", bandwidth = "10Gbit/s" }}
@@ -84,6 +94,9 @@ replication-factor = 3
         return text
 
     def service(self, number: int) -> str:
+        pods, rate = self.pods, self.rate
+        if number >= self.focus:
+            pods, rate = pods * self.background_pods, rate * self.background_rate
         return f"""
 [[topic]]
 name = "topic{number}"
@@ -94,11 +107,11 @@ config.min.insync.replicas = 2
 [[producer]]
 name = "service{number}"
 client = "{"librdkafka" if number % 4 == 3 else "java"}"
-count = {self.pods}
+count = {pods}
 
 [[producer.load]]
 topic = "topic{number}"
-rate = {self.rate}
+rate = {rate}
 arrival = "poisson"
 pacing = "open"
 key = {{ uniform = 10000, format = "id-{{n}}" }}
@@ -153,19 +166,26 @@ value = {{ bytes = 100 }}
 
 SMALL = Fleet(brokers=3, topics=4, partitions=12, pods=3)
 MEDIUM = Fleet(brokers=12, topics=50, partitions=48, pods=6)
+LARGE = Fleet(brokers=30, topics=200, partitions=50, pods=5)
 WORKLOADS: dict[str, Fleet | OneProducer] = {
     "small": SMALL,
     "medium": MEDIUM,
     "medium-50-rules": replace(MEDIUM, has_rules=True),
-    "large": Fleet(brokers=30, topics=200, partitions=50, pods=5),
+    "large": LARGE,
+    "large-focus": replace(LARGE, focus=5),
+    "focus-rate-x10": replace(LARGE, focus=5, background_rate=10),
+    "focus-pods-x10": replace(LARGE, focus=5, background_pods=10),
     "partitions-x10": replace(SMALL, partitions=120),
     "producers-x10": replace(SMALL, pods=30),
     "duration-x10": replace(SMALL, seconds=200),
     "idle-partitions": replace(SMALL, idle_partitions=10_000),
     "one-producer": OneProducer(),
 }
-# The first release needs many minutes and several GB for one, and has no PromQL.
-WITHOUT_BASELINE = {"large", "medium-50-rules"}
+# The first release needs many minutes and several GB for one, and has no PromQL
+# or focus.
+WITHOUT_BASELINE = {"large", "medium-50-rules"} | {
+    name for name in WORKLOADS if "focus" in name
+}
 
 
 @dataclass(frozen=True)
