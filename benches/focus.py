@@ -111,7 +111,7 @@ def sample(binary: Path, text: str, seed: int, is_focused: bool) -> Series:
 
 
 def figures(series: Series) -> dict[str, float]:
-    """Time to block counts from the fault, and recovery time from the repair."""
+    """Times count from the fault, but a recovery after the repair counts from that."""
 
     def times_above(name: str, limit: float) -> list[float]:
         points = (it for subject in series[name].values() for it in subject)
@@ -121,11 +121,12 @@ def figures(series: Series) -> dict[str, float]:
         return sum(points[-1][1] for points in series[name].values())
 
     blocked = times_above("blocked-threads", 0) + times_above("refusals", 0)
-    slow = times_above("longest-wait-ms", SLOW_MS)
+    recovered = max(times_above("longest-wait-ms", SLOW_MS), default=FAULT_AT)
+    since = REPAIR_AT if recovered >= REPAIR_AT else FAULT_AT
     result = {
         "failed records": total("records-failed") + total("refusals"),
         "time to block": min(blocked, default=END) - FAULT_AT,
-        "recovery time": max([*slow, REPAIR_AT]) - REPAIR_AT,
+        "recovery time": recovered - since,
     }
     for broker, points in series["bytes-appended"].items():
         first, last = (
