@@ -7,6 +7,7 @@ pub(crate) mod batch;
 pub mod catalog;
 pub mod diff;
 pub(crate) mod explain;
+pub(crate) mod focus_options;
 pub mod headless;
 pub(crate) mod import_options;
 pub mod keys;

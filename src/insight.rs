@@ -54,6 +54,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::event_batch::{Emitted, EventBatch};
 use crate::sim::fact::{ErrorClass, Fact};
+use crate::sim::focus::Focus;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::sample::Views;
 use crate::sim::time::SimTime;
@@ -110,8 +111,12 @@ pub struct Insight {
 
 impl Insight {
     /// Nothing concluded yet.
-    pub(crate) fn from_specs(config: &Arc<Config>, expectations: &Arc<[Spec]>) -> Self {
-        let mut sampler = Sampler::new(config);
+    pub(crate) fn from_specs(
+        config: &Arc<Config>,
+        focus: &Focus,
+        expectations: &Arc<[Spec]>,
+    ) -> Self {
+        let mut sampler = Sampler::focused(config, focus);
         let judge = Judge::new(expectations, &mut sampler, config);
         let producers = config.producers.len();
         Self {

@@ -13,6 +13,7 @@
 
 pub(crate) mod challenge;
 mod compat;
+mod focus;
 mod journal;
 mod known;
 mod logs;
@@ -63,6 +64,7 @@ use known::Known;
 use snapshot::Snapshots;
 
 pub use save::SaveError;
+pub(crate) use script::Trials;
 pub use snapshot::BYTES_MAX as SNAPSHOT_BYTES_MAX;
 
 /// With so many producers, the engine's output is observed at this interval.
@@ -121,6 +123,8 @@ pub struct Session {
     is_finished: bool,
     /// The what-ifs that made this scenario from the original one, oldest first.
     what_ifs: Vec<String>,
+    /// The runs of a rehearsal's comparison, if they were played before in this mode.
+    trials: Option<Trials>,
     /// Reused for what the engine says.
     output: EventBatch,
 }
@@ -130,7 +134,7 @@ impl Session {
     pub fn open(scenario: Loaded, memory: Memory) -> Self {
         let scenario = Arc::new(scenario);
         let config = Arc::clone(&scenario.config);
-        let mut insight = Insight::from_specs(&config, &scenario.specs);
+        let mut insight = Insight::from_specs(&config, &scenario.setup.focus, &scenario.specs);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         let plan = scenario.plan.as_ref();
         let rehearsal =
@@ -155,6 +159,7 @@ impl Session {
             tracked: Vec::new(),
             is_finished: false,
             what_ifs: Vec::new(),
+            trials: None,
             output: EventBatch::default(),
             scenario,
         };
@@ -348,6 +353,8 @@ impl Session {
             command::render_action(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
+        self.focus_on_clients_of(&operation)
+            .map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
         Ok(self.run_operation(operation, output, bootstrap, &line)?)
     }
 
@@ -477,8 +484,12 @@ impl Session {
     fn next_stop(&self, target: SimTime) -> SimTime {
         let command = self.pending().map_or(SimTime::NEVER, |entry| entry.at);
         // A fleet's output of a whole sample interval would not stay in the cache.
-        let is_fleet = self.simulation.config().producers.len() >= FLEET_PRODUCERS_MIN;
-        let drain = if is_fleet {
+        let drain = if self
+            .simulation
+            .exact_producers()
+            .nth(FLEET_PRODUCERS_MIN - 1)
+            .is_some()
+        {
             self.now() + FLEET_DRAIN
         } else {
             SimTime::NEVER

@@ -23,6 +23,7 @@ pub(crate) mod environment;
 pub(crate) mod event_batch;
 pub mod extension;
 pub mod fact;
+pub(crate) mod focus;
 pub mod ids;
 pub(crate) mod log;
 pub(crate) mod log_event;

@@ -202,6 +202,7 @@ fn finish(
     if let Some(backfill) = &mut outputs.backfill {
         backfill.begin(session);
     }
+    let mut advice = session.focus_advice();
     loop {
         if interrupted.load(Ordering::Relaxed) {
             return Err(Exit::Interrupted);
@@ -219,6 +220,9 @@ fn finish(
         }
         if !outputs::prints_trace(&request.outputs) {
             progress.show(advance.reached);
+        }
+        if let Some(advice) = advice.take_if(|_| pace.is_behind(advance.reached)) {
+            progress.note(&format!("note: {advice}"));
         }
         pace.wait(advance.reached);
     }

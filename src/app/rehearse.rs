@@ -4,6 +4,7 @@ pub mod attempts;
 mod compat;
 pub mod own_cluster;
 pub mod picker;
+mod survey;
 mod trial;
 
 use std::fmt;
@@ -20,7 +21,7 @@ use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
 use crate::scenario::{Loaded, Overrides, Source, open};
-use crate::session::{Memory, Session};
+use crate::session::{Memory, Session, Trials};
 use crate::text::strings::escaped;
 
 use super::monitor_options::MonitorOptions;
@@ -28,7 +29,7 @@ use super::{refuse, rendered, unwritten};
 use own_cluster::OwnClusterOptions;
 
 pub use compat::{load_rehearsal, open_rehearsal, run, run_in, run_with};
-pub(crate) use trial::Setting;
+pub(crate) use trial::{Arranged, Detail, Setting};
 
 /// What to rehearse, and where its debrief goes.
 #[derive(Clone, Debug)]
@@ -60,7 +61,7 @@ pub(crate) struct Options {
 impl Options {
     /// The values of `--set`, after those that the monitor options stand for.
     pub(crate) fn overrides(&self) -> Vec<String> {
-        [self.monitor.overrides(), self.own.set.clone()].concat()
+        [self.monitor.overrides(), self.own.overrides()].concat()
     }
 }
 
@@ -96,6 +97,7 @@ pub(crate) fn execute(
     request: &Request,
     options: &Options,
     replay: Option<String>,
+    trials: Option<Trials>,
 ) -> Result<Exit, Exit> {
     let set = options.overrides();
     let mode = options.mode.or(replay.as_ref().map(|_| Mode::default()));
@@ -108,6 +110,7 @@ pub(crate) fn execute(
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(mode.unwrap_or_default());
     session.set_replay(replay);
+    session.set_trials(trials);
     let progress = supervise(&session.scenario().name, None);
     if let Err(problem) = play(&mut session, &lines) {
         drop(progress);

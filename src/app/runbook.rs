@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 
 use super::monitor_options::MonitorOptions;
-use super::rehearse::Setting;
 use super::rehearse::own_cluster::{self, OwnClusterOptions};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
@@ -192,16 +191,11 @@ impl RunbookOptions {
         let mut overrides = Overrides {
             seed: self.seed,
             vary: self.seed,
-            set: [self.own.set.clone(), self.monitor.overrides()].concat(),
+            set: [self.own.overrides(), self.monitor.overrides()].concat(),
             until: None,
         };
-        let setting = Setting {
-            on: self.own.on.as_deref(),
-            variant: self.own.variant.unwrap_or(0),
-            seed: self.seed,
-            set: &overrides.set,
-        };
-        let source = own_cluster::arrange(&select::one(&self.scenario)?, setting)?;
+        let setting = self.own.setting(self.seed, &overrides.set);
+        let source = own_cluster::arrange(&select::one(&self.scenario)?, setting)?.source;
         let open = |overrides: &Overrides| {
             scenario::open(source.clone(), overrides).map_err(|it| rendered(&it))
         };

@@ -23,6 +23,7 @@ use super::batch::journal::{self, Header, Journal, Kind};
 use super::batch::pool::{self, Pool};
 use super::batch::progress::Progress;
 use super::batch::shard::{Shard, ShardOptions};
+use super::focus_options::FocusOptions;
 use super::merge::{MergeOptions, Shards};
 use super::{catalog, refuse, unwritten};
 use crate::os::output::Destination;
@@ -62,6 +63,8 @@ pub struct SweepOptions {
     /// Override a value in every cell.
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
+    #[command(flatten)]
+    focus: FocusOptions,
     /// Report a metric's final value, or with :min, :max or :mean that of the whole run; * is a
     /// wildcard.
     #[arg(long = "metric", value_name = "PATH")]

@@ -7,9 +7,11 @@ use clap::{ArgMatches, Args, ValueEnum};
 
 use super::shot::size;
 use super::{LooksArgs, MonitorOptions};
+use crate::app::focus_options::FocusOptions;
 use crate::app::recording::attempt::Attempt;
 use crate::app::recording::{self, Asciicast, Options, Request, Script};
 use crate::app::refuse;
+use crate::app::rehearse::own_cluster::OwnClusterOptions;
 use crate::app::rehearse::own_cluster::variant_number;
 use crate::os::{Exit, protect_inputs};
 use crate::scenario::Overrides;
@@ -79,6 +81,8 @@ pub(super) struct Record {
     args: RecordArgs,
     #[command(flatten)]
     monitor: MonitorOptions,
+    #[command(flatten)]
+    focus: FocusOptions,
     /// Make a 30 to 90 s demo: pause at captions and speed through quiet stretches.
     #[arg(long, display_order = 0)]
     #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
@@ -112,6 +116,12 @@ impl Record {
             .as_deref()
             .map_or(Ok(Script::default()), Script::read)
             .map_err(refuse)?;
+        let own = OwnClusterOptions {
+            on: self.on,
+            set: Vec::new(),
+            variant: self.variant,
+            focus: self.focus,
+        };
         let request = Request {
             settings: args.looks.settings()?,
             journal: args.follow_journal,
@@ -119,7 +129,7 @@ impl Record {
             overrides: Overrides {
                 seed: args.seed,
                 until: None,
-                set: [args.set, self.monitor.overrides()].concat(),
+                set: [args.set, self.monitor.overrides(), own.overrides()].concat(),
                 vary: None,
             },
             size: args.size,
@@ -136,11 +146,7 @@ impl Record {
         };
         let options = Options {
             is_auto: self.auto,
-            attempt: self.script.map(|script| Attempt {
-                script,
-                variant: self.variant.unwrap_or(0),
-                on: self.on,
-            }),
+            attempt: self.script.map(|script| Attempt { script, own }),
             keeps_fps: matches.value_source("fps") == Some(ValueSource::CommandLine),
         };
         recording::execute(&request, &options)

@@ -11,11 +11,12 @@ use super::dashboard::{self, Extras, has_terminal};
 use super::{ChecklistOptions, ScreenArgs};
 use crate::app::headless::options::address;
 use crate::app::rehearse::attempts::{self, Attempt};
-use crate::app::rehearse::{self, Format, Request, Setting, own_cluster, picker};
+use crate::app::rehearse::{self, Arranged, Detail, Format, Request, Setting, own_cluster, picker};
 use crate::app::{recording, refuse};
 use crate::os::{Exit, print_error, protect_inputs};
 use crate::rehearsal::debrief::Debrief;
 use crate::scenario::{Source, select};
+use crate::session::Trials;
 use crate::tui::{Checklist, Start};
 
 /// Seeds that are drawn are small enough to be typed again.
@@ -96,7 +97,7 @@ impl Rehearse {
         let own = &self.options.own;
         // Other options can refer to the names of the incident as written.
         let picks_variant = is_interactive
-            && (args.seed.is_none() && own.on.is_none() && own.set.is_empty())
+            && (args.seed.is_none() && own.on.is_none() && own.overrides().is_empty())
             && checklist.is_none()
             && matches!(named, None | Some(Source::Embedded(_)));
         let drawn = || picks_variant.then(|| 1 + fresh_seed() % DRAWN_VARIANTS);
@@ -104,23 +105,25 @@ impl Rehearse {
         // What is picked without a name is drawn anew each time.
         let is_drawn = named.is_none() && variant == 0;
         let seed = args.seed.or_else(|| is_drawn.then(fresh_seed));
-        let setting = Setting {
-            on: own.on.as_deref(),
+        let mut setting = Setting {
             variant,
-            seed,
-            set,
+            ..own.setting(seed, set)
         };
+        if is_interactive && own.on.is_some() && setting.detail == Detail::AsWritten {
+            setting.detail = Detail::Quick;
+        }
         // A combined scenario does not refer to the incident's file.
         protect_inputs(args.debrief.as_deref(), &args.scenario)?;
         let arranged = match named.zip(args.scenario.as_ref()) {
-            Some((incident, name)) => own_cluster::arrange(&incident, setting)
-                .map(|source| (name.display().to_string(), source)),
+            Some((incident, name)) => {
+                own_cluster::arrange(&incident, setting).map(|it| (name.display().to_string(), it))
+            }
             None => self.any_incident(setting),
         };
-        let (name, source) = arranged.map_err(refuse)?;
-        let arguments = setting.arguments(&name);
+        let (name, arranged) = arranged.map_err(refuse)?;
+        let arguments = setting.arguments(&name, &arranged);
         let request = Request {
-            source,
+            source: arranged.source,
             seed,
             script: args.script.clone(),
             debrief: args.debrief.clone(),
@@ -130,14 +133,14 @@ impl Rehearse {
             },
         };
         if is_interactive {
-            return self.on_screen(&request, checklist, &arguments);
+            return self.on_screen(&request, checklist, &arguments, arranged.trials);
         }
         let replay = (variant > 0).then(|| replay_command(&arguments));
-        rehearse::execute(&request, &self.options, replay).map(Into::into)
+        rehearse::execute(&request, &self.options, replay, arranged.trials).map(Into::into)
     }
 
     /// The name of a drawn incident, and that incident in `setting`.
-    fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Source), String> {
+    fn any_incident(&self, setting: Setting<'_>) -> Result<(String, Arranged), String> {
         let (draw, level) = (setting.seed.unwrap_or(setting.variant), self.args.level);
         if setting.on.is_some() {
             return own_cluster::arrange_any(draw, level, setting);
@@ -149,8 +152,8 @@ impl Rehearse {
         let last = last.filter(|_| !is_chosen).map(|it| it.scenario.as_str());
         let name = picker::pick_for(setting.variant, draw, level, last);
         let name = name.ok_or("error: the library has no incident of this level")?;
-        let source = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
-        Ok((name, source))
+        let arranged = own_cluster::arrange(&Source::Embedded(name.clone()), setting)?;
+        Ok((name, arranged))
     }
 
     /// `arguments` select the same incident again.
@@ -159,6 +162,7 @@ impl Rehearse {
         request: &Request,
         checklist: Option<Checklist>,
         arguments: &str,
+        trials: Option<Trials>,
     ) -> Result<ExitCode, Exit> {
         let (screen, set) = (&self.args.screen, self.options.overrides());
         let scenario =
@@ -166,6 +170,7 @@ impl Rehearse {
         let inputs = scenario.files().iter().chain(&screen.looks.config);
         let file = rehearse::open_debrief(request, inputs)?;
         let mut session = rehearse::begin(&scenario, self.options.mode).map_err(refuse)?;
+        session.set_trials(trials);
         session.set_replay(Some(replay_command(arguments)));
         if self.args.scenario.is_none() {
             session.hide_name();

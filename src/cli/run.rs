@@ -79,8 +79,12 @@ impl Run {
     pub(super) fn run(self) -> Result<ExitCode, Exit> {
         let Self { mut args, options } = self;
         args.set.extend(options.monitor.overrides());
+        args.set.extend(options.focus.overrides());
         if args.scenarios.is_empty() && !options.monitor.rules.is_empty() {
             return Err(refuse("error: --rules needs a scenario"));
+        }
+        if args.scenarios.is_empty() && !options.focus.focus.is_empty() {
+            return Err(refuse("error: --focus needs a scenario"));
         }
         let wants_report = args.headless || args.format.is_some() || args.output.is_some();
         let wants_report = wants_report || args.outputs.trace.is_some() || options.logs.is_some();

@@ -6,6 +6,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::{ArgMatches, Args, ValueEnum};
 
 use super::{LooksArgs, MonitorOptions};
+use crate::app::focus_options::FocusOptions;
 use crate::app::screenshot::{self, Background, Options, Request, StillFormat};
 use crate::os::{Exit, protect_inputs};
 use crate::scenario::Overrides;
@@ -88,6 +89,8 @@ pub(super) struct Shot {
     args: ShotArgs,
     #[command(flatten)]
     monitor: MonitorOptions,
+    #[command(flatten)]
+    focus: FocusOptions,
 }
 
 impl Shot {
@@ -111,7 +114,7 @@ impl Shot {
             overrides: Overrides {
                 seed: args.seed,
                 until: None,
-                set: [args.set, self.monitor.overrides()].concat(),
+                set: [args.set, self.monitor.overrides(), self.focus.overrides()].concat(),
                 vary: None,
             },
             at: args.at,

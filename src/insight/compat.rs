@@ -16,7 +16,11 @@ use crate::sim::{Output, Simulation};
 impl Insight {
     /// Nothing concluded yet.
     pub fn new(config: &Arc<Config>, expectations: &Arc<[Expectation]>) -> Self {
-        Self::from_specs(config, &Spec::all(expectations))
+        Self::from_specs(
+            config,
+            &crate::sim::focus::Focus::default(),
+            &Spec::all(expectations),
+        )
     }
 
     /// Takes the engine's output since the last call.

@@ -195,6 +195,14 @@ fn name(labels: &Labels) -> Option<String> {
 }
 
 impl Insight {
+    /// Records the overview and scrapes the metrics that `other` does, from now on.
+    pub(crate) fn watch_like(&mut self, other: &Self) {
+        self.monitor.want(other.monitor.wanted().cloned());
+        if other.overview.is_some() {
+            self.start_overview();
+        }
+    }
+
     /// Records the overview from now on.
     pub(crate) fn start_overview(&mut self) {
         let signal = |&(title, unit, ..): &(_, _, _, _)| Signal {

@@ -232,7 +232,7 @@ impl Warnings {
             let made = self.made.iter().enumerate();
             let made = made.filter(|(_, it)| it.name == kind.name());
             let known: SortedMap<_, _> = made.map(|(index, it)| (it.subject, index)).collect();
-            for subject in subjects(kind.scope(), checkup.config()) {
+            for subject in subjects(kind.scope(), checkup.simulation) {
                 let verdict = kind.check(subject, checkup);
                 let index = known.get(&subject).copied();
                 self.take(kind, (subject, index), verdict, checkup.now());
@@ -281,9 +281,10 @@ impl Warnings {
     }
 }
 
-fn subjects(scope: Scope, config: &Config) -> Box<dyn Iterator<Item = Subject>> {
+fn subjects(scope: Scope, simulation: &Simulation) -> Box<dyn Iterator<Item = Subject> + '_> {
+    let config = simulation.config();
     match scope {
-        Scope::Producers => Box::new(config.producer_indices().map(Subject::Producer)),
+        Scope::Producers => Box::new(simulation.exact_producers().map(Subject::Producer)),
         Scope::Brokers => Box::new(config.broker_indices().map(Subject::Broker)),
         Scope::Topics => Box::new(config.topic_indices().map(Subject::Topic)),
         Scope::Groups => Box::new(config.group_indices().map(Subject::Group)),

@@ -123,6 +123,11 @@ impl ProgressLine {
         !interrupted.load(Ordering::Relaxed)
     }
 
+    /// Prints a line above the bar.
+    pub(crate) fn note(&self, text: &str) {
+        self.bar.suspend(|| super::print_error(text));
+    }
+
     /// Shows the simulated time reached.
     pub(crate) fn show(&mut self, reached: SimTime) {
         if self.bar.is_hidden() || self.bar.elapsed() < DELAY {

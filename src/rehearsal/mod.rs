@@ -227,6 +227,11 @@ impl Rehearsal {
         self.config = Arc::clone(config);
     }
 
+    /// Sets the bad records that the error budget of its debrief leaves out.
+    pub(crate) fn set_unavoidable(&mut self, records: u64) {
+        Arc::make_mut(&mut self.playbook).unavoidable = records;
+    }
+
     /// Takes what the engine said since the last time.
     pub(crate) fn observe_batch(&mut self, output: &EventBatch) {
         if let Some(objective) = self.playbook.objective {

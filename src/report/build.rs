@@ -48,8 +48,7 @@ impl Report {
             ended: session.is_over(),
             digest: format!("{:016x}", session.digest()),
             totals: totals(session),
-            producers: config
-                .producer_indices()
+            producers: (session.simulation().exact_producers())
                 .map(|producer| {
                     (
                         names::producer(config, producer).to_owned(),
@@ -204,7 +203,9 @@ fn keys(session: &Session) -> BTreeMap<String, KeysSummary> {
     let simulation = session.simulation();
     let config = simulation.config();
     let of_topic = |topic| {
-        let split = simulation.split_keys(topic)?;
+        let split = simulation
+            .split_keys(topic)
+            .filter(|_| simulation.focus().has_topic(topic))?;
         let traced = simulation.traced_keys().iter().filter_map(|key| {
             let history = simulation.key_history(topic, key)?;
             let spans = history.spans.iter();
@@ -248,7 +249,8 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
         generation: view.generation,
         members: view.members,
         idle_members: view.idle,
-        records_consumed: members.map(|view| view.totals.records).sum(),
+        records_consumed: members.map(|view| view.totals.records).sum::<u64>()
+            + simulation.consumed_in_background(group),
         lag: lag.collect(),
         out_of_order: simulation
             .reads_out_of_order(group)

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
+use super::focus::FocusSummary;
 use super::warnings::{self, WarningDetails};
 use crate::session::Session;
 
@@ -14,6 +15,7 @@ pub(crate) struct Details {
     pub(super) records_aborted: u64,
     /// In the order of the report's warnings.
     pub(super) warnings: Vec<WarningDetails>,
+    pub(super) focus: Option<FocusSummary>,
 }
 
 impl Details {
@@ -24,6 +26,7 @@ impl Details {
             diagnosis: diagnoses.map(|it| Diagnosis::new(it, config)).collect(),
             records_aborted: insight.aborted().total(),
             warnings: WarningDetails::of(session),
+            focus: FocusSummary::of(session.simulation()),
         }
     }
 
@@ -31,6 +34,9 @@ impl Details {
     pub(super) fn extend(&self, report: &mut Value) {
         report["diagnosis"] = json!(self.diagnosis);
         report["totals"]["records_aborted_acknowledged"] = json!(self.records_aborted);
+        if let Some(focus) = &self.focus {
+            report["focus"] = json!(focus);
+        }
         warnings::extend_json(report, &self.warnings);
     }
 }

@@ -41,6 +41,9 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     if report.expectations.is_empty() {
         suite.add_test_case(case("the run", TestCaseStatus::success()));
     }
+    if let Some(focus) = details.and_then(|it| it.focus.as_ref()) {
+        suite.add_property(("focus", focus.text().as_str()));
+    }
     let expectations = report.expectations.iter();
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
     if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {

@@ -10,6 +10,7 @@ mod csv;
 mod details;
 mod diagnosis;
 mod exposition;
+mod focus;
 mod json;
 pub(crate) mod junit;
 mod model;

@@ -60,6 +60,9 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
         report.simulated_seconds, report.seed, report.digest,
     );
     line(text, "  ", &run);
+    if let Some(focus) = &details.focus {
+        line(text, "  ", &focus.text());
+    }
     happenings(text, report);
     expectations(text, report);
     warnings::write(text, &report.warnings, &details.warnings);
@@ -252,7 +255,8 @@ fn expectation(text: &mut String, expected: &Expected) {
 
 fn records(text: &mut String, report: &Report, details: &Details) {
     let totals = &report.totals;
-    text.push_str("\nRecords\n");
+    let scope = details.focus.as_ref().map_or("", |_| " in focus");
+    let _written = writeln!(text, "\nRecords{scope}");
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);
     record_line(text, "failed", totals.records_failed);

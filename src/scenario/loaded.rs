@@ -9,6 +9,7 @@ use crate::insight::exposition::Naming;
 use crate::insight::monitor;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
+use crate::sim::config::Peer;
 use crate::sim::extension::Setup;
 
 use super::challenge::Challenge;
@@ -55,6 +56,35 @@ impl Loaded {
         self.path.as_deref().or(extended.map(PathBuf::as_path))
     }
 
+    /// The same scenario with these hosts in focus too; `None` if they are exact already.
+    pub(crate) fn focused_on(&self, hosts: &[Peer]) -> Option<Self> {
+        let focus = &self.setup.focus;
+        let mut named = focus.named().to_vec();
+        for name in hosts
+            .iter()
+            .filter_map(|it| focus.background_name(*it, &self.config))
+        {
+            if !named.iter().any(|it| it == name) {
+                named.push(name.to_owned());
+            }
+        }
+        if named.len() == focus.named().len() {
+            return None;
+        }
+        let mut wider = self.clone();
+        let overrides = &mut Arc::make_mut(&mut wider.scenario).origin.overrides;
+        overrides.set.push(focus_override(&named));
+        // What the playbook needs stays exact without being named.
+        let producers = focus.producers(&self.config).map(Peer::Producer);
+        let groups = self
+            .config
+            .group_indices()
+            .filter(|it| focus.has_group(*it));
+        let exact: Vec<_> = producers.chain(groups.map(Peer::Group)).collect();
+        wider.setup.set_focus(named, &exact);
+        Some(wider)
+    }
+
     /// The same scenario without its faults and other commands.
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();
@@ -63,6 +93,11 @@ impl Loaded {
         Arc::make_mut(&mut healthy.scenario).config = Arc::clone(&healthy.setup.config);
         healthy
     }
+}
+
+/// The value of `--set` that puts these services and groups in focus; none makes a run exact.
+pub(crate) fn focus_override(names: &[String]) -> String {
+    format!("scenario.focus={}", toml::Value::from(names.to_vec()))
 }
 
 impl Deref for Loaded {

@@ -51,6 +51,7 @@ pub use check::{Checked, Verdict, check};
 pub use compat::load;
 pub use extend::EXTENDS_DEPTH_MAX;
 pub use loaded::Loaded;
+pub(crate) use loaded::focus_override;
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
 pub(crate) use lower::prometheus::BUILTIN as BUILTIN_RULES;
 pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};

@@ -5,6 +5,7 @@
 //! victims' names replace those of the incident.
 //! Whether it can be won is not known here: the caller plays it.
 
+mod focus;
 mod generated;
 mod needs;
 mod phrases;
@@ -31,8 +32,10 @@ use needs::Need;
 use phrases::Rewriter;
 use roles::Roles;
 
+pub(crate) use focus::BYSTANDERS;
 pub(crate) use generated::cluster as generated_cluster;
 pub(super) use needs::NEED_NAMES;
+pub(crate) use roles::first_rate;
 pub(crate) use victims::{Host, PartitionLoad, Victims};
 
 /// The lists that the incident's replace.
@@ -142,6 +145,15 @@ impl Incident {
         }
         if self.variant > 0 {
             root = variant::apply(root, self, host, victims);
+        }
+        let (focus, has_own) = (
+            focus::names(host, victims),
+            table(&own, "scenario").contains_key("focus"),
+        );
+        if let Some(Value::Table(scenario)) = root.get_mut("scenario")
+            && (has_own || !focus.is_empty())
+        {
+            scenario.insert("focus".to_owned(), focus.into());
         }
         let mut name = self.loaded.name.clone();
         if let Some(reference) = &host.reference {

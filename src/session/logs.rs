@@ -44,6 +44,8 @@ impl Session {
 
     /// The selected lines, oldest first, and whether older ones are omitted.
     pub(super) fn log_lines(&mut self, source: Peer, command: &LogsCommand) -> (Vec<Line>, bool) {
+        // The shell reports an interruption.
+        let _stopped = self.focus_on(&[source]);
         self.record_logs_read(source);
         let entries = self.logs.newest_first(source, self.now(), &self.simulation);
         let passes = |line: &Line| command.greps.iter().all(|it| it.passes(&line.labelled()));
@@ -101,9 +103,13 @@ impl Session {
                 Process::Consumer(_) => "Java consumer",
             };
             let (kept, dropped) = self.logs.counts(process);
+            let entries = process
+                .is_exact(&self.simulation)
+                .then(|| (kept as u64 + dropped).to_string());
+            let entries = entries.as_deref().unwrap_or("not simulated");
             append(
                 &mut text,
-                format_args!("{name:width$}  {kind:19}  {}\n", kept as u64 + dropped),
+                format_args!("{name:width$}  {kind:19}  {entries}\n"),
             );
         }
         text

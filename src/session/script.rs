@@ -11,6 +11,12 @@ use super::operator::wait_time;
 use super::until::Stride;
 use super::{Memory, Session};
 
+const IDLE: &str = "doing nothing";
+const SOLVED: &str = "reference solution";
+
+/// The other runs of a debrief's comparison, and the mode that they were played in.
+pub(crate) type Trials = (Mode, Vec<Outcome>);
+
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
     pub(crate) fn play(&mut self, lines: &[ScriptLine]) -> Result<(), ScriptProblem> {
@@ -92,21 +98,41 @@ impl Session {
     }
 
     /// The debrief, with the mode, the diagnosis and a comparison with doing nothing and with the
-    /// reference solution. That takes two more runs.
+    /// reference solution. That takes two more runs, unless trials have played them.
     pub fn review(&self) -> Option<Review> {
         let mut review = self.quick_review()?;
+        if let Some((_, outcomes)) = self.trials.as_ref().filter(|it| it.0 == self.mode()) {
+            review.comparison.extend_from_slice(outcomes);
+            return Some(review);
+        }
         let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
-        let reference = (!solution.is_empty()).then_some(("reference solution", &solution[..]));
-        for (name, lines) in [("doing nothing", &[][..])].into_iter().chain(reference) {
+        let reference = (!solution.is_empty()).then_some((SOLVED, &solution[..]));
+        for (name, lines) in [(IDLE, &[][..])].into_iter().chain(reference) {
             let mut other = Self::open((*self.scenario).clone(), Memory::ForwardsOnly);
             other.set_mode(self.mode());
             if other.play(lines).is_ok() {
-                review
-                    .comparison
-                    .extend(other.debrief().map(|it| Outcome::of(name, &it)));
+                review.comparison.extend(other.outcome(name));
             }
         }
         Some(review)
+    }
+
+    fn outcome(&self, name: &'static str) -> Option<Outcome> {
+        self.debrief().map(|it| Outcome::of(name, &it))
+    }
+
+    /// The comparison of a debrief, from a run in which nobody responded and this run of the
+    /// reference solution. The error budget leaves out so many `unavoidable` records.
+    pub(crate) fn into_trials(mut self, idle: &Self, unavoidable: u64) -> Trials {
+        if let Some(rehearsal) = &mut self.rehearsal {
+            rehearsal.set_unavoidable(unavoidable);
+        }
+        let outcomes = idle.outcome(IDLE).into_iter().chain(self.outcome(SOLVED));
+        (self.mode(), outcomes.collect())
+    }
+
+    pub(crate) fn set_trials(&mut self, trials: Option<Trials>) {
+        self.trials = trials;
     }
 
     /// [`Session::review`] without the other runs.

@@ -16,7 +16,6 @@ use crate::logs::Logs;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::narration::Narrator;
 use crate::sim::Simulation;
-use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use super::{Memory, Session};
@@ -54,8 +53,7 @@ impl Effort {
     /// What it took to get to this state.
     pub(super) fn of(simulation: &Simulation) -> Self {
         let config = simulation.config();
-        let producers = (0..config.producers.len()).map(|place| ProducerIndex(place as u16));
-        let records: u64 = producers
+        let records: u64 = (simulation.exact_producers())
             .map(|producer| simulation.producer_totals(producer).records_sent)
             .sum();
         let samples = simulation.now().as_nanos() / config.sample.as_nanos().max(1);
@@ -230,7 +228,13 @@ impl Session {
     /// Roughly how long it takes to replay so much of this run.
     pub(crate) fn replay_time(&self, span: SimSpan) -> Duration {
         let config = self.simulation.config();
-        let slowdown = 1 + (config.producers.len() + config.consumers.len()) / CLIENTS_PER_SLOWDOWN;
+        let consumers = config
+            .consumers
+            .iter()
+            .filter(|it| self.simulation.focus().has_group(it.group));
+        let slowdown = 1
+            + (self.simulation.exact_producers().count() + consumers.count())
+                / CLIENTS_PER_SLOWDOWN;
         let share = span.as_nanos() as f64 / self.now().as_nanos().max(1) as f64;
         let nanos = Effort::of(&self.simulation).0 as f64 * slowdown as f64 * share;
         Duration::from_nanos(nanos as u64)

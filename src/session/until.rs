@@ -21,7 +21,7 @@ pub(crate) enum Stride {
 impl Session {
     /// Advances towards `to` for a few milliseconds of real time.
     pub(crate) fn advance_slice(&mut self, to: SimTime) -> Progress {
-        let producers = self.simulation.config().producers.len() as u64;
+        let producers = self.simulation.exact_producers().count() as u64;
         let events = SLICE_EVENTS + EVENTS_PER_PRODUCER * producers;
         self.advance_to(to, events).progress
     }

@@ -7,7 +7,7 @@ use crate::command::{self, CommandProblem, Names, words};
 use crate::kafka::config::shown;
 use crate::scenario::{self, Loaded, Overrides, Problems};
 use crate::secrets::is_scenario_path;
-use crate::sim::config::Config;
+use crate::sim::config::{Config, Peer};
 use crate::sim::deploy::Deploy;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -69,6 +69,9 @@ impl Session {
                     "-*"
                 };
                 label = format!("{table}{all} {label}");
+            }
+            if let Some(wider) = self.scenario.focused_on(&[Peer::Producer(producer)]) {
+                sets.extend(wider.origin.overrides.set.last().cloned());
             }
             let deploy = self.deploy_at_start(producer, &keys)?;
             for (path, value) in overrides(&self.scenario.config, producer, &deploy)? {

@@ -331,6 +331,9 @@ impl Machine<'_> {
             }
             _ => (None, SimTime::ZERO),
         };
+        // A client in the background runs from its start on.
+        let is_flow = !process.is_exact(simulation) && start <= self.now();
+        let state = state.map(|it| if is_flow { ProcessState::Running } else { it });
         let is_down = state.map_or(life.is_down, |it| match process {
             Process::Consumer(_) => matches!(it, ProcessState::Exited | ProcessState::Closed),
             _ => it == ProcessState::Exited,

@@ -4,6 +4,7 @@
 //! coordinator and the `transaction` coordinator. The state of the last three is private to their
 //! modules.
 
+mod background;
 mod broker;
 mod controller;
 mod group;
@@ -31,6 +32,7 @@ use crate::sim::protocol::consumer::ConsumerRequest;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
 use crate::sim::time::SimTime;
+use background::Background;
 use broker::dynamic::Dynamic;
 use broker::fetch_session::FetchSessions;
 use broker::quotas::Quotas;
@@ -65,6 +67,9 @@ pub struct Cluster {
     idle_check_at: SimTime,
     /// Whether any broker has ever had a reason to exit without a command.
     has_exit_causes: bool,
+    background: Background,
+    /// One bit for each leader that has appended a bulk in this tick of the background.
+    has_new_bulks: u128,
 }
 
 impl Cluster {
@@ -162,6 +167,7 @@ impl Cluster {
                 self.on_heartbeat(ctx, broker, incarnation);
             }
             Event::IdleCheck => self.on_idle_check(ctx),
+            Event::BackgroundTick => self.on_background_tick(ctx),
             Event::HeapCheck => self.on_heap_check(ctx),
             Event::LogDirectoryFailed {
                 broker,

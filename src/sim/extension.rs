@@ -13,6 +13,7 @@ use crate::compact::SortedMap;
 use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
 use crate::sim::environment::Environment;
+use crate::sim::focus::Focus;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
@@ -32,6 +33,7 @@ pub struct Setup {
     pub(crate) initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
     pub(crate) environment: Environment,
     pub(crate) groups: groups::GroupSetup,
+    pub(crate) focus: Focus,
 }
 
 impl From<Arc<Config>> for Setup {
@@ -42,6 +44,7 @@ impl From<Arc<Config>> for Setup {
             initial_leaders: SortedMap::new(),
             environment: Environment::default(),
             groups: groups::GroupSetup::default(),
+            focus: Focus::default(),
             config,
         }
     }

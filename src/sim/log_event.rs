@@ -12,6 +12,7 @@ use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::transport::ClientTransport;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::Simulation;
 use crate::sim::fact::{Disconnect, Exception, MemberLoss, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
@@ -30,6 +31,17 @@ pub(crate) enum Process {
     Broker(BrokerIndex),
     Producer(ProducerIndex),
     Consumer(ConsumerIndex),
+}
+
+impl Process {
+    /// Whether it is not a client in the background.
+    pub(crate) fn is_exact(self, simulation: &Simulation) -> bool {
+        match self {
+            Self::Producer(it) => simulation.focus().has_producer(it),
+            Self::Consumer(it) => simulation.focus().has_consumer(it, simulation.config()),
+            Self::Controller | Self::Broker(_) => true,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -38,6 +38,7 @@ use crate::sim::environment::{ClientIndex, Environment};
 use crate::sim::event_batch::EventBatch;
 use crate::sim::extension::{Operation, Setup};
 use crate::sim::fact::Fact;
+use crate::sim::focus::Focus;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::operation::RequestDelay;
 use crate::sim::producer::Producer;
@@ -66,6 +67,8 @@ pub struct Simulation {
     pub(super) config: Arc<Config>,
     /// Like `config`, as deploys have changed it.
     environment: Arc<Environment>,
+    /// Clients outside it never start.
+    focus: Focus,
     /// Deploys and `set producer` commands so far.
     reconfigurations: u64,
     /// Oldest first.
@@ -155,6 +158,7 @@ impl Simulation {
         outbox.reserve_ranks(ranks);
         let mut simulation = Self {
             environment: Arc::new(setup.environment.clone()),
+            focus: setup.focus.clone(),
             reconfigurations: 0,
             releases: Vec::new(),
             now: SimTime::ZERO,
@@ -184,22 +188,36 @@ impl Simulation {
             config,
         };
         simulation.apply_group_setup(&setup.groups);
-        let config = Arc::clone(&simulation.config);
         for (at, action) in &setup.timeline {
             simulation.submit(*at, action.clone());
         }
-        for place in 0..config.first_producers().len() as u16 {
-            simulation.begin_replays(SimTime::ZERO, ProducerIndex(place));
-        }
-        let (mut ctx, _, producers) = simulation.split(SimTime::ZERO);
-        for producer in producers {
-            producer.schedule(&mut ctx);
-        }
-        let (mut ctx, consumers) = simulation.split_consumers(SimTime::ZERO);
-        for consumer in consumers {
-            consumer.schedule(&mut ctx);
-        }
+        simulation.start_clients();
         simulation
+    }
+
+    fn start_clients(&mut self) {
+        let (config, focus) = (Arc::clone(&self.config), self.focus.clone());
+        for place in 0..config.first_producers().len() as u16 {
+            self.begin_replays(SimTime::ZERO, ProducerIndex(place));
+        }
+        let (mut ctx, _, producers, consumers) = self.split_all(SimTime::ZERO);
+        for producer in focus.producers(&config) {
+            producers[producer.index()].schedule(&mut ctx);
+        }
+        for (consumer, own) in consumers.iter_mut().zip(&config.consumers) {
+            if focus.has_group(own.group) {
+                consumer.schedule(&mut ctx);
+            }
+        }
+    }
+
+    pub(crate) const fn focus(&self) -> &Focus {
+        &self.focus
+    }
+
+    /// The producers that are not in the background.
+    pub(crate) fn exact_producers(&self) -> impl Iterator<Item = ProducerIndex> + Clone {
+        self.focus.producers(&self.config)
     }
 
     /// What the run was built from, with the producers and topics that commands have named.
@@ -289,9 +307,10 @@ impl Simulation {
     /// Producers that are late do what is due by now.
     fn catch_up(&mut self) {
         let limit = self.limit(self.now);
+        let exact: Vec<_> = self.exact_producers().collect();
         let (mut ctx, _, producers) = self.split(self.now);
-        for producer in producers {
-            producer.run(&mut ctx, limit);
+        for producer in exact {
+            producers[producer.index()].run(&mut ctx, limit);
         }
     }
 

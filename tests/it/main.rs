@@ -20,6 +20,7 @@ mod expectations;
 mod explain;
 mod fleets;
 mod flow;
+mod focus;
 mod fork;
 mod generated_transactions;
 mod guides;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 use strum::VariantArray;
 
+use crate::app::focus_options::FocusOptions;
 use crate::app::monitor_options::MonitorOptions;
 use crate::command::units::duration;
 use crate::insight::events::kind::FactKind;
@@ -60,6 +61,8 @@ pub struct RunOptions {
     /// Write the log of each broker and client to a file in FOLDER. Implies --headless.
     #[arg(long, value_name = "FOLDER")]
     pub logs: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) focus: FocusOptions,
 }
 
 /// An address with a port; a port alone, or one of `localhost`, is on loopback.

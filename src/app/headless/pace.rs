@@ -8,6 +8,7 @@ use crate::sim::time::SimTime;
 
 /// Real time between two steps of a run that keeps up.
 const STEP: Duration = Duration::from_millis(50);
+const NOTICED_SECONDS: f64 = 5.0;
 
 /// A clock that began at simulated time zero.
 pub(super) struct Pace {
@@ -31,6 +32,12 @@ impl Pace {
             speed,
             due,
         }
+    }
+
+    /// Whether the run has been slower than real time for a noticeable while, without being asked.
+    pub(super) fn is_behind(&self, reached: SimTime) -> bool {
+        let elapsed = self.began.elapsed().as_secs_f64();
+        self.speed >= 1.0 && elapsed > NOTICED_SECONDS && reached.as_seconds() < 0.9 * elapsed
     }
 
     /// How far the run may go.

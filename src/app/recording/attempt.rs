@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use super::Request;
 use super::journal::Journal;
-use crate::app::rehearse::{Setting, begin, open_rehearsal_with, own_cluster};
+use crate::app::rehearse::own_cluster::OwnClusterOptions;
+use crate::app::rehearse::{begin, open_rehearsal_with, own_cluster};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
@@ -19,8 +20,7 @@ use crate::text::strings::escaped;
 #[derive(Clone, Debug)]
 pub(crate) struct Attempt {
     pub(crate) script: PathBuf,
-    pub(crate) variant: u64,
-    pub(crate) on: Option<PathBuf>,
+    pub(crate) own: OwnClusterOptions,
 }
 
 /// Saves an attempt in operator mode in the state directory, and says how to record it.
@@ -55,15 +55,11 @@ impl Attempt {
         let text =
             input::read(path, FileKind::Script).map_err(|it| input::unreadable(path, &it))?;
         let lines = script::parse(&text).map_err(|it| invalid(it.to_string()))?;
-        let setting = Setting {
-            on: self.on.as_deref(),
-            variant: self.variant,
-            seed,
-            set,
-        };
-        let source = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
-        let scenario = open_rehearsal_with(&source, seed, set)?;
-        let session = begin(&scenario, Some(Mode::Operator))?;
+        let setting = self.own.setting(seed, set);
+        let arranged = own_cluster::arrange(&select::one(&request.scenario)?, setting)?;
+        let scenario = open_rehearsal_with(&arranged.source, seed, set)?;
+        let mut session = begin(&scenario, Some(Mode::Operator))?;
+        session.set_trials(arranged.trials);
         let (page, mut timed) = (session.now(), Vec::new());
         for line in lines {
             let at = match line.when {

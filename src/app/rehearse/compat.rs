@@ -17,7 +17,7 @@ pub fn run_with(request: &Request, set: &[String]) -> Exit {
 pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
     let mut options = Options::default();
     (options.mode, options.own.set) = (mode, set.to_vec());
-    execute(request, &options, None).unwrap_or_else(|exit| exit)
+    execute(request, &options, None, None).unwrap_or_else(|exit| exit)
 }
 
 /// Like [`open_rehearsal`], but returns only what [`Scenario`] can hold.

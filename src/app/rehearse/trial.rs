@@ -5,23 +5,19 @@
 
 use std::path::Path;
 
-use crate::insight::metrics::path::resolve;
+use crate::app::focus_options::VICTIMS;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::ScriptLine;
 use crate::rehearsal::{Mode, Rehearsal, Verdict};
-use crate::scenario::transplant::{
-    Host, Incident, PartitionLoad, Victims, changes_host, generated_cluster,
-};
-use crate::scenario::{self, Loaded, Overrides, Source, select};
+use crate::scenario::transplant::{Host, Incident, Victims};
+use crate::scenario::{Loaded, Source};
 use crate::secrets;
-use crate::session::{Memory, Session};
-use crate::sim::time::{SimSpan, SimTime};
+use crate::session::{Memory, Session, Trials};
 use crate::text::strings::{escaped, listed};
 
-use super::{open_rehearsal_with, play, rendered};
+use super::survey::survey;
+use super::{open_rehearsal_with, play};
 
-/// The host's load is measured over this long, after as long a warm-up.
-const MEASURED_SECONDS: u64 = 10;
 /// Choices of victims that are played before an incident is rejected.
 const TRIALS_MAX: u64 = 3;
 /// The same for a generated cluster, whose runs are short.
@@ -36,100 +32,61 @@ pub(crate) struct Setting<'a> {
     pub(crate) seed: Option<u64>,
     /// Values of `--set`.
     pub(crate) set: &'a [String],
+    pub(crate) detail: Detail<'a>,
+}
+
+/// Which of the host's clients are exact.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Detail<'a> {
+    /// All, unless the host has a focus; then also the victims and a few bystanders.
+    AsWritten,
+    /// The same, but with such a focus too if an exact run would be slow.
+    Quick,
+    Exact,
+    /// These, the victims and a few bystanders.
+    Focused(&'a [String]),
+}
+
+/// An incident as it happens in a [`Setting`].
+pub(crate) struct Arranged {
+    pub(crate) source: Source,
+    pub(crate) trials: Option<Trials>,
+    /// Whether [`Detail::Quick`] chose a focus.
+    is_quickened: bool,
+}
+
+impl From<Source> for Arranged {
+    fn from(source: Source) -> Self {
+        Self {
+            source,
+            trials: None,
+            is_quickened: false,
+        }
+    }
 }
 
 impl Setting<'_> {
-    /// The arguments that select `incident` in this setting, without credentials.
-    pub(crate) fn arguments(&self, incident: &str) -> String {
+    /// The arguments that select `incident` as it was `arranged`, without credentials.
+    pub(crate) fn arguments(&self, incident: &str, arranged: &Arranged) -> String {
+        let focus = match self.detail {
+            _ if self.on.is_none() && self.variant == 0 => None,
+            Detail::Focused(names) => Some(("--focus", names.join(","))),
+            Detail::Exact => Some(("--exact", String::new())),
+            Detail::AsWritten | Detail::Quick => arranged
+                .is_quickened
+                .then(|| ("--focus", VICTIMS.to_owned())),
+        };
         let on = self.on.map(|it| ("--on", it.display().to_string()));
         let variant = (self.variant > 0).then(|| ("--variant", self.variant.to_string()));
         let seed = self.seed.map(|it| ("--seed", it.to_string()));
         let set = self.set.iter().map(|it| ("--set", it.clone()));
-        let options = [on, variant, seed].into_iter().flatten().chain(set);
+        let options = [on, variant, seed, focus].into_iter().flatten().chain(set);
         let words = options.flat_map(|(flag, value)| [flag.to_owned(), value]);
+        let words = words.filter(|it| !it.is_empty());
         secrets::masked(&shell_words::join(
             [incident.to_owned()].into_iter().chain(words),
         ))
     }
-}
-
-/// The host, with the value of `extends` and the name in messages that stand for it.
-fn open_host(setting: &Setting<'_>) -> Result<(Loaded, Option<String>, String), String> {
-    let set = setting.set.iter().filter(|it| changes_host(it));
-    let overrides = Overrides {
-        seed: setting.seed,
-        set: set.cloned().collect(),
-        until: Some(SimSpan::from_seconds(2 * MEASURED_SECONDS)),
-        vary: None,
-    };
-    let Some(on) = setting.on else {
-        let loaded = scenario::open(generated_cluster(setting.variant), &overrides);
-        let shown = format!("the cluster of variant {}", setting.variant);
-        return Ok((loaded.map_err(|it| rendered(&it))?, None, shown));
-    };
-    let shown = escaped(&on.display().to_string());
-    if on.exists() && !on.is_file() || on == Path::new("-") {
-        return Err(format!("error: {shown}: --on needs a regular file"));
-    }
-    let loaded = select::open_one(on, &overrides)?;
-    let reference = match &loaded.origin.source {
-        Source::Path(path) => std::path::absolute(path)
-            .ok()
-            .and_then(|it| it.to_str().map(str::to_owned))
-            .ok_or_else(|| format!("error: {shown}: the path is not valid UTF-8"))?,
-        Source::Embedded(name) | Source::Text { name, .. } => name.clone(),
-    };
-    Ok((loaded, Some(reference), shown))
-}
-
-/// Loads the host, and measures its load in a run without faults.
-fn survey(setting: &Setting<'_>) -> Result<Host, String> {
-    let (loaded, reference, shown) = open_host(setting)?;
-    let mut session = Session::open(loaded.without_timeline(), Memory::ForwardsOnly);
-    let [(acked_before, before), (acked, after)] = [1, 2].map(|it| {
-        let until = SimTime::from_seconds(it * MEASURED_SECONDS);
-        let _never_stopped = session.run_to("measuring the load", until);
-        (
-            acknowledged(&session),
-            session.insight().partitions().to_vec(),
-        )
-    });
-    let per_second = |count: u64| count as f64 / MEASURED_SECONDS as f64;
-    let partitions = before.iter().zip(&after).filter_map(|(before, it)| {
-        let leader = it.leader?;
-        let followers = it.replicas.iter().copied().filter(|it| *it != leader);
-        Some(PartitionLoad {
-            topic: it.topic,
-            number: it.number,
-            replicas: std::iter::once(leader).chain(followers).collect(),
-            min_isr: it.min_isr,
-            records: per_second(it.records_in.saturating_sub(before.records_in)),
-            bytes: per_second(it.bytes_in.saturating_sub(before.bytes_in)),
-        })
-    });
-    let acked = acked.iter().zip(acked_before);
-    Ok(Host {
-        producer_rates: acked
-            .map(|(now, then)| per_second(now.saturating_sub(then)))
-            .collect(),
-        partitions: partitions.collect(),
-        loaded,
-        reference,
-        shown,
-    })
-}
-
-/// Each producer's acknowledged records so far.
-fn acknowledged(session: &Session) -> Vec<u64> {
-    let config = &session.scenario().config;
-    let count = |name: &str| {
-        let metric = resolve(&format!("producer.{name}.kdrill-records-acked"), config).ok()?;
-        session.insight().value(metric, session.simulation())
-    };
-    let producers = config.producers.iter();
-    producers
-        .map(|it| count(&it.name).unwrap_or(0.0) as u64)
-        .collect()
 }
 
 pub(super) struct Trial<'a> {
@@ -144,7 +101,7 @@ impl<'a> Trial<'a> {
     }
 
     /// The incident with the first victims that it works with, or why it failed with the first.
-    pub(super) fn fit(&self, incident: Loaded) -> Result<Source, String> {
+    pub(super) fn fit(&self, incident: Loaded) -> Result<Arranged, String> {
         let Setting { variant, seed, .. } = self.setting;
         let incident = Incident::new(incident, &self.host, variant)?;
         let trials = if self.host.is_generated() {
@@ -162,14 +119,14 @@ impl<'a> Trial<'a> {
             }
             tried.push(victims.clone());
             match self.verify(&incident, victims) {
-                Ok(source) => return Ok(source),
+                Ok(arranged) => return Ok(arranged),
                 Err(why) => reason = reason.or(Some(why)),
             }
         }
         Err(reason.unwrap_or_default())
     }
 
-    fn verify(&self, incident: &Incident, mut victims: Victims) -> Result<Source, String> {
+    fn verify(&self, incident: &Incident, mut victims: Victims) -> Result<Arranged, String> {
         let scenario = self.load(&incident.on(&self.host, &victims))?;
         let idle = played(scenario, &[], Mode::Practice)?;
         check_idle(&idle)?;
@@ -189,7 +146,17 @@ impl<'a> Trial<'a> {
         if is_won(&solved) {
             let budget = solved.debrief().and_then(|it| it.budget);
             victims.unavoidable = budget.map_or(0, |it| it.bad);
-            return Ok(incident.on(&self.host, &victims));
+            let unavoidable = if self.setting.variant > 0 {
+                victims.unavoidable
+            } else {
+                solved.playbook().unavoidable
+            };
+            let is_unasked = self.host.focus.as_ref().is_some_and(Vec::is_empty);
+            return Ok(Arranged {
+                source: incident.on(&self.host, &victims),
+                trials: Some(solved.into_trials(&idle, unavoidable)),
+                is_quickened: is_unasked && self.setting.detail == Detail::Quick,
+            });
         }
         let unmet = solved
             .rehearsal()

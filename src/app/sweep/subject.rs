@@ -44,7 +44,7 @@ impl Subject {
         let frozen = input::freeze();
         let overrides = Overrides {
             seed: options.seed,
-            set: options.set.clone(),
+            set: [options.set.clone(), options.focus.overrides()].concat(),
             ..Overrides::default()
         };
         let base = select::open_one(&options.scenario, &overrides)?;
@@ -63,7 +63,7 @@ impl Subject {
             scenario: subject.base.name.clone(),
             title: subject.base.title.clone(),
             inputs: subject.checksum(),
-            set: options.set.iter().map(|it| redact_override(it)).collect(),
+            set: overrides.set.iter().map(|it| redact_override(it)).collect(),
             metrics: subject.expand_metrics(&options.metrics, &valid)?,
             has_expectations: !valid.specs.is_empty(),
             ..subject.plan.spec.clone()

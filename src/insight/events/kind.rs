@@ -114,6 +114,21 @@ fact_kinds! {
 }
 
 impl FactKind {
+    /// Whether facts of this kind come from a producer, its records or its transactions.
+    pub(crate) fn is_about_producers(self) -> bool {
+        (Self::PoolExhausted..=Self::ProducerIdAssigned).contains(&self)
+            || (Self::TransactionChanged..=Self::TransactionCallFailed).contains(&self)
+            || matches!(
+                self,
+                Self::PartitionsLearned
+                    | Self::SplitKey
+                    | Self::ClientFailed
+                    | Self::UnassignedFailed
+                    | Self::ProducerForgotten
+                    | Self::TransactionFailed
+            )
+    }
+
     /// How much `fact`, which is of this kind, matters.
     #[expect(clippy::too_many_lines, reason = "one list of all facts")]
     pub fn severity(self, fact: &Fact) -> Severity {

@@ -136,6 +136,9 @@ impl MetricId {
 
     /// The reader's current value, before any [`Derivation`].
     pub(crate) fn read(self, reading: &Reading<'_>) -> Option<f64> {
+        if self.subject.background(reading.simulation).is_some() {
+            return None;
+        }
         (self.definition().read)(reading, self.subject)
     }
 }

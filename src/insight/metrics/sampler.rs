@@ -23,6 +23,7 @@ use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::Config;
 use crate::sim::fact::Flow;
+use crate::sim::focus::Focus;
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::RdkafkaFigure;
@@ -134,10 +135,15 @@ struct Lookback {
 impl Sampler {
     /// The series that a run always keeps.
     pub fn new(config: &Config) -> Self {
-        let shown = shown(config);
+        Self::focused(config, &Focus::default())
+    }
+
+    /// The same without the background clients.
+    pub(crate) fn focused(config: &Config, focus: &Focus) -> Self {
+        let shown = shown(config, focus);
         let planned = shown.len() + ASKED_EXPECTED;
-        let summed = config.producers.len() <= PRODUCERS_SUMMED_MAX;
-        let producers = config.producer_indices().filter(|_| summed);
+        let summed = focus.producers(config).count() <= PRODUCERS_SUMMED_MAX;
+        let producers = focus.producers(config).filter(|_| summed);
         let sums = producers.flat_map(|producer| reported(config, producer));
         let mut sampler = Self {
             entries: Vec::with_capacity(planned),
@@ -324,7 +330,7 @@ impl Sampler {
     /// Takes one sample of everything.
     pub(crate) fn sample(&mut self, reading: &Reading<'_>) {
         let now = reading.simulation.now();
-        self.pressure.sample(reading.producers, now);
+        self.pressure.sample(reading, now);
         self.traffic.sample(reading, now);
         self.ack_rates.sample(reading, now);
         for (broker, changes) in (0..).map(BrokerIndex).zip(&mut self.outages) {
@@ -457,9 +463,9 @@ pub(crate) fn reported(config: &Config, producer: ProducerIndex) -> Vec<MetricId
 }
 
 /// What the first screen shows.
-fn shown(config: &Config) -> Vec<Metric> {
+fn shown(config: &Config, focus: &Focus) -> Vec<Metric> {
     let mut metrics = Vec::new();
-    for producer in config.producer_indices().take(PRODUCERS_SHOWN_MAX) {
+    for producer in focus.producers(config).take(PRODUCERS_SHOWN_MAX) {
         metrics.extend(shown_of_producer(config, producer));
     }
     for broker in config.broker_indices() {
@@ -477,7 +483,9 @@ fn shown(config: &Config) -> Vec<Metric> {
     for partition in partitions.take(PARTITIONS_SHOWN_MAX) {
         metrics.extend(shown_of(partition));
     }
-    for group in config.group_indices().take(GROUPS_SHOWN_MAX) {
+    let mut groups: Vec<_> = config.group_indices().collect();
+    groups.stable_sort_by_key(|it| !focus.has_group(*it));
+    for group in groups.into_iter().take(GROUPS_SHOWN_MAX) {
         let figures = [
             GroupFigure::Lag,
             GroupFigure::ConsumeRate,

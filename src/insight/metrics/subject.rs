@@ -1,7 +1,8 @@
 //! What a metric measures, and how paths and Prometheus labels name it.
 
 use crate::insight::names;
-use crate::sim::config::Config;
+use crate::sim::Simulation;
+use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Node;
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
@@ -52,6 +53,27 @@ impl Subject {
         earlier
             .find(|&it| transactional_id(config, it) == Some(id))
             .map(Self::Transaction)
+    }
+
+    /// The client whose own metrics or records these are.
+    pub(crate) fn client(self, config: &Config) -> Option<Peer> {
+        match self {
+            Self::Producer(it)
+            | Self::JavaTopic(it, _)
+            | Self::JavaNode(it, _)
+            | Self::ProducerLedger(it)
+            | Self::Rdkafka(it, _)
+            | Self::Transaction(it) => Some(Peer::Producer(it)),
+            Self::GroupClient(it) => Some(Peer::Group(it)),
+            Self::Member(it) => Some(Peer::Group(config.consumers.get(it.index())?.group)),
+            _ => None,
+        }
+    }
+
+    /// The background service or group that leaves this subject without values, if any.
+    pub(crate) fn background(self, simulation: &Simulation) -> Option<&str> {
+        let config = simulation.config();
+        (simulation.focus()).background_name(self.client(config)?, config)
     }
 
     /// The parts of a path before the metric name. A part may contain dots.

@@ -200,7 +200,11 @@ impl Evidence {
             self.previous_second = self.second.replace(now).unwrap_or(now);
             self.note_progress(simulation, views);
         }
-        for (producer, view) in self.producers.iter_mut().zip(views) {
+        for index in simulation.exact_producers().map(ProducerIndex::index) {
+            let (Some(producer), Some(view)) = (self.producers.get_mut(index), views.get(index))
+            else {
+                continue;
+            };
             let counts = &mut producer.counts;
             for thread in &view.threads {
                 counts.samples += u64::from(thread.state != ThreadState::Done);
@@ -236,7 +240,10 @@ impl Evidence {
             .filter(|it| simulation.consumer(it.consumer).application == LoopState::Polling)
             .map(|it| it.producer)
             .collect();
-        for (ProducerEvidence { progress, .. }, view) in self.producers.iter_mut().zip(views) {
+        let all = self.producers.iter_mut().zip(views);
+        for (ProducerEvidence { progress, .. }, view) in
+            all.filter(|it| simulation.focus().has_producer(it.1.index))
+        {
             let error = progress.last_error.as_ref();
             let blocker =
                 if error.is_some_and(|it| self.aborts.keeps_failing(view.index, it, simulation)) {

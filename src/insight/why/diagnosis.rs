@@ -20,6 +20,7 @@ use crate::sim::fact::{Disconnect, Exception, Fact, Node, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::trace::TraceStep;
+use crate::sim::view::ProducerView;
 
 /// Diagnoses at most. Further records count under the latest one of their kind, if there is one.
 const DIAGNOSES_MAX: usize = 1_024;
@@ -238,7 +239,7 @@ impl Diagnoses {
         if std::mem::replace(&mut self.counted, total) == total {
             return;
         }
-        for producer in case.config().producer_indices() {
+        for producer in case.simulation.exact_producers() {
             let counts = Counts::of(&ledger.of(producer), aborted.of(producer));
             let known = self.watches.get(&producer).map(|it| it.counted);
             let before = known.unwrap_or_default();
@@ -257,7 +258,8 @@ impl Diagnoses {
         let views = case.insight.producers();
         let (done, due) = views.split_at(self.next.min(views.len()));
         let mut updates = 0;
-        for view in due.iter().chain(done) {
+        let is_exact = |it: &&ProducerView| case.simulation.focus().has_producer(it.index);
+        for view in due.iter().chain(done).filter(is_exact) {
             let clues = self.watches.get(&view.index).map(|it| &it.clues);
             let is_interrupted = clues.is_some_and(Clues::has_unexplained);
             let is_due = clues.is_none_or(|it| it.is_due(case.simulation.now()));

@@ -214,6 +214,7 @@ impl Case<'_> {
             return (Link::since(failure.at, text), cause);
         }
         let state = match self.simulation.producer(producer).state {
+            _ if !self.simulation.focus().has_producer(producer) => "is not simulated",
             ProcessState::NotStarted => "has not started yet",
             ProcessState::Running => "runs",
             ProcessState::Paused => "is paused",

@@ -25,7 +25,7 @@ pub(super) fn of(session: &Session) -> LedgerSummary {
     };
     LedgerSummary {
         all: fates(&insight.account(simulation)),
-        producers: config.producer_indices().map(of_producer).collect(),
+        producers: simulation.exact_producers().map(of_producer).collect(),
         logs_agreeing,
         difference,
     }

@@ -165,6 +165,12 @@ pub(crate) static SCENARIO: TableSpec = TableSpec {
             "false",
             "hide the title, timeline and root cause of a rehearsal until its debrief",
         ),
+        optional(
+            "focus",
+            Kind::List(&Kind::Text),
+            "producer tables and consumer groups to simulate exactly; the others only load the \
+             brokers. All are exact by default",
+        ),
     ],
 };
 

@@ -11,6 +11,7 @@ mod consumer;
 mod dialect;
 mod environment;
 mod expect;
+mod focus;
 mod keys;
 mod load;
 mod metric;
@@ -42,11 +43,13 @@ use crate::rehearsal::narration::Caption;
 use crate::rehearsal::plan::Plan;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::{
-    Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, TOPICS_MAX, TopicConfig,
+    Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, Peer, TOPICS_MAX,
+    TopicConfig,
 };
 use crate::sim::environment::Environment;
 use crate::sim::extension::Setup;
 use crate::sim::extension::groups::GroupSetup;
+use crate::sim::focus::Focus;
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::operation::commands_of;
 use crate::sim::time::{SimSpan, SimTime};
@@ -110,6 +113,8 @@ struct World<'w> {
     samples: Vec<values::ReadSample>,
     keys: keys::shared::SharedKeys,
     monitor: Arc<monitor::Setup>,
+    /// The clients that conditions name.
+    watched_clients: Vec<Peer>,
 }
 
 /// Lowers a whole tree.
@@ -171,16 +176,22 @@ pub(crate) fn lower(
     let playbook = rehearsal::playbook(&mut world, root, &config, first);
     let (view, narration) =
         narration::lower(&mut world, root, overrides, &config, playbook.as_ref());
+    let challenge = challenge::lower(&mut world, root, &config, overrides);
+    let shell = shell::lower(&mut world, root, &config);
+    let mut setup = Setup {
+        config: Arc::new(config),
+        timeline,
+        initial_leaders: std::mem::take(&mut world.initial_leaders),
+        environment: std::mem::take(&mut world.environment),
+        groups: std::mem::take(&mut world.group_setup),
+        focus: Focus::exact(plans.iter().filter_map(producer::Plan::service).collect()),
+    };
+    focus::lower(&mut world, &scenario, &mut setup, playbook.as_ref());
+    focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
     Some(Lowered {
-        challenge: challenge::lower(&mut world, root, &config, overrides),
-        shell: shell::lower(&mut world, root, &config),
-        setup: Setup {
-            config: Arc::new(config),
-            timeline,
-            initial_leaders: world.initial_leaders,
-            environment: world.environment,
-            groups: world.group_setup,
-        },
+        challenge,
+        shell,
+        setup,
         expectations,
         plan: playbook.as_ref().map(Plan::summarizing).map(Arc::new),
         playbook: playbook.unwrap_or_default(),
@@ -229,6 +240,7 @@ impl<'w> World<'w> {
             samples: Vec::new(),
             keys: SortedMap::new(),
             monitor: Arc::default(),
+            watched_clients: Vec::new(),
         }
     }
 

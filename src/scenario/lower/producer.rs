@@ -12,6 +12,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
 use crate::sim::environment::ClientIndex;
+use crate::sim::focus::Service;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -28,6 +29,16 @@ pub(super) struct Plan<'a> {
     /// The index of the first.
     first: usize,
     fields: Fields<'a>,
+}
+
+impl Plan<'_> {
+    pub(super) fn service(&self) -> Option<Service> {
+        let service = Service {
+            name: self.fields.text("name")?.to_owned(),
+            producers: self.first as u16..(self.first + self.names.len()) as u16,
+        };
+        (!self.names.is_empty()).then_some(service)
+    }
 }
 
 /// Names all producers.

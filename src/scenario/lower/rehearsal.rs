@@ -206,6 +206,9 @@ fn metric(
         across,
         description,
     } = metric::select(world, fields, config, default)?;
+    if let [metric] = metrics[..] {
+        world.watched_clients.extend(metric.subject.client(config));
+    }
     let (bound, what) = expect::bound(world, fields)?;
     let growth = fields.duration("increase-over");
     let words = match growth {

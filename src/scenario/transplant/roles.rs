@@ -165,7 +165,7 @@ fn brokers(incident: &Loaded, document: &Table, producer: &str) -> Vec<u32> {
     named
 }
 
-fn first_rate(load: &LoadConfig) -> f64 {
+pub(crate) fn first_rate(load: &LoadConfig) -> f64 {
     match &load.rate {
         Rate::Steps(steps) => {
             (steps.first()).map_or(0.0, |it| it.micro_records_per_second as f64 / 1e6)

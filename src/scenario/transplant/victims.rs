@@ -23,6 +23,8 @@ pub(crate) struct Host {
     pub(crate) producer_rates: Vec<f64>,
     /// The partitions that have a leader.
     pub(crate) partitions: Vec<PartitionLoad>,
+    /// The services and groups that are exact beside the victims and bystanders; `None` for all.
+    pub(crate) focus: Option<Vec<String>>,
 }
 
 /// One partition of a healthy run.

@@ -1,6 +1,7 @@
 //! One broker's process: connections, request handlers, disk and heap.
 
 mod authorize;
+pub(super) mod bulk;
 pub(super) mod cleaner;
 mod consumers;
 mod disk;

@@ -3,6 +3,7 @@
 //! Source: `ClassicGroup`. What is here is in `__consumer_offsets` in Kafka, so it outlives its
 //! coordinator; what waits for a response does not.
 
+mod background;
 mod committed;
 mod coordinator;
 mod log_events;

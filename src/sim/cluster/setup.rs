@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::compact::{Sort, SortedMap};
 use crate::kafka::config::broker::dynamic::Level;
 use crate::kafka::settings::TopicSettings;
+use crate::sim::cluster::background::Background;
 use crate::sim::cluster::broker::cleaner::CLEANER_BACKOFF;
 use crate::sim::cluster::broker::dynamic::Dynamic;
 use crate::sim::cluster::broker::fetch_session::FetchSessions;
@@ -96,6 +97,8 @@ impl Cluster {
             deleted: SortedMap::new(),
             topic_configs: Arc::new(config.topics.iter().map(own_configs).collect()),
             dynamic: Dynamic::new(config),
+            background: Background::new(setup, queue),
+            has_new_bulks: 0,
         }
     }
 
@@ -176,6 +179,12 @@ fn lay_out(
     layout: &ExistingTopic,
 ) -> impl Iterator<Item = Partition> {
     let leaders = setup.initial_leaders.get(&topic);
+    // A bulk has no records to remember.
+    let history = if setup.focus.has_topic(topic) {
+        layout.history
+    } else {
+        HistoryDetail::Sums
+    };
     layout
         .replicas
         .iter()
@@ -189,7 +198,7 @@ fn lay_out(
                 leaders.is_some_and(|leaders| leaders[number] != *broker)
             });
             let mut partition =
-                Partition::new(place, &layout.settings, &isr, start_offset, layout.history);
+                Partition::new(place, &layout.settings, &isr, start_offset, history);
             partition
                 .replicas
                 .stable_sort_by_key(|replica| replicas.iter().position(|it| *it == replica.broker));

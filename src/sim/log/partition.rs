@@ -90,6 +90,8 @@ pub struct Partition {
     lines_made: u32,
     /// Producer ids whose state is only counted: when they last wrote, to a second, and how many.
     retired: VecDeque<(SimTime, u64)>,
+    /// The producer ids of background services, which are also only counted.
+    pub(crate) background_ids: u32,
 }
 
 /// Producer states by producer index.
@@ -162,6 +164,7 @@ impl Partition {
             decompression: Decompression::default(),
             producers: Producers::default(),
             retired: VecDeque::new(),
+            background_ids: 0,
             transactions: None,
         }
     }

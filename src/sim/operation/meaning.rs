@@ -199,6 +199,10 @@ impl Meaning {
         self.effect != Effect::Read
     }
 
+    pub(crate) fn subjects(&self) -> &[Subject] {
+        &self.subjects
+    }
+
     pub(crate) fn hosts(&self) -> impl Iterator<Item = Peer> {
         self.subjects.iter().filter_map(|it| match it {
             Subject::Target(Target::Host(host)) => Some(*host),

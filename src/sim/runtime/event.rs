@@ -23,6 +23,8 @@ pub enum Event {
     IdleCheck,
     /// Brokers with a limited heap collect garbage.
     HeapCheck,
+    /// The background flows move on.
+    BackgroundTick,
     /// A broker whose log directory failed halts.
     LogDirectoryFailed {
         broker: BrokerIndex,

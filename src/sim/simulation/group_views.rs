@@ -91,6 +91,13 @@ impl Simulation {
         if views.len() > subscribed {
             views.stable_sort_by_key(|it| it.partition.name());
         }
+        if !self.focus.has_group(group) {
+            for (member, partition) in self.cluster.assignments(group) {
+                if let Some(index) = find(views, partition, &mut hint) {
+                    views[index].owner = Some(member);
+                }
+            }
+        }
         for (member, assigned) in members {
             for AssignedView {
                 partition,
@@ -102,6 +109,11 @@ impl Simulation {
                 }
             }
         }
+    }
+
+    /// The records that a group has consumed as a background flow, and not through its members.
+    pub(crate) fn consumed_in_background(&self, group: GroupIndex) -> u64 {
+        self.cluster.consumed_in_background(group)
     }
 
     pub(crate) fn consumer_client_id(&self, consumer: ConsumerIndex) -> &str {

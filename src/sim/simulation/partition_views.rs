@@ -85,9 +85,10 @@ impl Simulation {
     }
 
     pub(super) fn for_each_queued(&self, mut add: impl FnMut(PartitionIndex, u64)) {
-        for producer in &self.producers {
-            producer.for_each_queued(&mut add);
+        for producer in self.exact_producers() {
+            self.producers[producer.index()].for_each_queued(&mut add);
         }
+        self.cluster.for_each_background_backlog(add);
     }
 
     /// Updates what the controller's metadata says.

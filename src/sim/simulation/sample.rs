@@ -26,10 +26,17 @@ pub(crate) struct Views {
 
 impl Views {
     pub(crate) fn update(&mut self, simulation: &Simulation) {
-        let producers = (0..simulation.producers.len() as u16).map(ProducerIndex);
-        self.producers.clear();
-        self.producers
-            .extend(producers.map(|it| simulation.producer(it)));
+        // The view of a background producer never changes.
+        self.producers.truncate(simulation.producers.len());
+        let known = self.producers.len();
+        for producer in simulation
+            .exact_producers()
+            .take_while(|it| it.index() < known)
+        {
+            self.producers[producer.index()] = simulation.producer(producer);
+        }
+        let new = (known as u16..simulation.producers.len() as u16).map(ProducerIndex);
+        self.producers.extend(new.map(|it| simulation.producer(it)));
         let is_new_metadata = self.update_partitions(simulation);
         self.update_queued(simulation);
         let moved = self.update_consumers(simulation);

@@ -46,6 +46,12 @@ impl Simulation {
         self.producers[producer.index()].totals(self.now)
     }
 
+    /// A background producer's share of the records that brokers have appended for its service.
+    pub(crate) fn appended_in_background(&self, producer: ProducerIndex) -> f64 {
+        let service = self.focus().service_of(producer);
+        service.map_or(0.0, |it| self.cluster.appended_in_background(it.first()))
+    }
+
     /// Records that clients took more than so long ago, and of which they know no outcome yet.
     pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
         let is_old = |taken| age < self.now.since(taken);

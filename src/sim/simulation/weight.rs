@@ -5,7 +5,6 @@
 //! logs, what clients buffer, events and requests in flight. The rest is a sum per actor. Chunks
 //! that clones share count nothing.
 
-use crate::sim::ids::ProducerIndex;
 use crate::sim::simulation::Simulation;
 
 /// A producer or consumer without what it buffers, and each of its brokers, in bytes: links,
@@ -43,11 +42,12 @@ impl Simulation {
             .sum();
         let brokers = self.config.brokers.len();
         let actors = |count, (fixed, each): (usize, usize)| count * (fixed + each * brokers);
-        let loads = self.config.producers.iter().flat_map(|it| &it.loads);
+        let loads =
+            (self.exact_producers()).flat_map(|it| &self.config.producers[it.index()].loads);
         let queues: usize = loads.map(|it| self.partitions_of(it.topic) as usize).sum();
-        let buffered: usize = (0..self.producers.len() as u16)
-            .map(|place| {
-                let view = self.producer(ProducerIndex(place));
+        let buffered: usize = (self.exact_producers())
+            .map(|producer| {
+                let view = self.producer(producer);
                 let messages = view.queue.map_or(0, |queue| queue.messages as usize);
                 view.buffer.batches as usize * BATCH_BYTES + messages * MESSAGE_BYTES
             })
@@ -59,6 +59,7 @@ impl Simulation {
             + queues * QUEUE_BYTES
             + self.key_tallies.bytes()
             + self.coverage.bytes()
+            + self.cluster.background_bytes()
             + (self.queue.len() + self.requests.slots()) * IN_FLIGHT_BYTES
     }
 }

@@ -199,6 +199,9 @@ fn member_line(scene: &Scene<'_>, group: &GroupView, view: &ConsumerView) -> Lin
 fn state(scene: &Scene<'_>, view: &ConsumerView) -> (&'static str, Style) {
     let styles = scene.theme().styles;
     match (view.state, view.stage, view.application) {
+        _ if !scene.session.simulation().focus().has_group(view.group) => {
+            ("not simulated", styles.text.dim)
+        }
         (ProcessState::NotStarted, ..) => ("not started", styles.text.dim),
         (ProcessState::Paused, ..) => ("stopped", styles.tone.bad),
         (ProcessState::Exited, ..) => ("dead", styles.tone.bad),

@@ -79,8 +79,7 @@ impl<'a> Ledger<'a> {
             insight.ledger().account_of(producer, sent)
         };
         let producers = if scene.is_expanded() {
-            (0..scene.config().producers.len())
-                .map(|index| ProducerIndex(index as u16))
+            (simulation.exact_producers())
                 .map(|producer| {
                     (
                         names::producer(scene.config(), producer).to_owned(),

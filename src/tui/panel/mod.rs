@@ -1,6 +1,7 @@
 //! One file per pane. A pane first reads what it shows into plain values, then draws them.
 
 mod activity;
+mod background;
 pub(super) mod board;
 pub mod caption;
 pub mod card;
@@ -84,6 +85,9 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 /// [`read`], with the rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
     if let Some(panel) = board::read(scene, pane, area) {
+        return without_rows(panel);
+    }
+    if let Some(panel) = background::NotSimulated::read(scene, pane) {
         return without_rows(panel);
     }
     match (scene.pane_view(pane), scene.content(pane)) {

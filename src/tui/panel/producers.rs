@@ -99,7 +99,7 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> (Rollup<'a>, Vec<Row
     // A command-line tool that has exited is not down.
     let tools = scene.config().tool_producers();
     let done = tools.filter(|it| loads.get(it.index()).is_none_or(|it| it.score.is_none()));
-    let expected = producers.len() - done.count();
+    let expected = scene.session.simulation().exact_producers().count() - done.count();
     let table = Rollup {
         theme: scene.theme(),
         columns: COLUMNS,
@@ -133,6 +133,19 @@ impl Row<'_> {
         let theme = self.scene.theme();
         let styles = theme.styles.text;
         let name = text::visible(name(self.scene.config(), self.from, self.to)).into_owned();
+        if !self
+            .scene
+            .session
+            .simulation()
+            .focus()
+            .has_producer(ProducerIndex(self.from))
+        {
+            let cells = ["", "not", "simulated"].map(|it| Span::styled(it, styles.dim));
+            return [Span::styled(name, styles.dim)]
+                .into_iter()
+                .chain(cells)
+                .collect();
+        }
         let up = self.loads.iter().filter(|it| it.score.is_some()).count();
         let (fill, wait) = (self.max(|it| it.fill), self.max(|it| it.wait_ratio));
         let errors = self.sum(|it| it.error_rate);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::{Setting, Source, arrange, arrange_any, open_rehearsal_with};
+use super::{Detail, Setting, Source, arrange, arrange_any, open_rehearsal_with};
 use crate::scenario::Loaded;
 
 const fn setting<'a>(on: &'a Path, seed: Option<u64>, set: &'a [String]) -> Setting<'a> {
@@ -11,6 +11,7 @@ const fn setting<'a>(on: &'a Path, seed: Option<u64>, set: &'a [String]) -> Sett
         variant: 0,
         seed,
         set,
+        detail: Detail::AsWritten,
     }
 }
 
@@ -21,12 +22,12 @@ pub fn apply(
     seed: Option<u64>,
     set: &[String],
 ) -> Result<Source, String> {
-    arrange(incident, setting(on, seed, set))
+    arrange(incident, setting(on, seed, set)).map(|it| it.source)
 }
 
 /// [`apply`] for an incident of the library that the seed picks among those that apply.
 pub fn pick(on: &Path, seed: u64, level: Option<u8>, set: &[String]) -> Result<Source, String> {
-    arrange_any(seed, level, setting(on, Some(seed), set)).map(|it| it.1)
+    arrange_any(seed, level, setting(on, Some(seed), set)).map(|it| it.1.source)
 }
 
 /// Loads an incident as it happens in the scenario `on`. The error is what to print.

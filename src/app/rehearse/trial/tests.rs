@@ -9,15 +9,20 @@ use crate::rehearsal::operator::TEAMS;
 use crate::rehearsal::script;
 use crate::scenario::library;
 
-fn source(name: &str, variant: u64) -> Source {
+fn arranged(name: &str, variant: u64) -> Arranged {
     let setting = Setting {
         on: None,
         variant,
         seed: None,
         set: &[],
+        detail: Detail::AsWritten,
     };
-    let source = arrange(&Source::Embedded(name.to_owned()), setting);
-    source.unwrap_or_else(|problem| panic!("{problem}"))
+    let arranged = arrange(&Source::Embedded(name.to_owned()), setting);
+    arranged.unwrap_or_else(|problem| panic!("{problem}"))
+}
+
+fn source(name: &str, variant: u64) -> Source {
+    arranged(name, variant).source
 }
 
 fn open(name: &str, variant: u64) -> Loaded {
@@ -124,4 +129,16 @@ fn a_variant_repeats_exactly_and_its_briefing_fits_another_incident() {
     // The producer that the incident brings has a drawn name.
     assert!(!other.text.contains("replica-2"));
     assert_eq!(one.config.producers.len() + 1, other.config.producers.len());
+}
+
+#[test]
+fn the_trials_give_the_comparison_that_new_runs_would() {
+    for name in ["slow-acks", "stuck-payroll"] {
+        let arranged = arranged(name, 1);
+        let scenario = open_rehearsal_with(&arranged.source, None, &[]).unwrap();
+        let mut session = played(scenario, &[], Mode::Operator).unwrap();
+        let replayed = session.review().unwrap().comparison;
+        session.set_trials(arranged.trials);
+        assert_eq!(session.review().unwrap().comparison, replayed, "{name}");
+    }
 }

@@ -35,10 +35,10 @@ table! {
             => value(|_, it| Some(it.generation.into()));
         RecordsConsumed "kdrill-records-consumed" Records
             "Total records returned by poll(), across members and restarts."
-            => value(|run, it| Some(sum(run, it, |member| member.totals.records)));
+            => value(|run, it| Some(consumed(run, it)));
         ConsumeRate "kdrill-consume-rate" RecordsPerSecond
             "Records returned by poll() over the last second."
-            => rate(|run, it| Some(sum(run, it, |member| member.totals.records)));
+            => rate(|run, it| Some(consumed(run, it)));
         BufferedRecords "kdrill-buffered-records" Records
             "Records fetched but not yet returned by poll()."
             => value(|run, it| Some(sum(run, it, |member| member.buffered_records)));
@@ -65,6 +65,11 @@ fn unread(run: &Reading<'_>, view: &GroupPartitionView) -> Option<u64> {
         let log_start = run.partition(view.partition.name())?.log_start_offset;
         Some(view.high_watermark.saturating_sub(log_start))
     })
+}
+
+fn consumed(run: &Reading<'_>, group: &GroupView) -> f64 {
+    sum(run, group, |it| it.totals.records)
+        + run.simulation.consumed_in_background(group.index) as f64
 }
 
 fn sum(run: &Reading<'_>, group: &GroupView, count: impl Fn(&ConsumerView) -> u64) -> f64 {

@@ -3,6 +3,7 @@
 //! The choice depends only on samples, so it is the same at any frame rate and after a rewind.
 
 use crate::insight::metrics::latency::Latency;
+use crate::insight::metrics::reading::Reading;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -54,10 +55,14 @@ pub(crate) struct Pressure {
 }
 
 impl Pressure {
-    pub(super) fn sample(&mut self, producers: &[ProducerView], now: SimTime) {
-        self.loads.resize(producers.len(), Load::default());
+    pub(super) fn sample(&mut self, reading: &Reading<'_>, now: SimTime) {
+        self.loads.resize(reading.producers.len(), Load::default());
         let elapsed = now.since(self.interval_start);
-        for (load, view) in self.loads.iter_mut().zip(producers) {
+        for producer in reading.simulation.exact_producers() {
+            let (load, view) = (
+                &mut self.loads[producer.index()],
+                &reading.producers[producer.index()],
+            );
             if elapsed >= RATE_INTERVAL {
                 load.end_interval(view, elapsed.as_seconds());
                 self.interval_start = now;

@@ -70,7 +70,7 @@ impl Meters {
     /// A batch was appended, recognized as a duplicate, or refused.
     #[inline]
     pub(super) fn produced(&mut self, part: &Part) {
-        let traffic = &mut self.topics[part.partition.name().topic.index()];
+        let traffic = self.traffic_mut(part.partition.name().topic);
         traffic.produce_requests += 1;
         if part.base_offset.is_some() {
             traffic.messages_in += u64::from(part.records);
@@ -78,6 +78,11 @@ impl Meters {
         } else if part.error.is_some_and(counts_as_failed) {
             traffic.failed_produce_requests += 1;
         }
+    }
+
+    #[inline]
+    pub(super) fn traffic_mut(&mut self, topic: TopicIndex) -> &mut Traffic {
+        &mut self.topics[topic.index()]
     }
 
     #[inline]
@@ -184,14 +189,19 @@ pub(crate) struct Timer {
 impl Timer {
     #[inline]
     pub(super) fn record(&mut self, time: SimSpan) {
+        self.record_many(time, 1);
+    }
+
+    #[inline]
+    pub(super) fn record_many(&mut self, time: SimSpan, count: u32) {
         let millis = (time.as_nanos() + 500_000) / 1_000_000;
         let shift = (millis | 1 << PRECISION_BITS).ilog2() - PRECISION_BITS;
         let bucket = ((shift as usize) << PRECISION_BITS) + (millis >> shift) as usize;
         if self.weights.len() <= bucket {
             self.weights.resize(bucket + 1, 0.0);
         }
-        self.weights[bucket] += 1.0;
-        self.count += 1;
+        self.weights[bucket] += f64::from(count);
+        self.count += u64::from(count);
     }
 
     /// In milliseconds; 0 before the first value.

@@ -12,8 +12,8 @@ use crate::sim::time::{SimSpan, SimTime};
 pub struct HandlerPool {
     /// When each busy handler is done with everything assigned to it.
     busy_until: BinaryHeap<Reverse<SimTime>>,
-    /// When each queued request gets a handler.
-    queued_until: VecDeque<SimTime>,
+    /// When queued requests get a handler, and how many they are.
+    queued_until: VecDeque<(SimTime, u32)>,
     /// The end of a garbage collection pause.
     paused_until: SimTime,
     threads: u32,
@@ -24,6 +24,39 @@ pub struct HandlerPool {
 impl HandlerPool {
     /// When a request that arrives now gets one of the handlers. [`HandlerPool::occupy`] follows.
     pub(super) fn acquire(&mut self, now: SimTime, threads: u32) -> SimTime {
+        self.acquire_for(1, now, threads)
+    }
+
+    /// Serves a number of requests that each take `service`, on as few handlers as finish them
+    /// within `span`. `work` gets the first start, and returns until when it blocks that handler.
+    /// Returns when all are done.
+    pub(super) fn serve_many(
+        &mut self,
+        now: SimTime,
+        threads: u32,
+        (requests, service, span): (f64, SimSpan, SimSpan),
+        work: impl FnOnce(SimTime) -> SimTime,
+    ) -> SimTime {
+        let nanos = requests * service.as_nanos() as f64;
+        let handlers = (nanos / span.as_nanos() as f64).min(requests).ceil() as u32;
+        let handlers = handlers.min(threads).max(1);
+        let each = SimSpan::from_nanos(nanos as u64 / u64::from(handlers));
+        let (mut work, mut last) = (Some(work), now);
+        for _ in 0..handlers {
+            let start = self.acquire_for(
+                (requests / f64::from(handlers)).round() as u32,
+                now,
+                threads,
+            );
+            let done = (start + each).max(work.take().map_or(start, |it| it(start)));
+            self.occupy(start, done);
+            last = last.max(done);
+        }
+        last
+    }
+
+    #[inline]
+    fn acquire_for(&mut self, requests: u32, now: SimTime, threads: u32) -> SimTime {
         self.threads = threads;
         let earliest = now.max(self.paused_until);
         let mut start = earliest;
@@ -33,11 +66,11 @@ impl HandlerPool {
             start = start.max(free);
             self.busy_until.pop();
         }
-        while self.queued_until.front().is_some_and(|&at| at <= now) {
+        while self.queued_until.front().is_some_and(|it| it.0 <= now) {
             self.queued_until.pop_front();
         }
         if start > now {
-            self.queued_until.push_back(start);
+            self.queued_until.push_back((start, requests));
         }
         start
     }
@@ -61,14 +94,15 @@ impl HandlerPool {
 
     /// Requests that wait for a handler.
     pub fn queued(&self, now: SimTime) -> usize {
-        self.queued_until.iter().filter(|&&at| at > now).count()
+        let queued = self.queued_until.iter().filter(|it| it.0 > now);
+        queued.map(|it| it.1 as usize).sum()
     }
 
     /// How long the last request in the queue still waits.
     pub fn queue_time(&self, now: SimTime) -> SimSpan {
         self.queued_until
             .back()
-            .map_or(SimSpan::ZERO, |at| at.since(now))
+            .map_or(SimSpan::ZERO, |it| it.0.since(now))
     }
 
     /// The time that the average handler has worked so far.

@@ -55,6 +55,9 @@ impl Quotas {
 
     /// The quota that applies to a producer, and who shares it.
     fn of(&self, producer: ProducerIndex, access: &Access) -> Option<(&Quota, ShareKey)> {
+        if self.given.is_empty() {
+            return None;
+        }
         let client_id = self.client_ids.get(producer.index())?;
         let principal = access.known_principal(ClientIndex::Producer(producer))?;
         let user = principal.strip_prefix("User:").unwrap_or(principal);
@@ -107,10 +110,21 @@ impl Cluster {
     /// Counts a produce request that is done, and says how long its client is throttled for it.
     pub(crate) fn throttle_ms(&mut self, ctx: &Context<'_>, at: BrokerIndex, id: RequestId) -> u32 {
         let request = ctx.requests.get(id);
-        if self.quotas.given.is_empty() || request.api != ApiKey::Produce {
+        if request.api != ApiKey::Produce {
             return 0;
         }
-        let Some((quota, key)) = self.quotas.of(request.channel.producer, ctx.access) else {
+        let bytes = request.bytes.saturating_sub(LENGTH_BYTES);
+        self.charge_quota(ctx, (at, request.channel.producer), bytes)
+    }
+
+    /// Counts bytes towards a producer's quota, and returns its throttle time in milliseconds.
+    pub(crate) fn charge_quota(
+        &mut self,
+        ctx: &Context<'_>,
+        (at, producer): (BrokerIndex, ProducerIndex),
+        bytes: u32,
+    ) -> u32 {
+        let Some((quota, key)) = self.quotas.of(producer, ctx.access) else {
             return 0;
         };
         let broker = &mut self.brokers[at.index()];
@@ -119,7 +133,7 @@ impl Cluster {
             QuotaSensor::new(windows.quota_window_num, windows.quota_window_size_seconds)
         });
         let now_ms = ctx.now.as_millis();
-        sensor.record(request.bytes.saturating_sub(LENGTH_BYTES), now_ms);
+        sensor.record(bytes, now_ms);
         let throttle_ms = sensor.throttle_ms(quota.producer_byte_rate, now_ms);
         sensor.record_throttle(throttle_ms, now_ms);
         broker.throttled += SimSpan::from_millis(u64::from(throttle_ms));

@@ -48,7 +48,9 @@ impl Partition {
             .transactions()
             .map_or(0, ProducerStates::producer_count);
         let retired: u64 = self.retired.iter().map(|(_, count)| count).sum();
-        (self.plain_producers().count() + transactional) as u64 + retired
+        (self.plain_producers().count() + transactional) as u64
+            + retired
+            + u64::from(self.background_ids)
     }
 
     pub(super) fn retire(&mut self, last_write: SimTime) {

@@ -4,7 +4,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
-use crate::sim::operation::{Address, AddressFault};
+use crate::sim::operation::{Address, AddressFault, Validity};
 use crate::sim::runtime::context::Context;
 use crate::sim::symptom::{Detail, SymptomKind};
 use std::sync::Arc;
@@ -16,6 +16,18 @@ impl Context<'_> {
         address: Address,
     ) -> Option<AddressFault> {
         self.access.address_fault(client.peer(self.config), address)
+    }
+
+    /// Whether a new connection would reach the broker and complete its handshake.
+    pub(crate) fn can_connect(&self, client: ClientIndex, broker: BrokerIndex) -> bool {
+        let (access, identity) = (&self.access, &self.access.clients[&client]);
+        self.address_fault(client, Address::Advertised(broker))
+            .is_none()
+            && access
+                .mismatch((client, broker), identity.transport)
+                .is_none()
+            && (identity.credentials, identity.certificate) == (Validity::Valid, Validity::Valid)
+            && (identity.transport.tls.is_none() || !access.is_broker_certificate_expired(broker))
     }
 
     /// Like [`Context::address_fault`], and reports the fault as the client would log it.

@@ -56,6 +56,16 @@ pub struct Transit {
     pub arrives: SimTime,
 }
 
+impl Queue {
+    /// Adds work behind all other work, and returns when it is done.
+    #[inline]
+    fn push(&mut self, now: SimTime, span: SimSpan) -> SimTime {
+        self.free_at = now.max(self.free_at) + span;
+        self.busy.add(now, span);
+        self.free_at
+    }
+}
+
 impl Host {
     pub(super) fn new(bandwidth: Option<u64>) -> Self {
         Self {
@@ -127,10 +137,7 @@ impl Network {
             && let host = &mut self.hosts[link.hosts[way as usize] as usize]
             && host.bandwidth.is_some()
         {
-            let span = wire_time(bytes, host.bandwidth);
-            host.egress.free_at = now.max(host.egress.free_at) + span;
-            host.egress.busy.add(now, span);
-            written = written.max(host.egress.free_at);
+            written = written.max(host.egress.push(now, wire_time(bytes, host.bandwidth)));
         }
         let mut delay = config.latency;
         if config.jitter > SimSpan::ZERO || config.loss_ppm > 0 {
@@ -188,6 +195,39 @@ impl Network {
         host.ingress.free_at = now.max(host.ingress.free_at + span);
         host.ingress.busy.add(now, span);
         host.ingress.free_at
+    }
+
+    /// When a bulk of background records has passed a broker's interface on its way in.
+    pub(crate) fn receive_bulk(
+        &mut self,
+        broker: BrokerIndex,
+        now: SimTime,
+        bytes: u64,
+    ) -> SimTime {
+        let host = &mut self.hosts[1 + broker.index()];
+        (host.ingress).push(
+            now,
+            wire_time(bytes.try_into().unwrap_or(u32::MAX), host.bandwidth),
+        )
+    }
+
+    /// The same on its way out.
+    pub(crate) fn send_bulk(&mut self, broker: BrokerIndex, now: SimTime, bytes: u64) -> SimTime {
+        let host = &mut self.hosts[1 + broker.index()];
+        (host.egress).push(
+            now,
+            wire_time(bytes.try_into().unwrap_or(u32::MAX), host.bandwidth),
+        )
+    }
+
+    /// How long a broker's interface needs for what is on its way in.
+    pub(crate) fn ingress_backlog(&self, broker: BrokerIndex, now: SimTime) -> SimSpan {
+        self.hosts[1 + broker.index()].ingress.free_at.since(now)
+    }
+
+    /// A link's latency, bandwidth and loss, with its faults.
+    pub(crate) fn link_config(&self, link: LinkIndex) -> LinkConfig {
+        self.links[link.0 as usize].now
     }
 
     /// The share of recent time in which a sender waited for its window to open.

@@ -150,7 +150,9 @@ pub(super) fn read_link(scene: &Scene<'_>, view: &ProducerView, broker: BrokerIn
 pub(super) fn producer_order(scene: &Scene<'_>, height: u16) -> Vec<usize> {
     let producers = &scene.config().producers;
     let loads = &scene.session.insight().sampler().pressure().loads;
-    let mut order: Vec<_> = (0..producers.len()).collect();
+    let mut order: Vec<_> = (scene.session.simulation().exact_producers())
+        .map(|it| it.index())
+        .collect();
     order.retain(|&it| scene.shows(Pane::Cluster, || producers[it].name.clone()));
     scene.worst_first(Pane::Cluster, &mut order, height, |it| {
         loads.get(it).map(Load::severity)

@@ -1,0 +1,140 @@
+//! Lowers `[scenario] focus`, and rejects expectations on what it leaves out.
+
+use crate::insight::events::kind::FactKind;
+use crate::insight::expect::expectation::{Check, EventKind};
+use crate::insight::expect::spec::Spec;
+use crate::insight::metrics::pattern;
+use crate::insight::metrics::subject::Subject;
+use crate::rehearsal::playbook::Playbook;
+use crate::scenario::problem::Problem;
+use crate::scenario::read::Fields;
+use crate::sim::config::Peer;
+use crate::sim::extension::Setup;
+use crate::text::strings::nearest;
+
+use super::World;
+
+/// Sets the focus of `setup`, if the scenario has one.
+pub(super) fn lower(
+    world: &mut World<'_>,
+    scenario: &Fields<'_>,
+    setup: &mut Setup,
+    playbook: Option<&Playbook>,
+) {
+    let names = scenario.texts("focus").into_iter().enumerate();
+    let names = names.filter_map(|(index, name)| {
+        let place = scenario
+            .items("focus")
+            .get(index)
+            .map_or(scenario.place, |it| it.place);
+        resolve(name, setup)
+            .map_err(|it| world.problem(it.at(place, "")))
+            .ok()
+    });
+    let mut named: Vec<String> = Vec::new();
+    for name in names {
+        if !named.contains(&name) {
+            named.push(name);
+        }
+    }
+    if named.is_empty() {
+        return;
+    }
+    let operations = playbook.into_iter().flat_map(|it| {
+        let escalations = it.escalations.iter().flat_map(|it| &it.operations);
+        escalations.chain(&it.solution.operations)
+    });
+    let mut hosts = setup.clients_named(&setup.config, operations);
+    hosts.append(&mut world.watched_clients);
+    setup.set_focus(named, &hosts);
+}
+
+/// The service or group that a name stands for. One producer stands for its service.
+fn resolve(name: &str, setup: &Setup) -> Result<String, Problem> {
+    let (config, focus) = (&setup.config, &setup.focus);
+    let services = focus.services().iter().map(|it| it.name.as_str());
+    let known = services.chain(config.groups.iter().map(|it| it.name.as_str()));
+    if known.clone().any(|it| it == name) {
+        return Ok(name.to_owned());
+    }
+    let producer = (config.producer_indices()).find(|it| config.producers[it.index()].name == name);
+    let service = producer.and_then(|it| focus.service_of(it));
+    service.map(|it| it.name.clone()).ok_or_else(|| {
+        let problem = Problem::new(format!(
+            "`focus` names no producer or consumer group: `{name}`"
+        ));
+        problem.maybe(nearest(name, known))
+    })
+}
+
+/// A background service has no client metrics and no record outcomes, so an expectation on them
+/// could only hold by mistake.
+pub(super) fn check(world: &mut World<'_>, tables: &[Fields<'_>], specs: &[Spec], setup: &Setup) {
+    // A table without a spec has a problem already.
+    if !setup.focus.is_partial() || tables.len() != specs.len() {
+        return;
+    }
+    for (fields, spec) in tables.iter().zip(specs) {
+        if let Some((key, name)) = background_client(spec, setup) {
+            let label = format!("this includes `{name}`, which is not simulated");
+            world.problem(
+                Problem::new("an expectation is outside the focus")
+                    .at(fields.place_of(key), label)
+                    .hint(format!(
+                        "add `{name}` to the focus, or limit the expectation to the focus"
+                    )),
+            );
+        }
+    }
+}
+
+/// A background service or group that an expectation is about, and the key that says so.
+fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str, &'a str)> {
+    let (config, focus) = (&*setup.config, &setup.focus);
+    let mut services = focus.background_services();
+    let any = focus
+        .background_services()
+        .next()
+        .map(|it| it.name.as_str());
+    let name_of = |host| focus.background_name(host, config);
+    Some(match &spec.expectation.check {
+        Check::Metric(check) => {
+            let metrics = pattern::expand(&check.path, config).ok()?;
+            let name = metrics.iter().find_map(|it| match it.subject {
+                Subject::Ledger => any,
+                subject => name_of(subject.client(config)?),
+            });
+            ("metric", name?)
+        }
+        Check::Event(check) => match (check.producer, &spec.options.producers) {
+            (Some(producer), _) => ("producer", name_of(Peer::Producer(producer))?),
+            (None, Some(names)) => {
+                let mut matching = config.producer_indices();
+                let name = matching.find_map(|it| {
+                    name_of(Peer::Producer(it))
+                        .filter(|_| pattern::matches(names, &config.producers[it.index()].name))
+                });
+                ("producer", name?)
+            }
+            (None, None) => ("event", any.filter(|_| is_about_producers(&check.event))?),
+        },
+        Check::Log { partition, .. } => {
+            let (topic, _) = partition.rsplit_once('-')?;
+            let writer = services.find(|it| {
+                it.topics(config)
+                    .any(|it| config.topics[it.index()].name == topic)
+            });
+            ("log", &*writer?.name)
+        }
+        Check::No(_) => ("no", any?),
+    })
+}
+
+fn is_about_producers(event: &EventKind) -> bool {
+    match event {
+        EventKind::Exception(_) => true,
+        EventKind::Fact(name) => {
+            FactKind::from_name(name).is_some_and(FactKind::is_about_producers)
+        }
+    }
+}

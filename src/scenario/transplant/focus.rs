@@ -1,0 +1,36 @@
+//! The focus of an incident on a large host.
+
+use crate::compact::Sort;
+use crate::scenario::vary::Draws;
+use crate::sim::focus::Service;
+
+use super::{Host, Victims};
+
+/// Healthy services that are exact too, so that the focus does not reveal the victim.
+pub(crate) const BYSTANDERS: usize = 3;
+
+/// The value of `[scenario] focus`, in an order that reveals nothing; empty for an exact run.
+pub(super) fn names(host: &Host, victims: &Victims) -> Vec<String> {
+    let focus = &host.loaded.setup.focus;
+    let (Some(named), Some(victim)) = (&host.focus, focus.service_of(victims.producer)) else {
+        return Vec::new();
+    };
+    let rate = |it: &Service| host.producer_rate(it.first()) * it.producers.len() as f64;
+    let mut others: Vec<_> = focus.services().iter().collect();
+    others.retain(|it| *it != victim && rate(it) > 0.0);
+    others.stable_sort_by(|a, b| rate(a).total_cmp(&rate(b)));
+    // A busy bystander would cost more than the victim, but the victim must not always be the
+    // busiest either.
+    let lighter = others.partition_point(|it| rate(it) <= rate(victim));
+    others.truncate((lighter + BYSTANDERS).max(others.len() / 2));
+    let mut draws = Draws::new(victims.producer.0.into(), &victims.partition.to_string());
+    let mut names = named.clone();
+    names.push(victim.name.clone());
+    for _ in 0..BYSTANDERS.min(others.len()) {
+        let drawn = draws.below(others.len() as u64) as usize;
+        names.push(others.swap_remove(drawn).name.clone());
+    }
+    names.stable_sort();
+    names.dedup();
+    names
+}

@@ -1,0 +1,393 @@
+//! The flow of one load: its buffer, and one bulk at a time for each partition.
+//!
+//! A broker handles one request of a connection at a time. A partition therefore gets at most one
+//! [`Workload::window`] per round trip, and nothing while its connection waits for a response.
+
+use std::sync::Arc;
+
+use super::workload::{Route, Workload};
+use super::{Cadence, TICK};
+use crate::kafka::acl::{AclOperation, ResourceType};
+use crate::kafka::settings::Acks;
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::broker::Process;
+use crate::sim::cluster::broker::bulk::Bulk;
+use crate::sim::config::Config;
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::LinkState;
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
+use crate::sim::runtime::context::Context;
+use crate::sim::time::{SimSpan, SimTime};
+
+#[derive(Clone, Debug)]
+pub(super) struct ServiceFlow {
+    workload: Arc<Workload>,
+    cadence: Cadence,
+    /// By partition number.
+    queues: Vec<Queue>,
+    /// By broker.
+    connections: Vec<Connection>,
+    /// Records that the buffers have accepted so far.
+    accepted: f64,
+    appended: u64,
+    /// Records without a key that were offered to the partitions again, because theirs was offline.
+    diverted: f64,
+    /// Whole records that the queues held back at their last visits.
+    backlog: u64,
+    is_keyed: bool,
+    is_authorized: bool,
+}
+
+/// The records of all instances for one partition.
+#[derive(Clone, Debug)]
+struct Queue {
+    partition: PartitionIndex,
+    share: f64,
+    /// `accepted + diverted` at the last visit.
+    seen: f64,
+    waiting: f64,
+    /// The waiting records arrived evenly since this time.
+    oldest: SimTime,
+    /// The leader that the clients know.
+    leader: Option<BrokerIndex>,
+    last_sent: SimTime,
+    /// How long the last bulk waited for its followers.
+    replication: SimSpan,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Stage {
+    Idle,
+    /// It waits for the network, a handler or the disk.
+    Queued(Bulk),
+    /// It waits until the high watermark reaches this offset.
+    Appended(Bulk, u64),
+}
+
+/// The connections of all instances to one broker.
+#[derive(Clone, Copy, Debug, Default)]
+struct Connection {
+    /// The broker process that they were established with.
+    incarnation: u32,
+    /// The number of a partition whose bulk was still unacknowledged at its last visit.
+    blocked_by: Option<u32>,
+    throttled_until: SimTime,
+}
+
+impl ServiceFlow {
+    pub(super) fn new(workload: Workload, cadence: Cadence, config: &Config) -> Self {
+        Self {
+            workload: Arc::new(workload),
+            cadence,
+            queues: Vec::new(),
+            connections: vec![Connection::default(); config.brokers.len()],
+            accepted: 0.0,
+            appended: 0,
+            diverted: 0.0,
+            backlog: 0,
+            is_keyed: false,
+            is_authorized: true,
+        }
+    }
+
+    /// Follows the ACLs, and a topic that was created, deleted or given more partitions.
+    pub(super) fn follow_metadata(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>) {
+        let (topic, client) = (self.workload.topic, self.client());
+        let resource = (ResourceType::Topic, &*ctx.config.topics[topic.index()].name);
+        self.is_authorized = ctx.access.allows(client, AclOperation::Write, resource);
+        if self.queues.is_empty() && self.workload.rate(ctx.now) > 0.0 {
+            cluster.auto_create(ctx, &[topic]);
+        }
+        let partitions = Arc::clone(&cluster.controller.image().topic(topic).partitions);
+        if partitions.len() == self.queues.len() {
+            return;
+        }
+        if partitions.len() < self.queues.len() {
+            self.queues.clear();
+            self.backlog = 0;
+        }
+        for &partition in &partitions[self.queues.len()..] {
+            if self.workload.client.is_idempotent() {
+                cluster.partitions[partition.index()].background_ids +=
+                    self.workload.instances as u32;
+            }
+            self.queues.push(Queue {
+                partition,
+                share: 0.0,
+                seen: self.accepted + self.diverted,
+                waiting: 0.0,
+                oldest: ctx.now,
+                leader: None,
+                last_sent: ctx.now,
+                replication: SimSpan::ZERO,
+                stage: Stage::Idle,
+            });
+        }
+        let (shares, is_keyed) = self.workload.shares(self.queues.len());
+        self.is_keyed = is_keyed;
+        for (queue, share) in self.queues.iter_mut().zip(shares) {
+            queue.share = share;
+        }
+    }
+
+    /// Accepts a tick's records, as far as the buffers have room, and lists the partitions to visit.
+    pub(super) fn advance(
+        &mut self,
+        now: SimTime,
+        tick: usize,
+    ) -> impl Iterator<Item = usize> + use<> {
+        let workload = &self.workload;
+        if self.is_authorized && (self.backlog as f64) < workload.capacity {
+            let offered = workload.rate(now) * workload.instances * TICK.as_seconds();
+            self.accepted = (self.accepted + offered).min(workload.records_max);
+        }
+        self.cadence.due(tick, self.queues.len())
+    }
+
+    /// Moves a partition's records on. Returns when to come again, if before the next regular visit.
+    pub(super) fn visit(
+        &mut self,
+        cluster: &mut Cluster,
+        ctx: &mut Context<'_>,
+        number: usize,
+    ) -> Option<SimTime> {
+        let queue = self.queues.get_mut(number)?;
+        let before = queue.waiting as u64;
+        let fresh = queue.share * (self.accepted + self.diverted - queue.seen);
+        queue.seen = self.accepted + self.diverted;
+        queue.waiting += fresh;
+        queue.expire(ctx.now, self.workload.client.delivery_timeout());
+        let next = match queue.stage {
+            Stage::Queued(bulk) if bulk.done <= ctx.now => {
+                self.append(cluster, ctx, number, bulk);
+                // It has missed a regular visit, so the next bulk follows at once.
+                (bulk.sent + self.cadence.period() <= ctx.now).then(|| ctx.now + TICK)
+            }
+            Stage::Queued(_) => None,
+            Stage::Idle | Stage::Appended(..) => self.send(cluster, ctx, number, fresh),
+        };
+        self.backlog = self.backlog + self.queues[number].waiting as u64 - before;
+        next
+    }
+
+    fn send(
+        &mut self,
+        cluster: &mut Cluster,
+        ctx: &mut Context<'_>,
+        number: usize,
+        fresh: f64,
+    ) -> Option<SimTime> {
+        if let Some(broker) = self.queues[number].settle(cluster, ctx.now) {
+            self.connections[broker.index()].blocked_by = Some(number as u32);
+            return None;
+        }
+        let Some(leader) = self.find_leader(cluster, ctx, number) else {
+            if !self.is_keyed && self.queues[number].leader.is_none() {
+                self.divert(number, fresh);
+            }
+            return None;
+        };
+        let (workload, route) = (&self.workload, self.route(number, ctx));
+        let queue = &mut self.queues[number];
+        if queue.waiting < 1.0 {
+            return None;
+        }
+        let partition = &cluster.partitions[queue.partition.index()];
+        if workload.acks == Acks::All && !partition.has_enough_in_sync(leader) {
+            cluster.refuse_bulk(leader, workload.topic, workload.instances);
+            return None;
+        }
+        let link = ctx
+            .network
+            .link_config(ctx.network.client(workload.producer, leader));
+        let period = ctx.now.since(queue.last_sent).min(self.cadence.period());
+        let round_trip =
+            link.latency.times(2) + cluster.produce_delay(ctx, leader) + queue.replication;
+        let round_trips = (period.as_seconds() / round_trip.as_seconds()).max(1.0);
+        let on_wire = link.bandwidth.map_or(f64::INFINITY, |it| {
+            let all = it as f64 * workload.instances * route.connection_share;
+            all * period.as_seconds() / workload.record_bytes
+        });
+        let allowed = (workload.window(route) * round_trips).min(on_wire);
+        let records = queue.waiting.min(allowed.max(1.0)).floor();
+        let fresh = fresh.min(records);
+        let size = workload.batching((fresh, records - fresh), round_trips, route);
+        let bulk = cluster.queue_bulk(
+            ctx,
+            leader,
+            records as u64,
+            (size.batches, size.requests, size.bytes),
+        );
+        let throttle = cluster.charge_quota(ctx, (leader, workload.producer), size.bytes as u32);
+        self.connections[leader.index()].throttled_until =
+            ctx.now + SimSpan::from_millis(throttle.into());
+        queue.remove(records, ctx.now);
+        (queue.last_sent, queue.stage) = (ctx.now, Stage::Queued(bulk));
+        if bulk.done > ctx.now + TICK {
+            return Some(bulk.done);
+        }
+        self.append(cluster, ctx, number, bulk);
+        None
+    }
+
+    fn append(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>, number: usize, bulk: Bulk) {
+        let queue = &mut self.queues[number];
+        let end = cluster.append_bulk(ctx, queue.partition, &bulk, self.workload.codec);
+        self.appended += end.map_or(0, |_| bulk.records);
+        queue.stage = match end {
+            Some(end) if self.workload.acks == Acks::All => Stage::Appended(bulk, end),
+            Some(_) => {
+                cluster.complete_bulk(&bulk, SimSpan::ZERO);
+                Stage::Idle
+            }
+            None => {
+                queue.waiting += bulk.records as f64;
+                Stage::Idle
+            }
+        };
+    }
+
+    /// The partition's leader, if a request can go there now.
+    fn find_leader(
+        &mut self,
+        cluster: &Cluster,
+        ctx: &Context<'_>,
+        number: usize,
+    ) -> Option<BrokerIndex> {
+        let (client, workload) = (self.client(), &self.workload);
+        let queue = &mut self.queues[number];
+        let link = |broker| {
+            ctx.network
+                .state(ctx.network.client(workload.producer, broker))
+        };
+        // Clients look for a new leader after an error, and a silent broker gives none.
+        let is_silent = |broker: BrokerIndex| {
+            cluster.brokers[broker.index()].process == Process::Paused
+                || link(broker) == LinkState::Cut
+        };
+        if queue.leader.is_some_and(is_silent)
+            && ctx.now < queue.last_sent + workload.request_timeout
+        {
+            return None;
+        }
+        queue.leader = cluster.partitions[queue.partition.index()]
+            .serving
+            .map(|it| it.0);
+        let leader = queue.leader?;
+        let (broker, connection) = (
+            &cluster.brokers[leader.index()],
+            &mut self.connections[leader.index()],
+        );
+        if !broker.is_serving() || matches!(link(leader), LinkState::Cut | LinkState::Refusing) {
+            return None;
+        }
+        if connection.incarnation != broker.incarnation && ctx.can_connect(client, leader) {
+            connection.incarnation = broker.incarnation;
+        }
+        let blocker = connection
+            .blocked_by
+            .and_then(|it| self.queues.get(it as usize));
+        if blocker.and_then(|it| it.unacknowledged(cluster)) == Some(leader) {
+            return None;
+        }
+        connection.blocked_by = None;
+        let is_ready =
+            connection.incarnation == broker.incarnation && connection.throttled_until <= ctx.now;
+        is_ready.then_some(leader)
+    }
+
+    /// The partitioner avoids a partition without a leader.
+    fn divert(&mut self, number: usize, fresh: f64) {
+        if self.queues.iter().any(|it| it.leader.is_some()) {
+            let queue = &mut self.queues[number];
+            queue.waiting = (queue.waiting - fresh).max(0.0);
+            self.diverted += fresh;
+        }
+    }
+
+    fn route(&self, number: usize, ctx: &Context<'_>) -> Route {
+        let rate = self.workload.rate(ctx.now);
+        let share = if self.is_keyed {
+            self.queues[number].share
+        } else {
+            1.0
+        };
+        Route {
+            batch_rate: rate * share,
+            connection_share: (ctx.config.brokers.len() as f64 / self.queues.len() as f64).min(1.0),
+        }
+    }
+
+    pub(super) fn producer(&self) -> ProducerIndex {
+        self.workload.producer
+    }
+
+    pub(super) fn appended_each(&self) -> f64 {
+        self.appended as f64 / self.workload.instances
+    }
+
+    fn client(&self) -> ClientIndex {
+        ClientIndex::Producer(self.workload.producer)
+    }
+
+    pub(super) fn for_each_backlog(&self, add: &mut impl FnMut(PartitionIndex, u64)) {
+        let queues = self.queues.iter().take_while(|_| self.backlog > 0);
+        for queue in queues.filter(|it| it.waiting >= 1.0) {
+            add(
+                queue.partition,
+                (queue.waiting * self.workload.record_bytes) as u64,
+            );
+        }
+    }
+
+    pub(super) fn bytes_copied(&self) -> usize {
+        size_of_val(self.queues.as_slice()) + size_of_val(self.connections.as_slice())
+    }
+}
+
+impl Queue {
+    /// Drops the records that have waited for longer than the delivery timeout.
+    fn expire(&mut self, now: SimTime, timeout: Option<SimSpan>) {
+        let age = now.since(self.oldest);
+        if let Some(timeout) = timeout.filter(|it| *it < age && self.waiting >= 1.0) {
+            self.remove(
+                self.waiting * (1.0 - timeout.as_seconds() / age.as_seconds()),
+                now,
+            );
+        } else if self.waiting < 1.0 {
+            self.oldest = now;
+        }
+    }
+
+    /// Removes the oldest records.
+    fn remove(&mut self, records: f64, now: SimTime) {
+        let span = now.since(self.oldest).as_nanos() as f64 * records / self.waiting;
+        self.oldest += SimSpan::from_nanos(span as u64);
+        self.waiting -= records;
+    }
+
+    /// The broker at which its bulk waits for followers. A change of leader ends that wait.
+    fn unacknowledged(&self, cluster: &Cluster) -> Option<BrokerIndex> {
+        let Stage::Appended(bulk, end) = self.stage else {
+            return None;
+        };
+        let partition = &cluster.partitions[self.partition.index()];
+        let is_pending = (partition.high_watermark + 1..=partition.log.end_offset()).contains(&end);
+        (is_pending && partition.is_led_by(bulk.broker)).then_some(bulk.broker)
+    }
+
+    /// Completes an acknowledged bulk, or returns the broker at which it still waits.
+    fn settle(&mut self, cluster: &mut Cluster, now: SimTime) -> Option<BrokerIndex> {
+        let waiting = self.unacknowledged(cluster);
+        if let (None, Stage::Appended(bulk, _)) = (waiting, self.stage) {
+            let replicas = cluster.partitions[self.partition.index()].replicas.iter();
+            let followers = replicas.filter(|it| it.broker != bulk.broker);
+            let replicated = followers.map(|it| it.caught_up.min(now)).max();
+            self.replication = replicated.map_or(SimSpan::ZERO, |it| it.since(bulk.done));
+            cluster.complete_bulk(&bulk, self.replication);
+            self.stage = Stage::Idle;
+        }
+        waiting
+    }
+}

@@ -1,0 +1,213 @@
+//! One load of a background service: how much its clients send, where to, and in what batches.
+
+use std::sync::Arc;
+
+use crate::kafka::compression::{Codec, Curve, Writer};
+use crate::kafka::rdkafka_partitioner::Choice;
+use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
+use crate::kafka::size::{BATCH_OVERHEAD, payload_bytes, record_bytes};
+use crate::sim::config::{ClientConfig, Config, KeyChoice, LoadConfig, Rate, ValueConfig};
+use crate::sim::focus::Service;
+use crate::sim::ids::{ProducerIndex, TopicIndex};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::workload::{Pace, payload};
+
+/// At most this many keys, evenly spaced, decide the partitions' shares of a uniform load.
+const KEYS_SAMPLED: usize = 20_000;
+
+#[derive(Debug)]
+pub(super) struct Workload {
+    /// Its links, identity and quota stand for those of all instances.
+    pub(super) producer: ProducerIndex,
+    pub(super) topic: TopicIndex,
+    pub(super) instances: f64,
+    pub(super) client: ClientConfig,
+    pub(super) acks: Acks,
+    /// What the log stores, which is also taken as the size on the network.
+    pub(super) codec: CompressionType,
+    /// The mean size in a batch, before compression.
+    pub(super) record_bytes: f64,
+    /// Records that the buffers of all instances hold.
+    pub(super) capacity: f64,
+    pub(super) records_max: f64,
+    pub(super) request_timeout: SimSpan,
+    pub(super) peak_bytes_per_second: f64,
+    load: LoadConfig,
+    start: SimTime,
+    pace: Pace,
+    batch_records_max: f64,
+    curve: Option<Arc<Curve>>,
+}
+
+/// What one partition's records amount to on their way to the leader.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Batching {
+    pub(super) batches: f64,
+    pub(super) requests: f64,
+    pub(super) bytes: f64,
+}
+
+/// How a partition's share of the load travels.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Route {
+    /// Records per second that one instance adds to the partition's batch while that is open.
+    pub(super) batch_rate: f64,
+    /// The partition's share of a connection to its leader.
+    pub(super) connection_share: f64,
+}
+
+impl Workload {
+    pub(super) fn of(service: &Service, config: &Config) -> impl Iterator<Item = Self> {
+        let producer = &config.producers[service.first().index()];
+        producer.loads.iter().map(move |load| {
+            let (instances, client) = (service.producers.len() as f64, &producer.client);
+            let (value_bytes, record_bytes) = mean_sizes(load);
+            let (batch_records, buffer_records, request_timeout_ms) = match client {
+                ClientConfig::Java(it) => (
+                    f64::from(it.batch_size) / record_bytes,
+                    it.buffer_memory as f64 / record_bytes,
+                    it.request_timeout_ms,
+                ),
+                ClientConfig::Rdkafka(it) => (
+                    f64::from(it.batch_messages_max)
+                        .min(f64::from(it.batch_size_bytes) / record_bytes),
+                    (it.queue.value_bytes_max as f64 / value_bytes.max(1.0))
+                        .min(it.queue.messages_max.map_or(f64::INFINITY, f64::from)),
+                    it.request_timeout_ms,
+                ),
+            };
+            let codec = stored_codec(client, load.topic, config);
+            let is_compressed = codec.compression.codec != CompressionType::None;
+            let curve = || payload::curve(config, service.first(), load.topic, codec);
+            let peak = match &load.rate {
+                Rate::Steps(steps) => steps.iter().map(|it| it.micro_records_per_second).max(),
+                Rate::Max => None,
+            };
+            Self {
+                producer: service.first(),
+                topic: load.topic,
+                instances,
+                client: client.clone(),
+                acks: client.acks().unwrap_or(Acks::All),
+                codec: codec.compression.codec,
+                record_bytes,
+                capacity: instances * buffer_records.max(1.0) / producer.loads.len() as f64,
+                records_max: load
+                    .records_max
+                    .map_or(f64::INFINITY, |it| it as f64 * instances),
+                request_timeout: SimSpan::from_millis(request_timeout_ms),
+                peak_bytes_per_second: peak.unwrap_or(0) as f64 / 1e6 * instances * record_bytes,
+                load: load.clone(),
+                start: producer.start,
+                pace: Pace::new(&load.rate, 1),
+                batch_records_max: batch_records.floor().max(1.0),
+                curve: is_compressed.then(curve).flatten(),
+            }
+        })
+    }
+
+    /// Records per second of one instance.
+    pub(super) fn rate(&self, now: SimTime) -> f64 {
+        if now < self.start {
+            return 0.0;
+        }
+        self.pace.micro_rate(now) as f64 / 1e6
+    }
+
+    /// Each partition's share of the records, and whether keys or the application decide that.
+    pub(super) fn shares(&self, partitions: usize) -> (Vec<f64>, bool) {
+        let (keys, count) = (&self.load.keys, partitions as u32);
+        if let Some(chosen) = keys.explicit_partition {
+            return ((0..count).map(|it| f64::from(it == chosen)).collect(), true);
+        }
+        let (weights, step) = match &keys.choice {
+            KeyChoice::Weighted(weights) => (&weights[..], 1),
+            KeyChoice::Uniform | KeyChoice::Cycle => (&[][..], keys.keys.len() / KEYS_SAMPLED + 1),
+        };
+        let (mut shares, mut free) = (vec![0.0; partitions], 0.0);
+        for (position, key) in keys.keys.iter().enumerate().step_by(step) {
+            let partition = match &self.client {
+                ClientConfig::Java(it) => it.partitioner.partition_of(key, count),
+                ClientConfig::Rdkafka(it) => match it.partitioner.choice(Some(key), count) {
+                    Choice::Partition(number) => Some(number),
+                    Choice::Free => None,
+                },
+            };
+            let share = partition.and_then(|it| shares.get_mut(it as usize));
+            *share.unwrap_or(&mut free) += weights.get(position).copied().unwrap_or(1.0);
+        }
+        let keyed: f64 = shares.iter().sum();
+        let free = if keyed > 0.0 { free } else { 1.0 };
+        for share in &mut shares {
+            *share = (*share + free / partitions as f64) / (keyed + free);
+        }
+        (shares, keyed > 0.0)
+    }
+
+    /// The records of one partition that one request of each instance can carry.
+    pub(super) fn window(&self, route: Route) -> f64 {
+        // A request of librdkafka has one partition, so the partitions take turns.
+        let share = self.client.java().map_or(route.connection_share, |_| 1.0);
+        self.instances * self.batch_records_max * share
+    }
+
+    /// `fresh` records are batched as they arrive, during this many round trips. The `backlog`
+    /// fills its batches.
+    pub(super) fn batching(
+        &self,
+        (fresh, backlog): (f64, f64),
+        round_trips: f64,
+        route: Route,
+    ) -> Batching {
+        let per_linger = |rate: f64| 1.0 + rate * self.client.linger().as_seconds();
+        let records = fresh + backlog;
+        let batches = (fresh / per_linger(route.batch_rate)).min(self.instances * round_trips);
+        let batches =
+            (batches + backlog / self.batch_records_max).max(records / self.batch_records_max);
+        // A request of the Java client has the batches of all partitions of a broker.
+        let per_request = self.client.java().map_or(1.0, |_| {
+            per_linger(route.batch_rate / route.connection_share) / per_linger(route.batch_rate)
+        });
+        let plain = records / batches * self.record_bytes;
+        let stored = (self.curve.as_ref()).map_or(plain, |it| it.compressed(plain as u32).into());
+        Batching {
+            batches,
+            requests: (batches / per_request)
+                .min(self.instances * route.connection_share * round_trips),
+            bytes: batches * (stored + f64::from(BATCH_OVERHEAD)),
+        }
+    }
+}
+
+/// The mean bytes of a value, and of a record in a batch.
+fn mean_sizes(load: &LoadConfig) -> (f64, f64) {
+    let value = match &load.values {
+        ValueConfig::Null => None,
+        ValueConfig::Fixed(bytes) => Some(*bytes),
+        ValueConfig::Uniform(least, most) => Some(least.midpoint(*most)),
+        ValueConfig::Sample(values) => mean_length(values.iter().map(|it| it.len())),
+    };
+    let key = mean_length(load.keys.keys.iter().map(Vec::len));
+    let record = record_bytes(0, 0, payload_bytes(key, value, &[]));
+    (value.unwrap_or(0).into(), record.into())
+}
+
+fn mean_length(lengths: impl ExactSizeIterator<Item = usize>) -> Option<u32> {
+    let count = lengths.len();
+    Some((lengths.sum::<usize>() + count / 2).checked_div(count)? as u32)
+}
+
+fn stored_codec(client: &ClientConfig, topic: TopicIndex, config: &Config) -> Codec {
+    let existing = config.topics[topic.index()].existing.as_ref();
+    match existing.map(|it| it.settings.compression) {
+        Some(StoredCompression::With(compression))
+            if compression.codec != client.codec().compression.codec =>
+        {
+            Codec {
+                compression,
+                writer: Writer::Java,
+            }
+        }
+        _ => client.codec(),
+    }
+}

@@ -1,0 +1,179 @@
+//! Bulks of background records at a broker: they wait in the same queues as requests do, and take
+//! the time of all the requests that they stand for.
+
+use super::Space;
+use crate::kafka::settings::CompressionType;
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::background::TICK;
+use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
+use crate::sim::log::batches::{LogBatch, Stamp};
+use crate::sim::runtime::context::Context;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
+const STORED_BYTES_MAX: u64 = 1 << 20;
+
+/// The Produce requests of one service for one partition, since the last bulk.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::sim::cluster) struct Bulk {
+    pub(in crate::sim::cluster) broker: BrokerIndex,
+    incarnation: u32,
+    pub(in crate::sim::cluster) records: u64,
+    bytes: u64,
+    batches: u32,
+    requests: u32,
+    pub(in crate::sim::cluster) sent: SimTime,
+    /// When the disk has written it.
+    pub(in crate::sim::cluster) done: SimTime,
+    /// How long each of its requests waits for a handler, and then for the disk.
+    waits: (SimSpan, SimSpan),
+}
+
+impl Cluster {
+    /// How long a Produce request that arrives now takes until it is appended.
+    pub(in crate::sim::cluster) fn produce_delay(
+        &self,
+        ctx: &Context<'_>,
+        at: BrokerIndex,
+    ) -> SimSpan {
+        let broker = &self.brokers[at.index()];
+        let queues = (broker.request_queue_time(ctx.now))
+            .max(broker.disk_backlog(ctx.now))
+            .max(ctx.network.ingress_backlog(at, ctx.now));
+        queues + broker.time_of_a_request()
+    }
+
+    /// Passes a bulk through the network interface, the handlers and the disk.
+    pub(in crate::sim::cluster) fn queue_bulk(
+        &mut self,
+        ctx: &mut Context<'_>,
+        at: BrokerIndex,
+        records: u64,
+        (batches, requests, bytes): (f64, f64, f64),
+    ) -> Bulk {
+        let (now, bytes) = (ctx.now, bytes.round() as u64);
+        let received = ctx.network.receive_bulk(at, now, bytes);
+        let written = bytes * u64::from(self.reserve_space(ctx, at, bytes));
+        let broker = &mut self.brokers[at.index()];
+        let (service, mut waits) = (broker.time_of_a_request(), None);
+        let threads = broker.handler_threads();
+        let work = (requests, service, TICK);
+        let handled = broker.handlers.serve_many(now, threads, work, |start| {
+            let ready = start + service;
+            waits = Some((
+                start.since(now),
+                ready.max(broker.disk.free_at).since(start),
+            ));
+            broker.disk.write(ready, written)
+        });
+        let (waits, requests) = (waits.unwrap_or_default(), requests.round().max(1.0) as u32);
+        broker.meters.queue_time.record_many(waits.0, requests);
+        broker.meters.local_time.record_many(waits.1, requests);
+        Bulk {
+            broker: at,
+            incarnation: broker.incarnation,
+            records,
+            bytes,
+            batches: batches.round().max(1.0) as u32,
+            requests,
+            sent: now,
+            done: handled.max(received),
+            waits,
+        }
+    }
+
+    /// Returns the offset after the bulk, or `None` if its broker can no longer append it.
+    pub(in crate::sim::cluster) fn append_bulk(
+        &mut self,
+        ctx: &mut Context<'_>,
+        index: PartitionIndex,
+        bulk: &Bulk,
+        codec: CompressionType,
+    ) -> Option<u64> {
+        let broker = &mut self.brokers[bulk.broker.index()];
+        let partition = &mut self.partitions[index.index()];
+        if broker.incarnation != bulk.incarnation
+            || !broker.is_serving()
+            || broker.disk.space == Space::Full
+            || !partition.is_led_by(bulk.broker)
+        {
+            return None;
+        }
+        let (mut records, mut bytes) = (bulk.records, bulk.bytes);
+        for left in (1..=bytes.div_ceil(STORED_BYTES_MAX).min(records)).rev() {
+            let batch = LogBatch {
+                records: (records / left) as u32,
+                codec,
+                ..LogBatch::of_broker((bytes / left) as u32, Stamp::NONE)
+            };
+            partition.extend_log(batch, ctx.now);
+            (records, bytes) = (records - records / left, bytes - bytes / left);
+        }
+        let traffic = broker.meters.traffic_mut(partition.topic);
+        traffic.produce_requests += u64::from(bulk.batches);
+        traffic.messages_in += bulk.records;
+        traffic.bytes_in += bulk.bytes;
+        let end = partition.log.end_offset();
+        if partition.advance_high_watermark() {
+            self.check_purgatory(ctx, index);
+        }
+        self.mark_dirty(index, bulk.broker);
+        self.has_new_bulks |= 1 << bulk.broker.0;
+        Some(end)
+    }
+
+    /// Counts the responses to a bulk that has waited this long for its followers.
+    pub(in crate::sim::cluster) fn complete_bulk(&mut self, bulk: &Bulk, replication: SimSpan) {
+        let broker = &mut self.brokers[bulk.broker.index()];
+        let total = bulk.waits.0 + bulk.waits.1 + replication;
+        broker.produce_requests += u64::from(bulk.requests);
+        broker
+            .meters
+            .remote_time
+            .record_many(replication, bulk.requests);
+        broker.meters.total_time.record_many(total, bulk.requests);
+    }
+
+    /// Counts requests that found too few replicas in sync.
+    pub(in crate::sim::cluster) fn refuse_bulk(
+        &mut self,
+        at: BrokerIndex,
+        topic: TopicIndex,
+        requests: f64,
+    ) {
+        let traffic = self.brokers[at.index()].meters.traffic_mut(topic);
+        traffic.produce_requests += requests as u64;
+        traffic.failed_produce_requests += requests as u64;
+    }
+
+    /// Sends a bulk to consumers, and returns when it has left. During `period`, so many
+    /// `connections` fetch once per round trip, and at most once per record.
+    pub(in crate::sim::cluster) fn send_bulk(
+        &mut self,
+        ctx: &mut Context<'_>,
+        (at, topic): (BrokerIndex, TopicIndex),
+        bytes: u64,
+        (connections, records, period): (f64, f64, SimSpan),
+    ) -> SimTime {
+        let broker = &mut self.brokers[at.index()];
+        broker.meters.consumed(topic, bytes);
+        let sent = ctx.network.send_bulk(at, ctx.now, bytes);
+        // A fetch occupies a handler only while the broker is slowed down.
+        if broker.slowed_by == SimSpan::ZERO {
+            return sent;
+        }
+        let round_trip = broker.request_queue_time(ctx.now) + broker.slowed_by;
+        let round_trips = (period.as_seconds() / round_trip.as_seconds()).max(1.0);
+        let work = (
+            (connections * round_trips).min(records),
+            broker.slowed_by,
+            TICK,
+        );
+        let threads = broker.handler_threads();
+        sent.max(
+            broker
+                .handlers
+                .serve_many(ctx.now, threads, work, |start| start),
+        )
+    }
+}

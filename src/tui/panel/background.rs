@@ -1,0 +1,54 @@
+//! What the panes of one producer show for a service in the background.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use super::{Extent, Panel, whole};
+use crate::sim::config::Peer;
+use crate::tui::pane::Pane;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::theme::Theme;
+use crate::tui::view::View;
+
+#[derive(Debug)]
+pub(super) struct NotSimulated<'a> {
+    theme: &'a Theme,
+    service: &'a str,
+}
+
+impl<'a> NotSimulated<'a> {
+    /// `None` unless the pane is about a background producer.
+    pub(super) fn read(scene: &'a Scene<'a>, pane: Pane) -> Option<Self> {
+        let is_of_one = pane.is_of_one_producer()
+            && matches!(scene.pane_view(pane), View::Standard | View::Flow);
+        let producer = Peer::Producer(scene.producer().filter(|_| is_of_one)?);
+        Some(Self {
+            theme: scene.theme(),
+            service: (scene.session.simulation().focus())
+                .background_name(producer, scene.config())?,
+        })
+    }
+}
+
+impl Panel for NotSimulated<'_> {
+    fn value(&self, _room: u16) -> Line<'static> {
+        self.theme.dim("not simulated").into()
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        whole(area)
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let words = format!(
+            "{} is outside the focus, and only loads the brokers. A command that names one of its \
+             producers, such as `logs`, replays the run with it in focus.",
+            text::visible(self.service)
+        );
+        for (row, line) in (0..area.height).zip(textwrap::wrap(&words, usize::from(area.width))) {
+            text::put(buffer, area, (0, row), &line, self.theme.styles.text.dim);
+        }
+    }
+}
