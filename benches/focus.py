@@ -9,7 +9,6 @@ they are needed. `fleet.py` measures the speed.
 """
 
 import argparse
-import csv
 import hashlib
 import json
 import subprocess
@@ -80,67 +79,76 @@ config.message.timeout.ms = 8000
     )
     text = text.replace('[[timeline]]\nat = "5s"\ndo = "broker kill 2"\n', entries)
     text = text.replace("[cluster]\n", '[cluster]\nappend-rate = "100MiB/s"\n')
-    return text + fault.hardware
+    return text + fault.hardware + probes()
 
 
-Series = dict[str, dict[str, list[tuple[float, float]]]]
-"""By metric name and subject: the time and the value of each sample."""
+def probes() -> str:
+    """Alerts time the harm to one sample, and expectations read the byte counters."""
+    pods = f'{{producer=~"({"|".join(FOCUS)})-.*"}}'
+    text = f"""
+[prometheus]
+scrape-interval = "{SAMPLE_SECONDS}s"
+evaluation-interval = "{SAMPLE_SECONDS}s"
+
+[[alert]]
+name = "blocked"
+expr = '''max(kdrill_producer_blocked_threads{pods})
+  + max(kdrill_producer_refusals{pods}) > 0'''
+
+[[alert]]
+name = "slow"
+expr = 'max(kdrill_producer_longest_wait_ms{pods}) > {SLOW_MS}'
+"""
+    for broker in range(1, MEDIUM.brokers + 1):
+        for at in [FAULT_AT, REPAIR_AT]:
+            text += f"""
+[[expect]]
+name = "{broker} {at}"
+metric = "broker.{broker}.kdrill-bytes-appended"
+at = "{at}s"
+above = 0
+"""
+    return text
 
 
-def sample(binary: Path, text: str, seed: int, is_focused: bool) -> Series:
-    names = ["records-failed", "refusals", "blocked-threads", "longest-wait-ms"]
-    paths = [f"producer.{it}-*.kdrill-{name}" for it in FOCUS for name in names]
-    paths.append("broker.*.kdrill-bytes-appended")
-    with tempfile.TemporaryDirectory() as folder:
-        file, report = Path(folder, "fleet.toml"), Path(folder, "report.csv")
-        file.write_text(text)
-        command = [str(binary), "run", str(file), "--seed", str(seed)]
-        command += ["--format", "csv", "--output", str(report)]
-        command += ["--focus", ",".join(FOCUS)] if is_focused else []
-        command += [word for path in paths for word in ["--metric", path]]
-        subprocess.run(command, check=True)
-        series: Series = defaultdict(lambda: defaultdict(list))
-        with report.open() as rows:
-            for row in csv.DictReader(rows):
-                subject, _, name = row["path"].rpartition(".kdrill-")
-                service = subject.removeprefix("producer.").split("-")[0]
-                if service in FOCUS or subject.startswith("broker."):
-                    point = (float(row["from_seconds"]), float(row["last"]))
-                    series[name][subject].append(point)
-    return series
-
-
-def figures(series: Series) -> dict[str, float]:
+def figures(binary: Path, text: str, seed: int, is_focused: bool) -> dict[str, float]:
     """Times count from the fault, but a recovery after the repair counts from that."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "fleet.toml")
+        file.write_text(text)
+        command = [str(binary), "run", str(file), f"--seed={seed}", "--format=json"]
+        command += ["--focus", ",".join(FOCUS)] if is_focused else []
+        report = json.loads(subprocess.check_output(command))
 
-    def times_above(name: str, limit: float) -> list[float]:
-        points = (it for subject in series[name].values() for it in subject)
-        return [at for at, value in points if value > limit]
+    def times(alert: str, kind: str) -> list[float]:
+        events = (it for it in report["happenings"] if it["kind"] == f"alert-{kind}")
+        own = (it for it in events if it["text"].split()[1] == alert)
+        return [it["seconds"] for it in own if it["seconds"] >= FAULT_AT]
 
-    def total(name: str) -> float:
-        return sum(points[-1][1] for points in series[name].values())
-
-    blocked = times_above("blocked-threads", 0) + times_above("refusals", 0)
-    recovered = max(times_above("longest-wait-ms", SLOW_MS), default=FAULT_AT)
-    since = REPAIR_AT if recovered >= REPAIR_AT else FAULT_AT
-    result = {
-        "failed records": total("records-failed") + total("refusals"),
-        "time to block": min(blocked, default=END) - FAULT_AT,
-        "recovery time": recovered - since,
+    fired, resolved = times("slow", "firing"), times("slow", "resolved")
+    recovered = END if len(fired) > len(resolved) else max(resolved, default=FAULT_AT)
+    ledgers = report["ledger"]["producers"].items()
+    fates = [it for name, it in ledgers if name.split("-")[0] in FOCUS]
+    harms = ["records_failed_absent", "records_failed_present", "records_refused"]
+    result: dict[str, float] = {
+        "failed records": sum(it[harm] for it in fates for harm in harms),
+        "time to block": min(times("blocked", "firing"), default=END) - FAULT_AT,
+        "recovery time": recovered - (REPAIR_AT if recovered > REPAIR_AT else FAULT_AT),
     }
-    for broker, points in series["bytes-appended"].items():
-        first, last = (
-            max(value for at, value in points if at <= time)
-            for time in [FAULT_AT, REPAIR_AT]
-        )
-        result[f"{broker} MB/s"] = (last - first) / (REPAIR_AT - FAULT_AT) / 1e6
+    written = {
+        it["name"]: float(it["observed"].split()[0].replace(",", ""))
+        for it in report["expectations"]
+    }
+    for broker in range(1, MEDIUM.brokers + 1):
+        during = written[f"{broker} {REPAIR_AT}"] - written[f"{broker} {FAULT_AT}"]
+        result[f"broker.{broker} MB/s"] = during / (REPAIR_AT - FAULT_AT) / 1e6
     return result
 
 
 def exact(binary: Path, text: str, seed: int, keep: Path) -> dict[str, float]:
     file = keep / f"{hashlib.sha256(text.encode()).hexdigest()[:16]}-{seed}.json"
     if not file.exists():
-        file.write_text(json.dumps(figures(sample(binary, text, seed, False))))
+        file.write_text(json.dumps(figures(binary, text, seed, False)))
     return dict(json.loads(file.read_text()))
 
 
@@ -153,7 +161,7 @@ def passes(name: str, value: float, references: list[float]) -> bool:
 def compare(binary: Path, fault: str, keep: Path, seeds: list[int]) -> int:
     """Prints the focused services' figures, the worst broker and every miss."""
     text = scenario(FAULTS[fault])
-    focused = figures(sample(binary, text, seeds[0], True))
+    focused = figures(binary, text, seeds[0], True)
     references: dict[str, list[float]] = defaultdict(list)
     misses: list[str] = []
     for seed in seeds:

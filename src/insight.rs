@@ -212,7 +212,7 @@ impl Insight {
         self.latency.roll(now);
         self.transaction_history.sample(
             now,
-            &self.views.producers,
+            (simulation.exact_producers()).map(|it| &self.views.producers[it.index()]),
             &self.views.partitions,
             &self.config,
         );

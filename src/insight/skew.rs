@@ -155,7 +155,9 @@ impl Cause {
 
 /// How a topic is spread, whose partitions these are.
 pub fn find(simulation: &Simulation, topic: TopicIndex, partitions: &[PartitionView]) -> Finding {
-    let Some(spread) = Spread::of(partitions) else {
+    // Nobody counts the keys of a background flow, so its skew has no known cause.
+    let is_exact = simulation.focus().has_topic(topic);
+    let Some(spread) = is_exact.then(|| Spread::of(partitions)).flatten() else {
         return Finding::TooFew;
     };
     if !is_enough(simulation.config(), topic, partitions) {

@@ -161,10 +161,10 @@ impl TransactionHistory {
         }
     }
 
-    pub(super) fn sample(
+    pub(super) fn sample<'a>(
         &mut self,
         now: SimTime,
-        producers: &[ProducerView],
+        producers: impl Iterator<Item = &'a ProducerView>,
         partitions: &[PartitionView],
         config: &Config,
     ) {

@@ -36,7 +36,9 @@ fn fleet(set: &[&str], more: &str) -> String {
             "#
         )
     };
-    let services = ["shop", "mail", "ads", "maps", "chat"].map(service).concat();
+    let services = ["shop", "mail", "ads", "maps", "chat"]
+        .map(service)
+        .concat();
     format!(
         r#"# What does the background do?
         set = {set:?}
@@ -97,8 +99,12 @@ fn a_flow_writes_what_its_clients_would() {
     }
     // 8,000 draws give a share a standard deviation of at most 0.006.
     for number in 0..6 {
-        let share = |it: &Value| it["partitions"][format!("maps-events-{number}")]["share"].as_f64();
-        assert_between(share(&focused).unwrap() - share(&exact).unwrap(), (-0.03, 0.03));
+        let share =
+            |it: &Value| it["partitions"][format!("maps-events-{number}")]["share"].as_f64();
+        assert_between(
+            share(&focused).unwrap() - share(&exact).unwrap(),
+            (-0.03, 0.03),
+        );
     }
 }
 
@@ -114,7 +120,10 @@ fn reports_name_the_focus_and_have_no_zeros_for_the_rest() {
         let names: Vec<_> = producers.as_object().unwrap().keys().collect();
         assert_eq!(names, ["mail-1", "mail-2"]);
     }
-    assert_eq!(report(&fleet(&[], ""), "--exact --until 1s").get("focus"), None);
+    assert_eq!(
+        report(&fleet(&[], ""), "--exact --until 1s").get("focus"),
+        None
+    );
 }
 
 #[test]
@@ -126,7 +135,12 @@ fn a_focus_on_everything_is_the_exact_run() {
 
 #[test]
 fn a_flow_stops_for_offline_partitions_and_catches_up_within_its_buffer_and_timeout() {
-    let outage = (1..=3).flat_map(|it| [at("5s", &format!("broker kill {it}")), at("20s", &format!("broker start {it}"))]);
+    let outage = (1..=3).flat_map(|it| {
+        [
+            at("5s", &format!("broker kill {it}")),
+            at("20s", &format!("broker start {it}")),
+        ]
+    });
     let set = [
         "producer.ads.config.buffer.memory=204800",
         "producer.maps.config.request.timeout.ms=1000",
@@ -134,13 +148,22 @@ fn a_flow_stops_for_offline_partitions_and_catches_up_within_its_buffer_and_time
     ];
     let text = fleet(&set, &outage.collect::<String>());
     let during = report(&text, "--until 19s");
-    assert_between(total(&during, "mail", "records_in"), (RATE * 4.0 - 6.0, RATE * 5.0 + 2.0));
+    assert_between(
+        total(&during, "mail", "records_in"),
+        (RATE * 4.0 - 6.0, RATE * 5.0 + 2.0),
+    );
     let after = report(&text, "");
-    assert_between(total(&after, "mail", "records_in"), (RATE * 39.0 - 6.0, RATE * 40.0 + 2.0));
+    assert_between(
+        total(&after, "mail", "records_in"),
+        (RATE * 39.0 - 6.0, RATE * 40.0 + 2.0),
+    );
     // Brokers take 3 s to start, and up to 2 s more to have two replicas in sync: 18 to 20 s are
     // lost, give or take a visit at each end. 400 KiB hold 2 s of records, and so does the timeout.
     for service in ["ads", "maps"] {
-        assert_between(total(&after, service, "records_in"), (RATE * 19.0, RATE * 26.0));
+        assert_between(
+            total(&after, service, "records_in"),
+            (RATE * 19.0, RATE * 26.0),
+        );
     }
 }
 
@@ -165,22 +188,42 @@ fn background_load_slows_the_focus_down_and_fills_disks() {
 #[test]
 fn a_slow_group_lags_and_a_quota_limits_a_flow() {
     let quota = "[[quota]]\nclient-id = 'ads'\nproducer-byte-rate = 20000";
-    let set = ["consumer.mail-readers.rate=25", "producer.ads.config.client.id='ads'"];
+    let set = [
+        "consumer.mail-readers.rate=25",
+        "producer.ads.config.client.id='ads'",
+    ];
     let json = report(&fleet(&set, quota), "");
     // Two members read 50 records/s from 3 s on, and each is up to 1 s ahead.
     let group = &json["consumers"]["mail-readers"];
-    assert_between(group["records_consumed"].as_f64().unwrap(), (50.0 * 36.0, 50.0 * 38.5));
-    assert_eq!((&group["state"], &group["members"]), (&"Stable".into(), &2.into()));
+    assert_between(
+        group["records_consumed"].as_f64().unwrap(),
+        (50.0 * 36.0, 50.0 * 38.5),
+    );
+    assert_eq!(
+        (&group["state"], &group["members"]),
+        (&"Stable".into(), &2.into())
+    );
     // The last commit is less than 5 s old.
-    let lag = group["lag"].as_object().unwrap().values().filter_map(Value::as_f64);
-    assert_between(lag.sum(), (RATE * 39.0 - 50.0 * 38.5, RATE * 40.0 - 50.0 * 31.0));
+    let lag = group["lag"]
+        .as_object()
+        .unwrap()
+        .values()
+        .filter_map(Value::as_f64);
+    assert_between(
+        lag.sum(),
+        (RATE * 39.0 - 50.0 * 38.5, RATE * 40.0 - 50.0 * 31.0),
+    );
     // Three brokers take 20 kB/s each, and the quota's window of 11 s allows a burst that long.
     assert_between(total(&json, "ads", "bytes_in"), (60e3 * 35.0, 60e3 * 55.0));
 }
 
 #[test]
 fn a_typed_command_makes_its_service_exact_as_the_timeline_would() {
-    for command in ["producer crash mail-2", "link cut 2 ads-1", "consumer pause maps-readers"] {
+    for command in [
+        "producer crash mail-2",
+        "link cut 2 ads-1",
+        "consumer pause maps-readers",
+    ] {
         let mut typed = open_text(&fleet(&["scenario.duration=12s"], ""), Memory::Snapshots);
         let _ = typed.advance_to(seconds(6.0), u64::MAX);
         typed.command(command).unwrap();
@@ -191,7 +234,10 @@ fn a_typed_command_makes_its_service_exact_as_the_timeline_would() {
 
         let sandbox = Sandbox::of("import");
         let saved = typed.save(Some(&sandbox.path("saved.toml"))).unwrap();
-        let mut again = Session::open(sandbox.open(saved.to_str().unwrap(), &[]), Memory::ForwardsOnly);
+        let mut again = Session::open(
+            sandbox.open(saved.to_str().unwrap(), &[]),
+            Memory::ForwardsOnly,
+        );
         let _ = again.advance_to(again.end(), u64::MAX);
         assert_eq!(again.digest(), typed.digest(), "{command}");
     }
@@ -247,7 +293,10 @@ fn expectations_outside_the_focus_are_errors() {
         "log = 'mail-events-0'\noffsets = []",
     ] {
         let message = rejection(&expect(keys));
-        assert!(message.contains("which is not simulated"), "{keys}: {message}");
+        assert!(
+            message.contains("which is not simulated"),
+            "{keys}: {message}"
+        );
     }
     for keys in [
         "metric = 'ledger.shop-*.records-failed'\nequals = 0",
@@ -263,7 +312,10 @@ fn expectations_outside_the_focus_are_errors() {
 #[test]
 fn a_rehearsal_on_a_fleet_focuses_on_its_victim_and_three_bystanders_when_asked() {
     let sandbox = Sandbox::of("import");
-    sandbox.write("fleet.toml", fleet(&[EXACT, "scenario.sample=1s"], "").replace("rate = 100", "rate = 10"));
+    sandbox.write(
+        "fleet.toml",
+        fleet(&[EXACT, "scenario.sample=1s"], "").replace("rate = 100", "rate = 10"),
+    );
     sandbox.write("look.md", "```sh\nlogs\n```\n");
     let hidden = |option: &str| {
         let line = format!("runbook look.md slow-acks --on fleet.toml --seed 1 -v {option}");

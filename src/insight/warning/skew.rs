@@ -35,7 +35,8 @@ pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
 /// Two producers put the same key on different partitions.
 pub(super) fn mixed_hashing(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Verdict> {
     let partitions = of_topic(checkup.partitions, topic);
-    if partitions.iter().all(|partition| partition.records_in == 0) {
+    let is_exact = checkup.simulation.focus().has_topic(topic);
+    if !is_exact || partitions.iter().all(|partition| partition.records_in == 0) {
         return None;
     }
     let config = checkup.config();

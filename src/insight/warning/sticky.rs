@@ -34,6 +34,7 @@ pub(in crate::insight) fn find(
     let (spread, number) = (Spread::of(partitions)?, partitions.len() as u32);
     let (config, topic) = (simulation.config(), partitions[0].topic);
     if number == 1
+        || !simulation.focus().has_topic(topic)
         || spread.max_over_mean <= FLAG_FACTOR.min(SKEWED_SHARE * f64::from(number))
         || !placers(config, topic).all(|it| it.is_free(number))
     {

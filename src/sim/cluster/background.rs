@@ -5,6 +5,7 @@
 //! depends on the partitions, and not on records or clients.
 
 mod group;
+mod queue;
 mod service;
 mod workload;
 

@@ -453,6 +453,9 @@ impl Network {
                 let first = self.client(it, BrokerIndex(0)).0;
                 first..first + 1
             }
+            (Peer::Broker(_) | Peer::Controller, Peer::Broker(_) | Peer::Controller) => {
+                (self.producers * self.brokers) as u32..self.first_consumer as u32
+            }
             _ => 0..self.links.len() as u32,
         };
         let host = |first: &u32| self.links[*first as usize].ends.0;

@@ -1,10 +1,11 @@
 //! The flow of one load: its buffer, and one bulk at a time for each partition.
 //!
 //! A broker handles one request of a connection at a time. A partition therefore gets at most one
-//! [`Workload::window`] per round trip, and nothing while its connection waits for a response.
+//! request's worth per round trip, and nothing while its connection waits for a response.
 
 use std::sync::Arc;
 
+use super::queue::{Queue, Stage};
 use super::workload::{Route, Workload};
 use super::{Cadence, TICK};
 use crate::kafka::acl::{AclOperation, ResourceType};
@@ -36,33 +37,6 @@ pub(super) struct ServiceFlow {
     backlog: u64,
     is_keyed: bool,
     is_authorized: bool,
-}
-
-/// The records of all instances for one partition.
-#[derive(Clone, Debug)]
-struct Queue {
-    partition: PartitionIndex,
-    share: f64,
-    /// `accepted + diverted` at the last visit.
-    seen: f64,
-    waiting: f64,
-    /// The waiting records arrived evenly since this time.
-    oldest: SimTime,
-    /// The leader that the clients know.
-    leader: Option<BrokerIndex>,
-    last_sent: SimTime,
-    /// How long the last bulk waited for its followers.
-    replication: SimSpan,
-    stage: Stage,
-}
-
-#[derive(Clone, Copy, Debug)]
-enum Stage {
-    Idle,
-    /// It waits for the network, a handler or the disk.
-    Queued(Bulk),
-    /// It waits until the high watermark reaches this offset.
-    Appended(Bulk, u64),
 }
 
 /// The connections of all instances to one broker.
@@ -112,17 +86,8 @@ impl ServiceFlow {
                 cluster.partitions[partition.index()].background_ids +=
                     self.workload.instances as u32;
             }
-            self.queues.push(Queue {
-                partition,
-                share: 0.0,
-                seen: self.accepted + self.diverted,
-                waiting: 0.0,
-                oldest: ctx.now,
-                leader: None,
-                last_sent: ctx.now,
-                replication: SimSpan::ZERO,
-                stage: Stage::Idle,
-            });
+            let seen = self.accepted + self.diverted;
+            self.queues.push(Queue::new(partition, seen, ctx.now));
         }
         let (shares, is_keyed) = self.workload.shares(self.queues.len());
         self.is_keyed = is_keyed;
@@ -165,8 +130,11 @@ impl ServiceFlow {
                 (bulk.sent + self.cadence.period() <= ctx.now).then(|| ctx.now + TICK)
             }
             Stage::Queued(_) => None,
-            Stage::Idle | Stage::Appended(..) => self.send(cluster, ctx, number, fresh),
+            _ => self.send(cluster, ctx, number),
         };
+        if !self.is_keyed && self.queues[number].leader.is_none() {
+            self.divert(number, fresh);
+        }
         self.backlog = self.backlog + self.queues[number].waiting as u64 - before;
         next
     }
@@ -176,54 +144,20 @@ impl ServiceFlow {
         cluster: &mut Cluster,
         ctx: &mut Context<'_>,
         number: usize,
-        fresh: f64,
     ) -> Option<SimTime> {
         if let Some(broker) = self.queues[number].settle(cluster, ctx.now) {
             self.connections[broker.index()].blocked_by = Some(number as u32);
             return None;
         }
-        let Some(leader) = self.find_leader(cluster, ctx, number) else {
-            if !self.is_keyed && self.queues[number].leader.is_none() {
-                self.divert(number, fresh);
-            }
-            return None;
-        };
-        let (workload, route) = (&self.workload, self.route(number, ctx));
+        let leader = self.find_leader(cluster, ctx, number)?;
+        let (workload, route) = (&self.workload, self.route(number, leader, cluster, ctx));
         let queue = &mut self.queues[number];
-        if queue.waiting < 1.0 {
-            return None;
-        }
-        let partition = &cluster.partitions[queue.partition.index()];
-        if workload.acks == Acks::All && !partition.has_enough_in_sync(leader) {
-            cluster.refuse_bulk(leader, workload.topic, workload.instances);
-            return None;
-        }
-        let link = ctx
-            .network
-            .link_config(ctx.network.client(workload.producer, leader));
-        let period = ctx.now.since(queue.last_sent).min(self.cadence.period());
-        let round_trip =
-            link.latency.times(2) + cluster.produce_delay(ctx, leader) + queue.replication;
-        let round_trips = (period.as_seconds() / round_trip.as_seconds()).max(1.0);
-        let on_wire = link.bandwidth.map_or(f64::INFINITY, |it| {
-            let all = it as f64 * workload.instances * route.connection_share;
-            all * period.as_seconds() / workload.record_bytes
-        });
-        let allowed = (workload.window(route) * round_trips).min(on_wire);
-        let records = queue.waiting.min(allowed.max(1.0)).floor();
-        let fresh = fresh.min(records);
-        let size = workload.batching((fresh, records - fresh), round_trips, route);
-        let bulk = cluster.queue_bulk(
-            ctx,
-            leader,
-            records as u64,
-            (size.batches, size.requests, size.bytes),
-        );
+        let (records, size) = queue.take(workload, route, ctx.now)?;
+        let bulk = cluster.queue_bulk(ctx, leader, records, size);
         let throttle = cluster.charge_quota(ctx, (leader, workload.producer), size.bytes as u32);
         self.connections[leader.index()].throttled_until =
             ctx.now + SimSpan::from_millis(throttle.into());
-        queue.remove(records, ctx.now);
-        (queue.last_sent, queue.stage) = (ctx.now, Stage::Queued(bulk));
+        queue.stage = Stage::Queued(bulk);
         if bulk.done > ctx.now + TICK {
             return Some(bulk.done);
         }
@@ -233,7 +167,12 @@ impl ServiceFlow {
 
     fn append(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>, number: usize, bulk: Bulk) {
         let queue = &mut self.queues[number];
-        let end = cluster.append_bulk(ctx, queue.partition, &bulk, self.workload.codec);
+        let end = cluster.append_bulk(
+            ctx,
+            queue.partition,
+            &bulk,
+            (self.workload.acks, self.workload.codec),
+        );
         self.appended += end.map_or(0, |_| bulk.records);
         queue.stage = match end {
             Some(end) if self.workload.acks == Acks::All => Stage::Appended(bulk, end),
@@ -243,7 +182,7 @@ impl ServiceFlow {
             }
             None => {
                 queue.waiting += bulk.records as f64;
-                Stage::Idle
+                Stage::Refused
             }
         };
     }
@@ -306,16 +245,28 @@ impl ServiceFlow {
         }
     }
 
-    fn route(&self, number: usize, ctx: &Context<'_>) -> Route {
-        let rate = self.workload.rate(ctx.now);
-        let share = if self.is_keyed {
-            self.queues[number].share
-        } else {
-            1.0
-        };
+    fn route(
+        &self,
+        number: usize,
+        leader: BrokerIndex,
+        cluster: &Cluster,
+        ctx: &Context<'_>,
+    ) -> Route {
+        let (workload, queue) = (&self.workload, &self.queues[number]);
+        let rate = workload.rate(ctx.now);
         Route {
-            batch_rate: rate * share,
+            rate: rate * workload.instances * queue.share,
+            batch_rate: if self.is_keyed {
+                rate * queue.share
+            } else {
+                rate
+            },
             connection_share: (ctx.config.brokers.len() as f64 / self.queues.len() as f64).min(1.0),
+            link: ctx
+                .network
+                .link_config(ctx.network.client(workload.producer, leader)),
+            at_broker: cluster.produce_delay(ctx, leader) + queue.replication,
+            period: ctx.now.since(queue.last_sent).min(self.cadence.period()),
         }
     }
 
@@ -343,51 +294,5 @@ impl ServiceFlow {
 
     pub(super) fn bytes_copied(&self) -> usize {
         size_of_val(self.queues.as_slice()) + size_of_val(self.connections.as_slice())
-    }
-}
-
-impl Queue {
-    /// Drops the records that have waited for longer than the delivery timeout.
-    fn expire(&mut self, now: SimTime, timeout: Option<SimSpan>) {
-        let age = now.since(self.oldest);
-        if let Some(timeout) = timeout.filter(|it| *it < age && self.waiting >= 1.0) {
-            self.remove(
-                self.waiting * (1.0 - timeout.as_seconds() / age.as_seconds()),
-                now,
-            );
-        } else if self.waiting < 1.0 {
-            self.oldest = now;
-        }
-    }
-
-    /// Removes the oldest records.
-    fn remove(&mut self, records: f64, now: SimTime) {
-        let span = now.since(self.oldest).as_nanos() as f64 * records / self.waiting;
-        self.oldest += SimSpan::from_nanos(span as u64);
-        self.waiting -= records;
-    }
-
-    /// The broker at which its bulk waits for followers. A change of leader ends that wait.
-    fn unacknowledged(&self, cluster: &Cluster) -> Option<BrokerIndex> {
-        let Stage::Appended(bulk, end) = self.stage else {
-            return None;
-        };
-        let partition = &cluster.partitions[self.partition.index()];
-        let is_pending = (partition.high_watermark + 1..=partition.log.end_offset()).contains(&end);
-        (is_pending && partition.is_led_by(bulk.broker)).then_some(bulk.broker)
-    }
-
-    /// Completes an acknowledged bulk, or returns the broker at which it still waits.
-    fn settle(&mut self, cluster: &mut Cluster, now: SimTime) -> Option<BrokerIndex> {
-        let waiting = self.unacknowledged(cluster);
-        if let (None, Stage::Appended(bulk, _)) = (waiting, self.stage) {
-            let replicas = cluster.partitions[self.partition.index()].replicas.iter();
-            let followers = replicas.filter(|it| it.broker != bulk.broker);
-            let replicated = followers.map(|it| it.caught_up.min(now)).max();
-            self.replication = replicated.map_or(SimSpan::ZERO, |it| it.since(bulk.done));
-            cluster.complete_bulk(&bulk, self.replication);
-            self.stage = Stage::Idle;
-        }
-        waiting
     }
 }

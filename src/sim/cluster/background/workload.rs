@@ -6,7 +6,10 @@ use crate::kafka::compression::{Codec, Curve, Writer};
 use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
 use crate::kafka::size::{BATCH_OVERHEAD, payload_bytes, record_bytes};
-use crate::sim::config::{ClientConfig, Config, KeyChoice, LoadConfig, Rate, ValueConfig};
+use crate::sim::cluster::broker::bulk::Batching;
+use crate::sim::config::{
+    ClientConfig, Config, KeyChoice, LinkConfig, LoadConfig, Rate, ValueConfig,
+};
 use crate::sim::focus::Service;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -14,6 +17,8 @@ use crate::sim::workload::{Pace, payload};
 
 /// At most this many keys, evenly spaced, decide the partitions' shares of a uniform load.
 const KEYS_SAMPLED: usize = 20_000;
+/// About this many small requests fill the socket buffers, whatever the client allows.
+const IN_FLIGHT_MAX: u32 = 100;
 
 #[derive(Debug)]
 pub(super) struct Workload {
@@ -39,21 +44,20 @@ pub(super) struct Workload {
     curve: Option<Arc<Curve>>,
 }
 
-/// What one partition's records amount to on their way to the leader.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Batching {
-    pub(super) batches: f64,
-    pub(super) requests: f64,
-    pub(super) bytes: f64,
-}
-
 /// How a partition's share of the load travels.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Route {
+    /// Records per second of all instances.
+    pub(super) rate: f64,
     /// Records per second that one instance adds to the partition's batch while that is open.
     pub(super) batch_rate: f64,
     /// The partition's share of a connection to its leader.
     pub(super) connection_share: f64,
+    pub(super) link: LinkConfig,
+    /// How long the leader takes for a request.
+    pub(super) at_broker: SimSpan,
+    /// The time that a bulk stands for.
+    pub(super) period: SimSpan,
 }
 
 impl Workload {
@@ -144,23 +148,41 @@ impl Workload {
         (shares, keyed > 0.0)
     }
 
-    /// The records of one partition that one request of each instance can carry.
-    pub(super) fn window(&self, route: Route) -> f64 {
-        // A request of librdkafka has one partition, so the partitions take turns.
-        let share = self.client.java().map_or(route.connection_share, |_| 1.0);
-        self.instances * self.batch_records_max * share
+    /// Requests per connection.
+    pub(super) fn in_flight(&self) -> f64 {
+        self.client.max_in_flight().clamp(1, IN_FLIGHT_MAX).into()
     }
 
-    /// `fresh` records are batched as they arrive, during this many round trips. The `backlog`
-    /// fills its batches.
-    pub(super) fn batching(
-        &self,
-        (fresh, backlog): (f64, f64),
-        round_trips: f64,
-        route: Route,
-    ) -> Batching {
+    /// The requests that a connection completes in the route's period, but at least one. The broker
+    /// handles them one at a time, and the others travel meanwhile.
+    pub(super) fn round_trips(&self, route: Route) -> f64 {
+        let whole = (route.link.latency.times(2) + route.at_broker).as_seconds();
+        let each = route.at_broker.as_seconds().max(whole / self.in_flight());
+        (route.period.as_seconds() / each).max(1.0)
+    }
+
+    /// The records that a partition's requests and links can carry in the route's period.
+    pub(super) fn allowance(&self, route: Route) -> f64 {
+        // A request of librdkafka has one partition, so the partitions take turns.
+        let share = self.client.java().map_or(route.connection_share, |_| 1.0);
+        let in_requests = self.batch_records_max * share * self.round_trips(route);
+        let on_link = route.link.bandwidth.map_or(f64::INFINITY, |it| {
+            it as f64 * route.connection_share * route.period.as_seconds() / self.record_bytes
+        });
+        self.instances * in_requests.min(on_link)
+    }
+
+    /// The records of one retry. The Java client repeats its first batch, which is small, and
+    /// librdkafka builds a full one.
+    pub(super) fn retried(&self) -> f64 {
+        self.instances * self.client.java().map_or(self.batch_records_max, |_| 1.0)
+    }
+
+    /// The records of the period are batched as they arrive, and older ones fill their batches.
+    pub(super) fn batching(&self, records: f64, route: Route) -> Batching {
         let per_linger = |rate: f64| 1.0 + rate * self.client.linger().as_seconds();
-        let records = fresh + backlog;
+        let fresh = records.min((route.rate * route.period.as_seconds()).ceil());
+        let (backlog, round_trips) = (records - fresh, self.round_trips(route));
         let batches = (fresh / per_linger(route.batch_rate)).min(self.instances * round_trips);
         let batches =
             (batches + backlog / self.batch_records_max).max(records / self.batch_records_max);

@@ -2,7 +2,7 @@
 //! the time of all the requests that they stand for.
 
 use super::Space;
-use crate::kafka::settings::CompressionType;
+use crate::kafka::settings::{Acks, CompressionType};
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::background::TICK;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
@@ -12,6 +12,14 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
 const STORED_BYTES_MAX: u64 = 1 << 20;
+
+/// What the records of a bulk amount to on their way to the leader.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::sim::cluster) struct Batching {
+    pub(in crate::sim::cluster) batches: f64,
+    pub(in crate::sim::cluster) requests: f64,
+    pub(in crate::sim::cluster) bytes: f64,
+}
 
 /// The Produce requests of one service for one partition, since the last bulk.
 #[derive(Clone, Copy, Debug)]
@@ -49,7 +57,11 @@ impl Cluster {
         ctx: &mut Context<'_>,
         at: BrokerIndex,
         records: u64,
-        (batches, requests, bytes): (f64, f64, f64),
+        Batching {
+            batches,
+            requests,
+            bytes,
+        }: Batching,
     ) -> Bulk {
         let (now, bytes) = (ctx.now, bytes.round() as u64);
         let received = ctx.network.receive_bulk(at, now, bytes);
@@ -82,13 +94,13 @@ impl Cluster {
         }
     }
 
-    /// Returns the offset after the bulk, or `None` if its broker can no longer append it.
+    /// Returns the offset after the bulk, or `None` if its broker refuses it.
     pub(in crate::sim::cluster) fn append_bulk(
         &mut self,
         ctx: &mut Context<'_>,
         index: PartitionIndex,
         bulk: &Bulk,
-        codec: CompressionType,
+        (acks, codec): (Acks, CompressionType),
     ) -> Option<u64> {
         let broker = &mut self.brokers[bulk.broker.index()];
         let partition = &mut self.partitions[index.index()];
@@ -97,6 +109,12 @@ impl Cluster {
             || broker.disk.space == Space::Full
             || !partition.is_led_by(bulk.broker)
         {
+            return None;
+        }
+        let traffic = broker.meters.traffic_mut(partition.topic);
+        traffic.produce_requests += u64::from(bulk.batches);
+        if acks == Acks::All && !partition.has_enough_in_sync(bulk.broker) {
+            traffic.failed_produce_requests += u64::from(bulk.batches);
             return None;
         }
         let (mut records, mut bytes) = (bulk.records, bulk.bytes);
@@ -109,8 +127,6 @@ impl Cluster {
             partition.extend_log(batch, ctx.now);
             (records, bytes) = (records - records / left, bytes - bytes / left);
         }
-        let traffic = broker.meters.traffic_mut(partition.topic);
-        traffic.produce_requests += u64::from(bulk.batches);
         traffic.messages_in += bulk.records;
         traffic.bytes_in += bulk.bytes;
         let end = partition.log.end_offset();
@@ -132,18 +148,6 @@ impl Cluster {
             .remote_time
             .record_many(replication, bulk.requests);
         broker.meters.total_time.record_many(total, bulk.requests);
-    }
-
-    /// Counts requests that found too few replicas in sync.
-    pub(in crate::sim::cluster) fn refuse_bulk(
-        &mut self,
-        at: BrokerIndex,
-        topic: TopicIndex,
-        requests: f64,
-    ) {
-        let traffic = self.brokers[at.index()].meters.traffic_mut(topic);
-        traffic.produce_requests += requests as u64;
-        traffic.failed_produce_requests += requests as u64;
     }
 
     /// Sends a bulk to consumers, and returns when it has left. During `period`, so many

@@ -1,0 +1,132 @@
+//! What a flow holds for one partition, and its one bulk at the leader.
+
+use super::workload::{Route, Workload};
+use crate::sim::cluster::Cluster;
+use crate::sim::cluster::broker::bulk::{Batching, Bulk};
+use crate::sim::ids::{BrokerIndex, PartitionIndex};
+use crate::sim::time::{SimSpan, SimTime};
+
+/// The default `retry.backoff.max.ms` of both clients.
+const RETRY_BACKOFF: SimSpan = SimSpan::from_seconds(1);
+
+/// The records of all instances for one partition.
+#[derive(Clone, Debug)]
+pub(super) struct Queue {
+    pub(super) partition: PartitionIndex,
+    pub(super) share: f64,
+    /// `accepted + diverted` at the last visit.
+    pub(super) seen: f64,
+    pub(super) waiting: f64,
+    /// The waiting records arrived evenly since this time.
+    oldest: SimTime,
+    /// The leader that the clients know.
+    pub(super) leader: Option<BrokerIndex>,
+    pub(super) last_sent: SimTime,
+    /// How long the last bulk waited for its followers.
+    pub(super) replication: SimSpan,
+    /// The seconds of traffic that a request carries while the broker is slow.
+    request_seconds: f64,
+    pub(super) stage: Stage,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Stage {
+    Idle,
+    /// It waits for the network, a handler or the disk.
+    Queued(Bulk),
+    /// It waits until the high watermark reaches this offset.
+    Appended(Bulk, u64),
+    /// The last bulk is waiting again, and is retried after a backoff.
+    Refused,
+}
+
+impl Queue {
+    pub(super) const fn new(partition: PartitionIndex, seen: f64, now: SimTime) -> Self {
+        Self {
+            partition,
+            share: 0.0,
+            seen,
+            waiting: 0.0,
+            oldest: now,
+            leader: None,
+            last_sent: now,
+            replication: SimSpan::ZERO,
+            request_seconds: 0.0,
+            stage: Stage::Idle,
+        }
+    }
+
+    /// Removes the records of the next bulk, if there is one.
+    pub(super) fn take(
+        &mut self,
+        workload: &Workload,
+        route: Route,
+        now: SimTime,
+    ) -> Option<(u64, Batching)> {
+        let (elapsed, period) = (now.since(self.last_sent), route.period.as_seconds());
+        let is_retry = matches!(self.stage, Stage::Refused);
+        if self.waiting < 1.0 || is_retry && elapsed < RETRY_BACKOFF {
+            return None;
+        }
+        let mut allowed = workload.allowance(route);
+        if workload.round_trips(route) > 1.0 {
+            self.request_seconds = period;
+        } else {
+            // The requests that wait in the socket were built before it slowed down, and are small.
+            let missing = elapsed.as_seconds() + period - self.request_seconds;
+            self.request_seconds += missing / workload.in_flight();
+            allowed = allowed.min(route.rate * self.request_seconds);
+        }
+        if is_retry {
+            allowed = workload.retried();
+        }
+        let records = self.waiting.min(allowed.max(1.0)).floor();
+        self.remove(records, now);
+        self.last_sent = now;
+        Some((records as u64, workload.batching(records, route)))
+    }
+
+    /// Drops the records that have waited for longer than the delivery timeout.
+    pub(super) fn expire(&mut self, now: SimTime, timeout: Option<SimSpan>) {
+        let age = now.since(self.oldest);
+        if let Some(timeout) = timeout.filter(|it| *it < age && self.waiting >= 1.0) {
+            self.remove(
+                self.waiting * (1.0 - timeout.as_seconds() / age.as_seconds()),
+                now,
+            );
+        } else if self.waiting < 1.0 {
+            self.oldest = now;
+        }
+    }
+
+    /// Removes the oldest records.
+    fn remove(&mut self, records: f64, now: SimTime) {
+        let span = now.since(self.oldest).as_nanos() as f64 * records / self.waiting;
+        self.oldest += SimSpan::from_nanos(span as u64);
+        self.waiting -= records;
+    }
+
+    /// The broker at which its bulk waits for followers. A change of leader ends that wait.
+    pub(super) fn unacknowledged(&self, cluster: &Cluster) -> Option<BrokerIndex> {
+        let Stage::Appended(bulk, end) = self.stage else {
+            return None;
+        };
+        let partition = &cluster.partitions[self.partition.index()];
+        let is_pending = (partition.high_watermark + 1..=partition.log.end_offset()).contains(&end);
+        (is_pending && partition.is_led_by(bulk.broker)).then_some(bulk.broker)
+    }
+
+    /// Completes an acknowledged bulk, or returns the broker at which it still waits.
+    pub(super) fn settle(&mut self, cluster: &mut Cluster, now: SimTime) -> Option<BrokerIndex> {
+        let waiting = self.unacknowledged(cluster);
+        if let (None, Stage::Appended(bulk, _)) = (waiting, self.stage) {
+            let replicas = cluster.partitions[self.partition.index()].replicas.iter();
+            let followers = replicas.filter(|it| it.broker != bulk.broker);
+            let replicated = followers.map(|it| it.caught_up.min(now)).max();
+            self.replication = replicated.map_or(SimSpan::ZERO, |it| it.since(bulk.done));
+            cluster.complete_bulk(&bulk, self.replication);
+            self.stage = Stage::Idle;
+        }
+        waiting
+    }
+}
