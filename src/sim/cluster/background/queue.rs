@@ -24,8 +24,6 @@ pub(super) struct Queue {
     pub(super) last_sent: SimTime,
     /// How long the last bulk waited for its followers.
     pub(super) replication: SimSpan,
-    /// The seconds of traffic that a request carries while the broker is slow.
-    request_seconds: f64,
     pub(super) stage: Stage,
 }
 
@@ -51,7 +49,6 @@ impl Queue {
             leader: None,
             last_sent: now,
             replication: SimSpan::ZERO,
-            request_seconds: 0.0,
             stage: Stage::Idle,
         }
     }
@@ -63,23 +60,12 @@ impl Queue {
         route: Route,
         now: SimTime,
     ) -> Option<(u64, Batching)> {
-        let (elapsed, period) = (now.since(self.last_sent), route.period.as_seconds());
-        let is_retry = matches!(self.stage, Stage::Refused);
-        if self.waiting < 1.0 || is_retry && elapsed < RETRY_BACKOFF {
-            return None;
-        }
-        let mut allowed = workload.allowance(route);
-        if workload.round_trips(route) > 1.0 {
-            self.request_seconds = period;
-        } else {
-            // The requests that wait in the socket were built before it slowed down, and are small.
-            let missing = elapsed.as_seconds() + period - self.request_seconds;
-            self.request_seconds += missing / workload.in_flight();
-            allowed = allowed.min(route.rate * self.request_seconds);
-        }
-        if is_retry {
-            allowed = workload.retried();
-        }
+        let allowed = match self.stage {
+            _ if self.waiting < 1.0 => return None,
+            Stage::Refused if now < self.last_sent + RETRY_BACKOFF => return None,
+            Stage::Refused => workload.retried(),
+            _ => workload.allowance(self.waiting, route),
+        };
         let records = self.waiting.min(allowed.max(1.0)).floor();
         self.remove(records, now);
         self.last_sent = now;

@@ -254,6 +254,12 @@ impl ServiceFlow {
     ) -> Route {
         let (workload, queue) = (&self.workload, &self.queues[number]);
         let rate = workload.rate(ctx.now);
+        let replication = match workload.acks {
+            Acks::All => {
+                (queue.replication).max(cluster.follower_delay(ctx, leader, queue.partition))
+            }
+            Acks::Leader | Acks::None => SimSpan::ZERO,
+        };
         Route {
             rate: rate * workload.instances * queue.share,
             batch_rate: if self.is_keyed {
@@ -265,7 +271,7 @@ impl ServiceFlow {
             link: ctx
                 .network
                 .link_config(ctx.network.client(workload.producer, leader)),
-            at_broker: cluster.produce_delay(ctx, leader) + queue.replication,
+            at_broker: cluster.produce_delay(ctx, leader) + replication,
             period: ctx.now.since(queue.last_sent).min(self.cadence.period()),
         }
     }

@@ -149,27 +149,45 @@ impl Workload {
     }
 
     /// Requests per connection.
-    pub(super) fn in_flight(&self) -> f64 {
+    fn in_flight(&self) -> f64 {
         self.client.max_in_flight().clamp(1, IN_FLIGHT_MAX).into()
     }
 
     /// The requests that a connection completes in the route's period, but at least one. The broker
     /// handles them one at a time, and the others travel meanwhile.
-    pub(super) fn round_trips(&self, route: Route) -> f64 {
+    fn round_trips(&self, route: Route) -> f64 {
         let whole = (route.link.latency.times(2) + route.at_broker).as_seconds();
         let each = route.at_broker.as_seconds().max(whole / self.in_flight());
         (route.period.as_seconds() / each).max(1.0)
     }
 
-    /// The records that a partition's requests and links can carry in the route's period.
-    pub(super) fn allowance(&self, route: Route) -> f64 {
+    /// How many of a partition's `waiting` records reach the broker in the route's period.
+    pub(super) fn allowance(&self, waiting: f64, route: Route) -> f64 {
         // A request of librdkafka has one partition, so the partitions take turns.
         let share = self.client.java().map_or(route.connection_share, |_| 1.0);
-        let in_requests = self.batch_records_max * share * self.round_trips(route);
+        let full = self.instances * self.batch_records_max * share;
+        // Requests grow only once all others wait in the socket, each with one turn's records.
+        let least = self.instances * route.connection_share * self.per_request(route);
+        let turn = (route.rate * route.at_broker.as_seconds()).min(full);
+        let in_socket = turn * (self.in_flight() - 1.0);
+        let round_trips = self.round_trips(route);
         let on_link = route.link.bandwidth.map_or(f64::INFINITY, |it| {
-            it as f64 * route.connection_share * route.period.as_seconds() / self.record_bytes
+            let all = it as f64 * self.instances * route.connection_share;
+            all * route.period.as_seconds() / self.record_bytes
         });
-        self.instances * in_requests.min(on_link)
+        let offered = (waiting - in_socket).max(least * round_trips);
+        offered.min(full * round_trips).min(on_link)
+    }
+
+    /// The records of a batch that is sent after `linger.ms`.
+    fn per_linger(&self, rate: f64) -> f64 {
+        1.0 + rate * self.client.linger().as_seconds()
+    }
+
+    /// The same for a request. The Java client's has the batches of all partitions of a broker.
+    fn per_request(&self, route: Route) -> f64 {
+        let share = self.client.java().map_or(1.0, |_| route.connection_share);
+        self.per_linger(route.batch_rate / share)
     }
 
     /// The records of one retry. The Java client repeats its first batch, which is small, and
@@ -180,16 +198,12 @@ impl Workload {
 
     /// The records of the period are batched as they arrive, and older ones fill their batches.
     pub(super) fn batching(&self, records: f64, route: Route) -> Batching {
-        let per_linger = |rate: f64| 1.0 + rate * self.client.linger().as_seconds();
         let fresh = records.min((route.rate * route.period.as_seconds()).ceil());
         let (backlog, round_trips) = (records - fresh, self.round_trips(route));
-        let batches = (fresh / per_linger(route.batch_rate)).min(self.instances * round_trips);
+        let batches = (fresh / self.per_linger(route.batch_rate)).min(self.instances * round_trips);
         let batches =
             (batches + backlog / self.batch_records_max).max(records / self.batch_records_max);
-        // A request of the Java client has the batches of all partitions of a broker.
-        let per_request = self.client.java().map_or(1.0, |_| {
-            per_linger(route.batch_rate / route.connection_share) / per_linger(route.batch_rate)
-        });
+        let per_request = self.per_request(route) / self.per_linger(route.batch_rate);
         let plain = records / batches * self.record_bytes;
         let stored = (self.curve.as_ref()).map_or(plain, |it| it.compressed(plain as u32).into());
         Batching {

@@ -51,6 +51,24 @@ impl Cluster {
         queues + broker.time_of_a_request()
     }
 
+    /// The least time that the slowest follower in the ISR takes to confirm an append.
+    pub(in crate::sim::cluster) fn follower_delay(
+        &self,
+        ctx: &Context<'_>,
+        at: BrokerIndex,
+        index: PartitionIndex,
+    ) -> SimSpan {
+        let followers = self.partitions[index.index()]
+            .isr
+            .iter()
+            .filter(|it| **it != at);
+        let delays = followers.map(|&it| {
+            let round_trip = ctx.network.latency(ctx.network.replica(at, it)).times(2);
+            round_trip + self.brokers[it.index()].disk_backlog(ctx.now)
+        });
+        delays.max().unwrap_or_default()
+    }
+
     /// Passes a bulk through the network interface, the handlers and the disk.
     pub(in crate::sim::cluster) fn queue_bulk(
         &mut self,
