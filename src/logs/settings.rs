@@ -6,20 +6,15 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigKey, DefaultValue, MASK, ValueKind, consumer, java};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::Simulation;
-use crate::sim::environment::ClientIndex;
 use crate::sim::log_event::{LogEntry, Process};
 use crate::sim::simulation::revisions::{Client, Template};
 
-const SERIALIZATION: &str = "org.apache.kafka.common.serialization";
+const BYTES: &str = "class org.apache.kafka.common.serialization.ByteArray";
+const BOOTSTRAP: &str = "bootstrap:9092";
 
 /// The client that wrote an entry, as it was then.
 pub(super) fn template(entry: &LogEntry, simulation: &Simulation) -> Option<Template> {
-    let client = match entry.process {
-        Process::Producer(it) => ClientIndex::Producer(it),
-        Process::Consumer(it) => ClientIndex::Consumer(it),
-        Process::Controller | Process::Broker(_) => return None,
-    };
-    Some(simulation.template_at(client, entry.at))
+    Some(simulation.template_at(entry.process.client()?, entry.at))
 }
 
 /// What the application set, as `{key=value, …}`.
@@ -27,7 +22,7 @@ pub(super) fn of_rdkafka(template: &Template) -> String {
     let mut given: SortedMap<_, _> = template.properties().into_iter().collect();
     if !given.contains_key("metadata.broker.list") {
         let servers = given.entry("bootstrap.servers".to_owned());
-        servers.or_insert_with(|| "bootstrap:9092".to_owned());
+        servers.or_insert_with(|| BOOTSTRAP.to_owned());
     }
     let real = (given.iter()).filter(|it| Component::Librdkafka.accepts(it.0));
     let pairs: Vec<_> = real.map(|(key, value)| format!("{key}={value}")).collect();
@@ -86,12 +81,10 @@ pub(super) fn of_java(entry: &LogEntry, simulation: &Simulation) -> Option<Vec<S
 fn value(key: &ConfigKey, given: Option<&String>, version: KafkaVersion) -> String {
     let text = match (given, key.name, key.default(version)) {
         (Some(text), ..) => text.trim(),
-        (None, "bootstrap.servers", _) => "bootstrap:9092",
-        (None, "key.serializer" | "value.serializer", _) => {
-            return format!("class {SERIALIZATION}.ByteArraySerializer");
-        }
+        (None, "bootstrap.servers", _) => BOOTSTRAP,
+        (None, "key.serializer" | "value.serializer", _) => return format!("{BYTES}Serializer"),
         (None, "key.deserializer" | "value.deserializer", _) => {
-            return format!("class {SERIALIZATION}.ByteArrayDeserializer");
+            return format!("{BYTES}Deserializer");
         }
         (None, _, DefaultValue::Text(text)) => text,
         (None, _, DefaultValue::Null | DefaultValue::Required) => return "null".to_owned(),

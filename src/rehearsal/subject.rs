@@ -117,10 +117,7 @@ impl Directory<'_> {
                 ClientIndex::Producer(it) => Peer::Producer(it),
                 ClientIndex::Consumer(it) => Peer::Group(config.consumers[it.index()].group),
             };
-            let logs_in = environment.transport(config, client).is_authenticated();
-            let default = || logs_in.then(|| self.names.peer_name(host));
-            let name = environment.client(client).principal.or_else(default)?;
-            (name.strip_prefix("User:").unwrap_or(&name) == user).then_some(host)
+            (environment.principal(config, client)? == user).then_some(host)
         });
         (format!("User:{user}"), clients.collect())
     }

@@ -85,6 +85,19 @@ impl Environment {
         self.clients.get(&client).cloned().unwrap_or_default()
     }
 
+    /// A client's principal at the start of the run, without `User:`; `None` if it is anonymous.
+    pub(crate) fn principal(&self, config: &Config, client: ClientIndex) -> Option<String> {
+        let own = match client {
+            ClientIndex::Producer(it) => &config.producers[it.index()].name,
+            ClientIndex::Consumer(it) => {
+                &config.groups[config.consumers[it.index()].group.index()].name
+            }
+        };
+        let logs_in = self.transport(config, client).is_authenticated();
+        let name = (self.client(client).principal).or_else(|| logs_in.then(|| own.clone()))?;
+        Some(name.strip_prefix("User:").unwrap_or(&name).to_owned())
+    }
+
     /// A client's transport at the start of the run.
     pub(crate) fn transport(&self, config: &Config, client: ClientIndex) -> ClientTransport {
         match client {

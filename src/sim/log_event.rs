@@ -12,6 +12,7 @@ use crate::kafka::transaction::ProducerIdAndEpoch;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::transport::ClientTransport;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Exception, MemberLoss, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
@@ -30,6 +31,16 @@ pub(crate) enum Process {
     Broker(BrokerIndex),
     Producer(ProducerIndex),
     Consumer(ConsumerIndex),
+}
+
+impl Process {
+    pub(crate) const fn client(self) -> Option<ClientIndex> {
+        match self {
+            Self::Producer(it) => Some(ClientIndex::Producer(it)),
+            Self::Consumer(it) => Some(ClientIndex::Consumer(it)),
+            Self::Controller | Self::Broker(_) => None,
+        }
+    }
 }
 
 #[derive(Clone, Debug)]

@@ -160,12 +160,8 @@ impl Host {
 
 /// Without `User:`; `None` for an anonymous producer.
 pub(super) fn principal(scenario: &Loaded, producer: ProducerIndex) -> Option<String> {
-    let (config, environment) = (&scenario.config, &scenario.setup.environment);
-    let client = ClientIndex::Producer(producer);
-    let is_authenticated = environment.transport(config, client).is_authenticated();
-    let default = is_authenticated.then(|| config.producers[producer.index()].name.clone());
-    let name = environment.client(client).principal.or(default)?;
-    Some(name.strip_prefix("User:").unwrap_or(&name).to_owned())
+    let environment = &scenario.setup.environment;
+    environment.principal(&scenario.config, ClientIndex::Producer(producer))
 }
 
 pub(super) fn choose(roles: &Roles, host: &Host, seed: u64) -> Result<Victims, String> {

@@ -51,18 +51,10 @@ struct Identity {
 impl Access {
     pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
         let identity = |client| {
-            let transport = environment.transport(config, client);
-            let name = match client {
-                _ if !transport.is_authenticated() => ANONYMOUS,
-                ClientIndex::Producer(it) => &config.producers[it.index()].name,
-                ClientIndex::Consumer(it) => {
-                    &config.groups[config.consumers[it.index()].group.index()].name
-                }
-            };
-            let given = environment.client(client).principal;
+            let name = environment.principal(config, client);
             let identity = Identity {
-                principal: acl::principal(given.as_deref().unwrap_or(name)).into(),
-                transport,
+                principal: acl::principal(name.as_deref().unwrap_or(ANONYMOUS)).into(),
+                transport: environment.transport(config, client),
                 credentials: Validity::Valid,
                 certificate: Validity::Valid,
                 is_tool: false,

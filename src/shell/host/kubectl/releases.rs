@@ -129,11 +129,10 @@ impl Machine<'_> {
 
     /// The current environment of a process.
     pub(super) fn variables(&self, process: Process) -> Variables {
-        match process {
-            Process::Producer(it) => self.client_variables(ClientIndex::Producer(it), usize::MAX),
-            Process::Consumer(it) => self.client_variables(ClientIndex::Consumer(it), usize::MAX),
-            Process::Broker(it) => self.heap_options(it).into_iter().collect(),
-            Process::Controller => Vec::new(),
+        match (process, process.client()) {
+            (_, Some(client)) => self.client_variables(client, usize::MAX),
+            (Process::Broker(it), _) => self.heap_options(it).into_iter().collect(),
+            _ => Vec::new(),
         }
     }
 
