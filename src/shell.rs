@@ -108,6 +108,8 @@ pub(crate) struct State {
     starts: SortedMap<Process, SimTime>,
     /// When each broker or producer was last stopped by scaling its workload down.
     scaled_down: SortedMap<Process, SimTime>,
+    /// When the pods of each process were deleted, by a restart or by scaling.
+    deleted: SortedMap<Process, Vec<SimTime>>,
     /// The credentials in everything that has entered the shell.
     pub(crate) secrets: Secrets,
     pub(crate) status: u8,

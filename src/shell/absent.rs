@@ -12,11 +12,14 @@ pub(super) const STATIC_CHANGE: &str = "use `escalate platform` for a static set
     `broker heap ID SIZE` for the heap, or `kafka-configs.sh --alter` for a dynamic setting";
 
 /// Programs that runbooks use, and what takes their place.
-const ABSENT: [(&str, &str); 13] = [
+const ABSENT: [(&str, &str); 14] = [
     (
-        "arp conntrack ethtool ifconfig ip iptables lsof mtr netstat nft nmap ss sysctl tc tcpdump \
-         tracepath traceroute",
-        "use `ping`, `nc -z HOST 9092` and the client's log, or `escalate network`",
+        "conntrack iptables nft",
+        "use `sysctl net.netfilter` for the firewall's idle timeout, `nc -z`, or `escalate network`",
+    ),
+    (
+        "arp ethtool ifconfig ip lsof mtr netstat nmap ss tc tcpdump tracepath traceroute",
+        "use `ping`, `nc -z HOST 9092`, `sysctl -a` and the client's log, or `escalate network`",
     ),
     (
         "free jcmd jmap jstat vmstat",

@@ -14,7 +14,7 @@ use crate::text::strings::append;
 
 /// The commands that completion offers.
 pub(super) const OFFERED: &str = "alias cat df dig docker du echo export iostat journalctl kubectl \
-    nc nslookup openssl ping service sleep ssh sudo systemctl tail watch";
+    nc nslookup openssl ping service sleep ssh sudo sysctl systemctl tail watch";
 const NUMBERS_MAX: i64 = 10_000;
 /// The cost of a byte of an argument that is parsed, or compared with known names.
 const ARGUMENT_COST: usize = 300;

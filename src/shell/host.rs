@@ -8,6 +8,7 @@ mod kubectl;
 pub(super) mod logs;
 mod network;
 mod scale;
+mod sysctl;
 mod systemd;
 
 use super::machine::{Machine, Status, Stop, problem, unsupported};
@@ -131,6 +132,7 @@ impl Machine<'_> {
             "nc" | "ncat" | "netcat" | "telnet" => Self::nc,
             "dig" | "nslookup" | "host" | "getent" => Self::look_up,
             "openssl" => Self::openssl,
+            "sysctl" => Self::sysctl,
             "hostname" => Self::hostname,
             _ => return None,
         };

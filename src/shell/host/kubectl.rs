@@ -276,7 +276,8 @@ impl Machine<'_> {
         let mut selection = self.selection(options)?;
         let epoch = |at| Some(clock::epoch_ms(self.backend.simulation(), at));
         if let [process] = processes[..] {
-            let life = self.pod(process).life;
+            // Unlike in Kubernetes, `--previous` still has the log of a deleted pod.
+            let life = self.see(process).life;
             let mut start = life.started;
             if options.has("p") && !life.is_down {
                 let (ended, _) = life.last_exit.ok_or_else(|| {
@@ -311,7 +312,7 @@ impl Machine<'_> {
             brokers.retain(|it| matches!(it, Process::Broker(_)));
             self.control(&brokers, Control::Kill)?;
         }
-        self.control(&processes, Control::Restart)?;
+        self.delete_pods(&processes, Control::Restart)?;
         let processes = self.deployed(&processes);
         let names = processes.iter().map(|it| self.host_name(*it));
         self.print(&filters::unlines(
@@ -348,10 +349,10 @@ impl Machine<'_> {
         let (brokers, clients): (Vec<_>, Vec<_>) = processes
             .iter()
             .partition(|it| matches!(it, Process::Broker(_)));
-        self.control(&clients, Control::Restart)?;
+        self.delete_pods(&clients, Control::Restart)?;
         self.report(&processes, "restarted")?;
         for (index, &broker) in brokers.iter().enumerate().rev() {
-            self.control(&[broker], Control::Restart)?;
+            self.delete_pods(&[broker], Control::Restart)?;
             if index > 0 {
                 self.wait_for(broker, PROBE_SECONDS, Self::is_ready)?;
             }

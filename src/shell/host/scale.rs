@@ -40,13 +40,35 @@ impl Machine<'_> {
         pods
     }
 
-    /// [`Self::see`] for a pod, whose history starts with its release or with scaling up.
+    /// When a process's pods were deleted, up to now.
+    pub(super) fn deletions(&self, process: Process) -> impl Iterator<Item = SimTime> {
+        let all = self.state.deleted.get(&process).into_iter().flatten();
+        all.copied().filter(|it| *it <= self.now())
+    }
+
+    /// Stops or restarts processes by deleting their pods.
+    pub(super) fn delete_pods(&mut self, pods: &[Process], control: Control) -> Result<(), Stop> {
+        let now = self.now();
+        self.control(pods, control)?;
+        for &process in pods {
+            self.state.deleted.entry(process).or_default().push(now);
+        }
+        Ok(())
+    }
+
+    /// [`Self::see`] for a pod, whose history starts with a release or after a deletion.
     pub(super) fn pod(&self, process: Process) -> Seen {
         let mut seen = self.see(process);
         let life = &mut seen.life;
-        let is_new = |at| (life.previous_start..=life.started).contains(&at);
-        if life.restarts > 0 && !life.is_down && self.scaled_down(process).is_some_and(is_new) {
-            *life = Life::new(life.started);
+        let deleted = self.deletions(process).max().unwrap_or(SimTime::NEVER);
+        let changes = self.backend.processes().audit.processes.iter();
+        let mut starts = changes.filter(|it| deleted <= it.0 && it.1 == (process, None));
+        if let Some(&(created, _)) = starts.next().filter(|it| life.created <= it.0) {
+            life.created = created;
+            life.restarts = starts.filter(|it| created < it.0).count() as u32;
+            if life.restarts == 0 && !life.is_down {
+                *life = Life::new(created);
+            }
         }
         let start = match process {
             Process::Producer(it) => self.backend.simulation().config().producers[it.index()].start,
@@ -103,7 +125,7 @@ impl Machine<'_> {
         self.check_replicas(pods, replicas)?;
         let Some(&first @ Process::Consumer(member)) = pods.first() else {
             let (now, removed) = (self.now(), self.pods(&pods[replicas..]));
-            self.control(&pods[replicas..], Control::Stop)?;
+            self.delete_pods(&removed, Control::Stop)?;
             (self.state.scaled_down).extend(removed.into_iter().map(|it| (it, now)));
             return self.control(&pods[..replicas], Control::Start).map(drop);
         };

@@ -379,6 +379,14 @@ impl Network {
         self.links[link.0 as usize].now.loss_ppm
     }
 
+    /// The shortest idle timeout of a middlebox on a host's links.
+    pub(crate) fn idle_timeout(&self, host: Peer) -> Option<SimSpan> {
+        let links = self.between(host, Peer::Any).into_iter();
+        links
+            .filter_map(|it| self.links[it.0 as usize].idle_timeout())
+            .min()
+    }
+
     /// What becomes of a message that is due to arrive now.
     #[inline]
     pub fn arrive(&mut self, stream: (Socket, Way), now: SimTime, message: Message) -> Arrival {

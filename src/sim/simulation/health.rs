@@ -113,6 +113,11 @@ impl Simulation {
         Some((round_trip, self.network.loss_ppm(link)))
     }
 
+    /// The shortest idle timeout of a middlebox on a host's links.
+    pub(crate) fn idle_timeout(&self, host: Peer) -> Option<SimSpan> {
+        self.network.idle_timeout(host)
+    }
+
     /// What a running broker measures for the quota that applies to a producer.
     pub(crate) fn quota_sensor(&self, ends: (BrokerIndex, ProducerIndex)) -> Option<&QuotaSensor> {
         self.meters(ends.0)?;

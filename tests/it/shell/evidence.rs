@@ -175,9 +175,19 @@ fn tools_share_one_clock_and_one_set_of_addresses() {
 }
 
 #[test]
+fn a_hosts_firewall_shows_the_idle_timeout_of_its_links() {
+    let key = "net.netfilter.nf_conntrack_tcp_timeout_established";
+    after("link idle-timeout rare * 40s")
+        .prints("kubectl exec rare -- sysctl -a", &format!("{key} = 40\n"))
+        .prints(&format!("kubectl exec app -- sysctl -n {key}"), "432000\n")
+        .fails(&format!("sysctl -w {key}=600"), "escalate network");
+}
+
+#[test]
 fn a_refusal_names_what_to_use() {
     after("")
-        .fails("sysctl -a", "`sysctl` is not simulated; use `ping`")
+        .fails("tcpdump -n", "`tcpdump` is not simulated; use `ping`")
+        .fails("sysctl vm.swappiness", "only reading `net.netfilter")
         .fails("lvextend -r -L +200G /dev/sdb", "disk resize")
         .fails("frob", "unknown command `frob`: it is not simulated")
         .fails("disk frob", "expected resize")

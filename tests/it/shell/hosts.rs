@@ -60,8 +60,8 @@ fn a_deleted_pod_stops_in_order_and_starts_again() {
         )
         .prints(&row("kafka-2"), "1/1 Terminating 0\n")
         .pass(10)
-        .prints(&row("kafka-2"), "1/1 Running 1\n")
-        .shows("kubectl describe pod kafka-2", "143")
+        .prints(&row("kafka-2"), "1/1 Running 0\n")
+        .shows("kubectl events --for pod/kafka-2", "Stopped container")
         .shows(
             "kubectl logs kafka-2 --previous",
             "Beginning controlled shutdown",
@@ -112,11 +112,15 @@ fn containers_and_deployments_reduce_to_the_grammar() {
         shell.ok(text);
         assert_eq!(shell.journal(), expected, "{text}");
     }
-    for text in ["docker compose restart", "kubectl delete pods --all"] {
+    // Restarted containers, or new pods that are at most 20 s old.
+    for (text, state) in [
+        ("docker compose restart", "1 "),
+        ("kubectl delete pods --all", "0 +(20|1?[0-9])s"),
+    ] {
         let mut shell = Shell::new();
         shell.ok(text);
-        let restarts = "kubectl get pods --no-headers | awk '$2 == \"1/1\" && $4 == 1' | wc -l";
-        shell.pass(20).prints(restarts, "8\n");
+        let restarted = format!("kubectl get pods | grep -cE '1/1 +Running +{state}'");
+        shell.pass(20).prints(&restarted, "8\n");
     }
     Shell::new()
         .shows("docker ps -a", "Exited (137) 25s ago")

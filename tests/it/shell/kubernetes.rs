@@ -36,6 +36,35 @@ fn a_release_is_a_new_pod_with_a_revision_and_names_no_simulator_key() {
 }
 
 #[test]
+fn a_restart_is_a_new_pod_whose_later_crashes_count() {
+    let mut shell = Shell::new();
+    let warnings = "kubectl get events --types Warning | grep -cE 'desk|seating' || true";
+    for line in [
+        "kubectl rollout restart deploy/desk",
+        "kubectl delete pod desk seating-1",
+    ] {
+        shell.ok(&format!("{line}; sleep 2"));
+        shell
+            .prints(POD, "1/1 Running 0 2s\n")
+            .prints(warnings, "0\n");
+        assert!(
+            !shell
+                .ok("kubectl describe pod desk seating-1")
+                .contains("Exit Code")
+        );
+    }
+    shell.ok("producer crash desk; sleep 1; producer restart desk; sleep 1");
+    shell
+        .prints(POD, "1/1 Running 1 (1s\n")
+        .prints(warnings, "1\n")
+        .shows("kubectl describe pod desk", "137")
+        .ok("producer crash desk; sleep 1; kubectl delete pod desk; sleep 3");
+    shell
+        .prints(POD, "1/1 Running 0 3s\n")
+        .prints(warnings, "2\n");
+}
+
+#[test]
 fn events_list_changes_and_crashes_but_no_fault() {
     let mut shell = Shell::new();
     let before = shell.ok("kubectl get events | cut -c 10-");

@@ -1,7 +1,7 @@
 //! `kubectl get events`: what the platform and Kafka's audit log know. No fault is an event.
 
 use crate::command::render;
-use crate::compact::Sort;
+use crate::compact::{Sort, SortedMap};
 use crate::logs::processes::Exit;
 use crate::shell::host::{exit_code, row, table};
 use crate::shell::machine::{Machine, Status, Stop, unsupported};
@@ -155,11 +155,14 @@ impl Machine<'_> {
             let message = format!("Scaled down: removed pod {}", self.host_name(process));
             events.push(event(at, "ScalingReplicaSet", (kind, &name), message));
         }
+        let mut previous = SortedMap::new();
         for &(at, (process, exit)) in audit.processes.iter() {
-            let is_scaled = self.state.scaled_down.get(&process) == Some(&at);
+            let since = previous.insert(process, at);
+            let is_deleted =
+                (self.deletions(process)).any(|it| it == at || since < Some(it) && it < at);
             let (reason, message, is_warning) = match exit {
                 None => ("Started", "Started container".to_owned(), false),
-                Some(it) if it == Exit::Stopped || is_scaled => {
+                Some(it) if it == Exit::Stopped || it == Exit::Killed && is_deleted => {
                     ("Killing", "Stopped container".to_owned(), false)
                 }
                 Some(it) => {
@@ -210,7 +213,7 @@ impl Machine<'_> {
                 event(at, "ScalingReplicaSet", ("deployment", name), message)
             }
             Step::ResizeDisk(broker, bytes) => {
-                let name = format!("data-{}", host(*broker));
+                let name = self.volume_name(*broker);
                 let message = format!("Volume resized to {}", number::bytes(*bytes));
                 event(at, "Resized", ("pvc", &name), message)
             }

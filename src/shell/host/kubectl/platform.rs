@@ -63,11 +63,15 @@ impl Machine<'_> {
         rows
     }
 
+    pub(super) fn volume_name(&self, broker: BrokerIndex) -> String {
+        format!("data-{}", self.host_name(Process::Broker(broker)))
+    }
+
     pub(super) fn volume_rows(&mut self) -> Vec<Vec<String>> {
         self.backend.inspected("df", Verb::DiskUsage, None);
         let simulation = self.backend.simulation();
         let rows = simulation.config().broker_indices().map(|broker| {
-            let name = format!("data-{}", self.host_name(Process::Broker(broker)));
+            let name = self.volume_name(broker);
             let bytes = simulation.disk_size(broker).unwrap_or(UNLIMITED_BYTES);
             row(&[&name, "Bound", &quantity(bytes, ["", "Ki", "Mi", "Gi"])])
         });
