@@ -151,7 +151,8 @@ impl Incident {
             let topic = &host.loaded.config.topics[victims.topic.index()];
             root = generated::join(own, root, &topic.name);
         }
-        let text = format!("# {}\n\n{root}", escaped(self.loaded.asks()));
+        // The incident's own question is about its own cluster.
+        let text = format!("# What is wrong, and how do you restore service?\n\n{root}");
         Source::Text { name, text }
     }
 
