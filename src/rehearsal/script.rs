@@ -12,6 +12,8 @@ use std::fmt;
 use crate::command::units;
 use crate::sim::time::{SimSpan, SimTime};
 
+const NOTHING_TO_CONTINUE: &str = "`>` continues a command, but the line before it has none";
+
 /// When a line is typed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Moment {
@@ -52,18 +54,33 @@ impl std::error::Error for ScriptProblem {}
 /// Reads a script.
 pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
     let mut lines: Vec<ScriptLine> = Vec::new();
-    for (number, line) in (1..).zip(text.lines()) {
-        // `>` continues the command before, as a shell's second prompt does.
-        if let (Some(rest), Some(last)) = (line.strip_prefix('>'), lines.last_mut()) {
-            last.command
-                .extend(["\n", rest.strip_prefix(' ').unwrap_or(rest)]);
-            continue;
-        }
-        let line = line.trim();
+    // The number of the last line that belongs to a command.
+    let mut end = 0;
+    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
+        let problem = |text: String| ScriptProblem { line: number, text };
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        lines.push(parse_line(line, number).map_err(|text| ScriptProblem { line: number, text })?);
+        // `>` continues the command before, as a shell's second prompt does.
+        if let Some(rest) = line.strip_prefix('>') {
+            let last = lines.last_mut().filter(|_| end + 1 == number);
+            let last = last.ok_or_else(|| problem(NOTHING_TO_CONTINUE.to_owned()))?;
+            if parse_line(rest, number).is_ok() {
+                return Err(problem(
+                    "`>` continues a command; remove it before `at`".to_owned(),
+                ));
+            }
+            last.command
+                .extend(["\n", rest.strip_prefix(' ').unwrap_or(rest)]);
+        } else {
+            let hint = if line.starts_with("at") {
+                ""
+            } else {
+                ", or `>` to continue a command"
+            };
+            lines.push(parse_line(line, number).map_err(|text| problem(text + hint))?);
+        }
+        end = number;
     }
     Ok(lines)
 }
@@ -73,7 +90,8 @@ pub fn parse_line(line: &str, number: usize) -> Result<ScriptLine, String> {
     const EXPECTED: &str = "expected `at 75s COMMAND` or `at page+5s COMMAND`";
     let rest = line
         .trim()
-        .strip_prefix("at ")
+        .strip_prefix("at")
+        .filter(|it| it.starts_with(char::is_whitespace))
         .ok_or_else(|| EXPECTED.to_owned())?;
     let (moment, command) = rest
         .trim_start()
@@ -130,6 +148,27 @@ mod tests {
         assert!(problem("at soon hint").starts_with("line 1: "));
         assert!(problem("at page-3s hint").starts_with("line 1: expected"));
         assert!(problem("at 75s").starts_with("line 1: expected"));
+    }
+
+    #[test]
+    fn a_continuation_directly_follows_its_command() {
+        let lines = parse("at\t1s cat <<E \n  >  a \n>\n> E \nat 2s ack").unwrap();
+        assert_eq!(lines[0].command, "cat <<E\n a\n\nE");
+        assert_eq!(lines[1].number, 5);
+        for (text, start) in [
+            ("> logs 1", "line 1: `>` continues"),
+            ("at 1s ack\n\n> logs 1", "line 3: `>` continues"),
+            (
+                "at 1s ack\n# at 2s logs 1\n> logs 2",
+                "line 3: `>` continues",
+            ),
+            ("at 1s ack\n> at 2s logs 1", "line 2: `>` continues"),
+        ] {
+            let problem = parse(text).unwrap_err().to_string();
+            assert!(problem.starts_with(start), "{problem}");
+        }
+        let problem = parse("at 1s for i in 1; do\nlogs $i").unwrap_err();
+        assert!(problem.text.ends_with("`>` to continue a command"));
     }
 
     #[test]

@@ -41,7 +41,9 @@ impl Session {
                 })?;
         }
         // The cause can be named until the debrief.
-        for line in left.iter().filter(|it| it.command.starts_with("diagnose ")) {
+        let is_diagnosis =
+            |it: &ScriptLine| it.command.split_whitespace().next() == Some("diagnose");
+        for line in left.into_iter().filter(|it| is_diagnosis(it)) {
             self.type_line(line)?;
         }
         self.finish();
@@ -74,11 +76,13 @@ impl Session {
 
     /// A refused command is part of the attempt; one that cannot be parsed is an error.
     fn type_line(&mut self, line: &ScriptLine) -> Result<(), ScriptProblem> {
-        match line.command.as_str() {
+        let command = line.command.trim_end();
+        let uncommented = command.split_once(" #").filter(|_| !command.contains('\n'));
+        match uncommented.map_or(command, |it| it.0.trim_end()) {
             "hint" => drop(self.take_hint()),
             "ack" => drop(self.acknowledge_all()),
             "give-up" => self.give_up(),
-            command => {
+            _ => {
                 let before = self.command_log().entries().len();
                 if let Err(problem) = self.command(command)
                     && self.command_log().entries().len() == before
