@@ -15,7 +15,7 @@ use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::os::progress::supervise;
 use crate::os::{Exit, open_output, print_error, protect_inputs};
-use crate::rehearsal::debrief::Debrief;
+use crate::rehearsal::debrief::page::Page;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::script::{self, ScriptLine};
 use crate::rehearsal::{Mode, Review, Verdict};
@@ -27,7 +27,7 @@ use super::monitor_options::MonitorOptions;
 use super::{refuse, rendered, unwritten};
 use own_cluster::OwnClusterOptions;
 
-pub use compat::{load_rehearsal, open_rehearsal, run, run_in, run_with};
+pub use compat::{load_rehearsal, open_rehearsal, publish, run, run_in, run_with};
 pub(crate) use trial::Setting;
 
 /// What to rehearse, and where its debrief goes.
@@ -128,9 +128,12 @@ pub(crate) fn execute(
         }
         review.map(|it| publish_review(&it, file, request.format))
     } else {
-        session
-            .debrief()
-            .map(|it| publish(&it, file, request.format))
+        // Only the Markdown quotes and labels the inputs as a review does.
+        session.quick_review().map(|it| {
+            let (json, mut debrief) = (it.debrief.json(), it.debrief);
+            debrief.deeds = it.inputs;
+            write(&debrief.markdown(), &json, file, request.format)
+        })
     };
     let published = published.ok_or_else(|| refuse("error: no incident to rehearse"))?;
     Ok(published.merge(exit_of(session.verdict())))
@@ -175,21 +178,32 @@ pub fn begin(scenario: &Loaded, mode: Option<Mode>) -> Result<Session, String> {
     Ok(open())
 }
 
-/// Prints a debrief, and writes it to a file where one is named.
-pub fn publish(debrief: &Debrief, file: Option<Destination>, format: Format) -> Exit {
-    write(&debrief.markdown(), &debrief.json(), file, format)
-}
-
-/// [`publish`] for a review.
+/// Prints a review, and writes it to a file where one is named.
 pub fn publish_review(review: &Review, file: Option<Destination>, format: Format) -> Exit {
     write(&review.markdown(), &review.json(), file, format)
 }
 
+/// [`publish_review`] for a terminal, whose last screen has the verdict, the score and the cause.
+pub(crate) fn conclude(
+    review: &Review,
+    was_shown: bool,
+    file: Option<Destination>,
+    format: Format,
+) -> Exit {
+    match format {
+        Format::Text => print(&Page::parting(review, was_shown), &review.markdown(), file),
+        Format::Json => publish_review(review, file, format),
+    }
+}
+
 fn write(markdown: &str, json: &str, file: Option<Destination>, format: Format) -> Exit {
-    let text = match format {
-        Format::Text => markdown,
-        Format::Json => json,
-    };
+    match format {
+        Format::Text => print(markdown, markdown, file),
+        Format::Json => print(json, markdown, file),
+    }
+}
+
+fn print(text: &str, markdown: &str, file: Option<Destination>) -> Exit {
     // The debrief is printed even if its file cannot be written.
     let written = file.map_or(Ok(()), |file| file.write(markdown));
     match written.and(Destination::stdout().write(text)) {
@@ -244,4 +258,21 @@ pub fn play(session: &mut Session, lines: &[ScriptLine]) -> Result<(), Untypable
         line: problem.line,
         text: problem.text,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_terminal_is_left_with_the_score_and_the_cause() {
+        let source = Source::Embedded("missing-replica".to_owned());
+        let scenario = open_rehearsal_with(&source, None, &[]).unwrap();
+        let review = Session::open(scenario, Memory::ForwardsOnly).quick_review();
+        let review = review.unwrap();
+        let [summary, whole] = [true, false].map(|it| Page::parting(&review, it));
+        assert!(summary.contains("Score: ") && summary.contains(&review.debrief.cause));
+        assert!(!summary.contains("Goals") && whole.contains("\nGoals\n"));
+        assert!(whole.ends_with(&summary));
+    }
 }

@@ -181,7 +181,8 @@ impl Rehearse {
         let Some((review, run)) = reviewed else {
             return Ok(outcome.exit.code().into());
         };
-        let exit = rehearse::publish_review(&review, file, request.format);
+        let was_shown = run.model.debrief.is_some() && !screen.is_plain();
+        let exit = rehearse::conclude(&review, was_shown, file, request.format);
         recording::attempt::save(&run.session, arguments);
         if is_decided && review.is_scored {
             remember(&review.debrief);

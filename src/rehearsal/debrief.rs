@@ -1,6 +1,7 @@
 //! What a rehearsal came to: times, deeds, damage, score, cause and reference solution.
 
-pub(super) mod text;
+pub(crate) mod page;
+mod text;
 
 use serde::Serialize;
 
@@ -247,7 +248,7 @@ impl Debrief {
 
     /// As Markdown, for people.
     pub fn markdown(&self) -> String {
-        text::markdown(self, None)
+        page::Page::of(self, None).markdown()
     }
 }
 

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use crate::sim::operation::Operation;
 use crate::sim::operation::meaning::Meaning;
+use crate::sim::operation::{Operation, Verb};
 use crate::sim::time::SimTime;
 
 use super::typed::{DEEDS_MAX, HintId};
@@ -86,6 +86,10 @@ impl Entry {
     /// What the operator typed.
     pub(crate) fn quoted(&self) -> &str {
         self.input.as_deref().unwrap_or(&self.line)
+    }
+
+    pub(crate) fn has_verb(&self, verb: Verb) -> bool {
+        self.meanings.iter().any(|it| it.verb == verb)
     }
 
     /// The team, if it is an escalation.

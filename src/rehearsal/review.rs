@@ -2,6 +2,8 @@
 
 use serde::Serialize;
 
+use crate::sim::operation::Verb;
+
 use super::attempt::Attempt;
 use super::clock::Clock;
 use super::debrief::{self, Debrief, DeedLine};
@@ -60,9 +62,14 @@ pub(crate) struct Wording {
 fn inputs(attempt: &Attempt) -> Vec<DeedLine> {
     let line = |entries: &[Entry]| {
         let change = entries.iter().find(|it| it.kind == Kind::Change);
+        let main = change.or_else(|| entries.iter().find(|it| !it.has_verb(Verb::Wait)));
         DeedLine {
             at: entries[0].at.as_seconds(),
-            kind: change.unwrap_or(&entries[0]).kind.name(),
+            kind: match main {
+                None => "waited",
+                Some(it) if it.has_verb(Verb::Diagnose) => "diagnosed",
+                Some(it) => it.kind.name(),
+            },
             line: entries[0].quoted().to_owned(),
         }
     };
@@ -188,6 +195,6 @@ impl Review {
 
     /// As Markdown.
     pub fn markdown(&self) -> String {
-        debrief::text::markdown(&self.debrief, Some(self))
+        debrief::page::Page::of(&self.debrief, Some(self)).markdown()
     }
 }

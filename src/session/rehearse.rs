@@ -1,5 +1,6 @@
 //! The rehearsal's side of a session: what was typed, hints, pages, the debrief.
 
+use crate::compact::Sort;
 use crate::insight::monitor::and_more;
 use crate::rehearsal::debrief::{Debrief, Moment};
 use crate::rehearsal::log::Kind;
@@ -102,20 +103,37 @@ impl Session {
             &self.simulation,
         );
         // `Config::timeline` has only the released commands.
-        for (at, operation) in self
-            .scenario
-            .setup
-            .timeline
-            .iter()
-            .filter(|it| it.0 <= self.now())
-        {
-            if operation.command().is_none() {
-                let (at, text) = (at.as_seconds(), operation.line.clone());
+        let operations = self.scenario.setup.timeline.iter();
+        let operations = operations.filter(|it| it.1.command().is_none());
+        let operations = operations.map(|(at, it)| (*at, it.line.clone()));
+        for (at, text) in operations.chain(self.late_starts()) {
+            if at <= self.now() {
+                let at = at.as_seconds();
                 let index = debrief.faults.partition_point(|it| it.at <= at);
                 debrief.faults.insert(index, Moment { at, text });
             }
         }
         Some(debrief)
+    }
+
+    /// The clients that the scenario starts after time zero, with one line for each time.
+    fn late_starts(&self) -> Vec<(SimTime, String)> {
+        let config = &self.scenario.config;
+        let producers = (config.producers.iter()).map(|it| (it.start, "producer", &it.name));
+        let members = config.first_consumers().iter();
+        let groups = members.map(|it| (it.start, "group", &config.groups[it.group.index()].name));
+        let mut all: Vec<_> = producers.chain(groups).collect();
+        all.retain(|it| it.0 > SimTime::ZERO);
+        all.stable_sort_by_key(|it| it.0);
+        all.dedup();
+        let lines = all.chunk_by(|a, b| a.0 == b.0).map(|together| {
+            let (at, kind, name) = together[0];
+            (
+                at,
+                and_more(&format!("{kind} {name} starts"), together.len()),
+            )
+        });
+        lines.collect()
     }
 
     /// The run at the time of its verdict, which a frame or a seek may have passed.

@@ -139,10 +139,71 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
         ": `kcat -L`\n",
         "producer audit is stopped",
         "retention.ms is 600000 (was not set)",
+        "`diagnose rack-outage` (diagnosed)",
+        "`wait 5m` (waited)",
     ] {
         assert!(review.contains(part), "{part} in {review}");
     }
     assert!(!review.contains("segment.ms is") && !review.contains("skipped"));
+}
+
+#[test]
+fn the_debrief_has_late_starts_and_changed_acls() {
+    let acl = r#"acl = [{ principal = "*", operations = ["All"], topic = "orders" },
+        { principal = "old", operations = ["Read"], topic = "orders" }]"#;
+    let text = NIGHT.replace("timeline =", &format!("{acl}\ntimeline ="));
+    let text = text.replace("name = \"audit\",", "name = \"audit\", start = \"3s\",");
+    let mut session = begin(&loaded(&text), None).unwrap();
+    for (verb, user) in [
+        ("add", "kept"),
+        ("add", "brief"),
+        ("remove --force", "brief"),
+        ("remove --force", "old"),
+    ] {
+        let entry = format!("--allow-principal User:{user} --operation Read --topic orders");
+        session
+            .command(&format!("kafka-acls.sh --{verb} {entry}"))
+            .unwrap();
+    }
+    session.command("wait 1s").unwrap();
+    let review = session.review().unwrap().markdown();
+    for part in [
+        "- 00:00:03: producer audit starts\n- 00:00:05: broker 2",
+        "User:kept READ on TOPIC:LITERAL:orders is set (was not set)",
+        "User:old READ on TOPIC:LITERAL:orders is not set (was set)",
+    ] {
+        assert!(review.contains(part), "{part} in {review}");
+    }
+    assert!(!review.contains("User:brief READ") && !review.contains("shop starts"));
+}
+
+#[test]
+fn a_comment_may_follow_any_word_of_a_script() {
+    let lines = script::parse("at page+1s give-up  # why not\n>").unwrap();
+    assert!(
+        graded(&loaded(NIGHT), &lines)
+            .verdict_text
+            .contains("gave up")
+    );
+}
+
+#[test]
+fn only_the_markdown_escapes_and_the_cause_follows_the_score() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write(
+        "night.toml",
+        NIGHT.replace("power supply", "*power* <supply>"),
+    );
+    sandbox.write("acts.txt", [START, DIAGNOSE].concat());
+    let markdown = sandbox.run("rehearse night.toml --script acts.txt", 0).out;
+    let place = |part| markdown.find(part).unwrap();
+    let cause = place(r"A \*power\* &lt;supply&gt; failed.");
+    assert!(place("Score:") < cause && cause < place("## Response times"));
+    assert!(markdown.contains("(diagnosed)"));
+    let cast = sandbox
+        .run("record night.toml --script acts.txt --fps 5", 0)
+        .out;
+    assert!(cast.contains("*power*") && cast.contains("<supply>"));
 }
 
 #[test]

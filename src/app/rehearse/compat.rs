@@ -1,6 +1,8 @@
 //! Released entry points.
 
-use super::{Exit, Mode, Options, Request, execute, open_rehearsal_with};
+use super::{Exit, Format, Mode, Options, Request, execute, open_rehearsal_with, write};
+use crate::os::output::Destination;
+use crate::rehearsal::debrief::Debrief;
 use crate::scenario::{Loaded, Scenario, Source};
 
 /// Plays the script and writes the debrief.
@@ -18,6 +20,11 @@ pub fn run_in(request: &Request, set: &[String], mode: Option<Mode>) -> Exit {
     let mut options = Options::default();
     (options.mode, options.own.set) = (mode, set.to_vec());
     execute(request, &options, None).unwrap_or_else(|exit| exit)
+}
+
+/// Prints a debrief, and writes it to a file where one is named.
+pub fn publish(debrief: &Debrief, file: Option<Destination>, format: Format) -> Exit {
+    write(&debrief.markdown(), &debrief.json(), file, format)
 }
 
 /// Like [`open_rehearsal`], but returns only what [`Scenario`] can hold.

@@ -1,101 +1,101 @@
-//! A debrief as Markdown.
+//! The wording and order of a debrief.
 
-use crate::text::strings::{append, escaped};
-
-use super::{Debrief, DeedLine, Moment};
-use crate::rehearsal::Review;
+use super::page::{Page, Role};
+use super::{Debrief, Moment};
 use crate::rehearsal::clock::Clock;
+use crate::rehearsal::{Review, score};
 
 /// Warnings that are told at most.
 const WARNINGS_TOLD: usize = 12;
 
-/// The whole debrief.
-pub(in crate::rehearsal) fn markdown(debrief: &Debrief, review: Option<&Review>) -> String {
-    let mut text = String::new();
-    let name = escaped(&debrief.scenario).replace('`', "'");
-    let clock = review.map_or(Clock(None), |it| it.wording.clock);
-    let verdict = review.map_or(&debrief.verdict_text, |it| &it.wording.verdict);
-    let title = literal(&debrief.title);
-    append(
-        &mut text,
-        format_args!("# Debrief: {title}\n\n{}\n", literal(verdict)),
-    );
-    let score = match review {
-        Some(review) if !review.is_scored => "Unscored practice: the run was rewound".to_owned(),
-        _ => format!(
-            "Score: {} of {}",
-            debrief.score,
-            crate::rehearsal::score::FULL
-        ),
-    };
-    let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
-    let seed = debrief.seed;
-    append(
-        &mut text,
-        format_args!("\nScenario `{name}`, seed {seed}{mode}. {score}.\n"),
-    );
-    for item in &debrief.costs {
-        append(
-            &mut text,
-            format_args!("- −{}: {}\n", item.points, literal(&item.what)),
-        );
+impl Page {
+    /// The whole debrief.
+    pub(crate) fn of(debrief: &Debrief, review: Option<&Review>) -> Self {
+        let mut page = Self::summary(debrief, review);
+        details(debrief, review, &mut page);
+        page
     }
-    if let Some(review) = review {
-        assessment(review, &mut text);
-        comparison(review, &mut text);
+
+    /// What a terminal is left with: the summary, after the details unless they have been shown.
+    pub(crate) fn parting(review: &Review, was_shown: bool) -> String {
+        let mut page = Self::default();
+        if !was_shown {
+            details(&review.debrief, Some(review), &mut page);
+            page.space();
+        }
+        page.plain() + &Self::summary(&review.debrief, Some(review)).plain()
     }
-    times(debrief, clock, &mut text);
-    told(debrief, review, clock, &mut text);
-    if let Some(review) = review {
-        left_behind(review, &mut text);
+
+    /// The verdict, the score and the cause.
+    fn summary(debrief: &Debrief, review: Option<&Review>) -> Self {
+        let mut page = Self::default();
+        page.push(Role::Title, format!("Debrief: {}", debrief.title));
+        page.paragraph(review.map_or(&debrief.verdict_text, |it| &it.wording.verdict));
+        let score = match review {
+            Some(it) if !it.is_scored => "Unscored practice: the run was rewound".to_owned(),
+            _ => format!("Score: {} of {}", debrief.score, score::FULL),
+        };
+        let mode = review.map_or_else(String::new, |it| format!(", {} mode", it.mode));
+        let (name, seed) = (code(&debrief.scenario), debrief.seed);
+        page.paragraph(format!("Scenario {name}, seed {seed}{mode}. {score}."));
+        for item in &debrief.costs {
+            page.item(format!("−{}: {}", item.points, item.what));
+        }
+        if let Some(review) = review {
+            assessment(review, &mut page);
+        }
+        if !debrief.cause.is_empty() {
+            page.heading("Root cause");
+        }
+        for line in debrief.cause.lines() {
+            page.push(Role::Text, line);
+        }
+        if let Some(command) = review.and_then(|it| it.replay.as_ref()) {
+            page.paragraph(format!("Replay: {}", code(command)));
+        }
+        page
     }
-    damage(debrief, &mut text);
-    if let Some(count @ 1..) = debrief.budget.and(review).map(|it| it.unavoidable) {
-        let why = "are not counted: the reference solution has as many";
-        append(
-            &mut text,
-            format_args!("The first {count} bad records {why}.\n"),
-        );
-    }
-    deeds(
-        review.map_or(&debrief.deeds, |it| &it.inputs),
-        clock,
-        &mut text,
-    );
-    let chains = review.map_or(&debrief.chains, |it| &it.wording.chains);
-    cause(debrief, chains, clock, &mut text);
-    text
 }
 
-fn assessment(review: &Review, text: &mut String) {
+fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
+    let clock = review.map_or(Clock(None), |it| it.wording.clock);
+    if let Some(review) = review {
+        comparison(review, page);
+    }
+    times(debrief, clock, page);
+    goals(debrief, review, clock, page);
+    if let Some(review) = review {
+        list("Left behind", &review.left_behind, page);
+    }
+    damage(debrief, review.map_or(0, |it| it.unavoidable), page);
+    let deeds = review.map_or(&debrief.deeds, |it| &it.inputs).iter();
+    let deeds = deeds.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
+    list("Operator actions", &deeds.collect::<Vec<_>>(), page);
+    let chains = review.map_or(&debrief.chains, |it| &it.wording.chains);
+    timeline(debrief, chains, clock, page);
+    commands("Reference solution", &debrief.solution, page);
+    commands("Common fix that does not work", &debrief.trap, page);
+}
+
+fn assessment(review: &Review, page: &mut Page) {
     // The mistakes of a scored win are among its costs.
     if review.debrief.costs.is_empty() {
-        for mistake in &review.mistakes {
-            append(text, format_args!("- {}\n", literal(mistake)));
-        }
+        review.mistakes.iter().for_each(|it| page.item(it));
     }
     let diagnosis = &review.diagnosis;
-    let named = literal(diagnosis.named.as_deref().unwrap_or("none"));
-    let cause = literal(&diagnosis.accepted.join(" or "));
-    match diagnosis.is_correct {
-        Some(true) => append(text, format_args!("\nDiagnosis: {named} (correct).\n")),
-        Some(false) if diagnosis.is_near => append(
-            text,
-            format_args!("\nDiagnosis: {named} (near). The cause was {cause}.\n"),
-        ),
-        Some(false) => append(
-            text,
-            format_args!("\nDiagnosis: {named}. The cause was {cause}.\n"),
-        ),
-        None if diagnosis.named.is_some() => append(text, format_args!("\nDiagnosis: {named}.\n")),
-        None => {}
-    }
-    if let Some(command) = &review.replay {
-        append(text, format_args!("\nReplay: {}\n", code(command)));
-    }
+    let named = diagnosis.named.as_deref().unwrap_or("none");
+    let cause = diagnosis.accepted.join(" or ");
+    let judgement = match diagnosis.is_correct {
+        Some(true) => " (correct)".to_owned(),
+        Some(false) if diagnosis.is_near => format!(" (near). The cause was {cause}"),
+        Some(false) => format!(". The cause was {cause}"),
+        None if diagnosis.named.is_some() => String::new(),
+        None => return,
+    };
+    page.paragraph(format!("Diagnosis: {named}{judgement}."));
 }
 
-fn comparison(review: &Review, text: &mut String) {
+fn comparison(review: &Review, page: &mut Page) {
     if review.comparison.len() < 2 {
         return;
     }
@@ -121,17 +121,9 @@ fn comparison(review: &Review, text: &mut String) {
             run.delayed.to_string(),
         ]);
     }
-    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
-    let widths: [usize; 8] = std::array::from_fn(width);
-    rows.insert(1, widths.map(|width| "-".repeat(width)));
-    text.push_str("\n## Comparison\n\n");
-    for row in rows {
-        for (cell, width) in row.iter().zip(widths) {
-            append(text, format_args!("|{cell:width$}"));
-        }
-        text.push_str("|\n");
-    }
-    text.push_str("\nRecovery counts from the page, and records up to each run's result.\n");
+    page.heading("Comparison");
+    page.table(&rows);
+    page.paragraph("Recovery counts from the page, and records up to each run's result.");
 }
 
 /// A moment, and how long after the page it was.
@@ -149,65 +141,45 @@ fn since_page(debrief: &Debrief, clock: Clock, value: Option<f64>) -> String {
     }
 }
 
-fn times(debrief: &Debrief, clock: Clock, text: &mut String) {
+fn times(debrief: &Debrief, clock: Clock, page: &mut Page) {
     let times = &debrief.times;
-    let page = times.page.map_or_else(
+    let paged = times.page.map_or_else(
         || "never".to_owned(),
-        |page| {
-            let since = page - times.begins;
-            format!(
-                "{} ({since:.1} s after the incident began)",
-                clock.show(page)
-            )
+        |at| {
+            let (since, at) = (at - times.begins, clock.show(at));
+            format!("{at} ({since:.1} s after the incident began)")
         },
     );
-    text.push_str("\n## Response times\n\n");
-    let lines = [
-        ("Time to page", page),
-        ("Time to detect", since_page(debrief, clock, times.detect)),
-        (
-            "Time to mitigate",
-            since_page(debrief, clock, times.mitigate),
-        ),
-        ("Deadline", clock.show(times.deadline)),
-    ];
-    for (what, value) in lines {
-        append(text, format_args!("- {what}: {value}\n"));
-    }
-    for page in &debrief.pages {
-        let resolved = page.resolved.map_or_else(
+    let [detect, mitigate] =
+        [times.detect, times.mitigate].map(|it| since_page(debrief, clock, it));
+    page.heading("Response times");
+    page.item(format!("Time to page: {paged}"));
+    page.item(format!("Time to detect: {detect}"));
+    page.item(format!("Time to mitigate: {mitigate}"));
+    page.item(format!("Deadline: {}", clock.show(times.deadline)));
+    for line in &debrief.pages {
+        let resolved = line.resolved.map_or_else(
             || "still firing".to_owned(),
             |at| format!("resolved at {}", clock.show(at)),
         );
-        append(
-            text,
-            format_args!(
-                "- Alert {}: fired at {}, {resolved}\n",
-                literal(&page.alert),
-                clock.show(page.fired)
-            ),
-        );
+        let (alert, fired) = (&line.alert, clock.show(line.fired));
+        page.item(format!("Alert {alert}: fired at {fired}, {resolved}"));
     }
 }
 
 /// What had to be reached, and what the playbook asked for.
-fn told(debrief: &Debrief, review: Option<&Review>, clock: Clock, text: &mut String) {
-    text.push_str("\n## Goals\n\n");
+fn goals(debrief: &Debrief, review: Option<&Review>, clock: Clock, page: &mut Page) {
+    page.heading("Goals");
     for (index, goal) in debrief.goals.iter().enumerate() {
         let mark = if goal.is_reached { "x" } else { " " };
-        append(text, format_args!("- [{mark}] {}", literal(&goal.name)));
         let condition = review.and_then(|it| it.wording.conditions.get(index));
-        if let Some((condition, seen)) = condition.zip(goal.seen).filter(|_| !goal.is_reached) {
-            append(
-                text,
-                format_args!(
-                    " (needs {}; last value: {})",
-                    literal(condition),
-                    figure(seen)
-                ),
-            );
-        }
-        text.push('\n');
+        let unmet = condition.zip(goal.seen).filter(|_| !goal.is_reached);
+        let unmet = unmet.map(|(it, seen)| format!(" (needs {it}; last value: {})", figure(seen)));
+        page.item(format!(
+            "[{mark}] {}{}",
+            goal.name,
+            unmet.unwrap_or_default()
+        ));
     }
     for (index, asked) in debrief.requirements.iter().enumerate() {
         let step = review.and_then(|it| it.steps.get(index));
@@ -225,18 +197,15 @@ fn told(debrief: &Debrief, review: Option<&Review>, clock: Clock, text: &mut Str
         let say = step
             .map(|it| it.say.trim_end_matches('.'))
             .filter(|it| !it.is_empty());
-        let what = literal(say.unwrap_or(&asked.what));
+        let what = say.unwrap_or(&asked.what);
         let command = step.and_then(|it| it.command.as_deref());
         let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
-        append(
-            text,
-            format_args!("- [{mark}] playbook: {what}, {when}{command}\n"),
-        );
+        page.item(format!("[{mark}] playbook: {what}, {when}{command}"));
     }
 }
 
 fn code(line: &str) -> String {
-    format!("`{}`", escaped(line).replace('`', "'"))
+    format!("`{}`", line.replace('`', "'"))
 }
 
 fn figure(value: f64) -> String {
@@ -247,9 +216,8 @@ fn figure(value: f64) -> String {
     }
 }
 
-fn damage(debrief: &Debrief, text: &mut String) {
+fn damage(debrief: &Debrief, unavoidable: u64, page: &mut Page) {
     let records = &debrief.records;
-    text.push_str("\n## Records\n\n| Outcome | Records |\n|---|---|\n");
     let lines = [
         ("sent", records.sent),
         ("acknowledged", records.acknowledged),
@@ -262,122 +230,72 @@ fn damage(debrief: &Debrief, text: &mut String) {
         ("failed", records.failed),
         ("pending", records.under_way),
     ];
-    for (what, count) in lines {
-        append(text, format_args!("| {what} | {count} |\n"));
-    }
-    if let Some(budget) = &debrief.budget {
-        append(
-            text,
-            format_args!(
-                "\nError budget: {} of {} records were bad, {:.0} allowed ({:.0}% used).\n",
-                budget.bad,
-                budget.records,
-                budget.allowed,
-                budget.used() * 100.0
-            ),
+    let mut rows = vec![["Outcome", "Records"].map(str::to_owned)];
+    rows.extend(lines.map(|(what, count)| [what.to_owned(), count.to_string()]));
+    page.heading("Records");
+    page.table(&rows);
+    let Some(budget) = &debrief.budget else {
+        return;
+    };
+    page.paragraph(format!(
+        "Error budget: {} of {} records were bad, {:.0} allowed ({:.0}% used).",
+        budget.bad,
+        budget.records,
+        budget.allowed,
+        budget.used() * 100.0
+    ));
+    if unavoidable > 0 {
+        let why = "are not counted: the reference solution has as many";
+        page.push(
+            Role::Text,
+            format!("The first {unavoidable} bad records {why}."),
         );
     }
 }
 
-fn deeds(deeds: &[DeedLine], clock: Clock, text: &mut String) {
-    text.push_str("\n## Operator actions\n\n");
-    if deeds.is_empty() {
-        text.push_str("Nothing.\n");
+fn list(title: &str, items: &[String], page: &mut Page) {
+    page.heading(title);
+    if items.is_empty() {
+        page.paragraph("Nothing.");
     }
-    for deed in deeds {
-        let (at, line) = (clock.show(deed.at), code(&deed.line));
-        append(text, format_args!("- {at}: {line} ({})\n", deed.kind));
-    }
-}
-
-fn left_behind(review: &Review, text: &mut String) {
-    text.push_str("\n## Left behind\n\n");
-    if review.left_behind.is_empty() {
-        text.push_str("Nothing.\n");
-    }
-    for line in &review.left_behind {
-        append(text, format_args!("- {}\n", literal(line)));
+    for item in items {
+        page.item(item);
     }
 }
 
-fn cause(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, text: &mut String) {
-    text.push_str("\n## Root cause\n\n");
-    if !debrief.faults.is_empty() {
-        text.push_str("Timeline of faults and routine changes:\n\n");
+fn timeline(debrief: &Debrief, chains: &[Vec<String>], clock: Clock, page: &mut Page) {
+    let moment = |it: &Moment| vec![format!("{}: {}", clock.show(it.at), it.text)];
+    let faults: Vec<_> = debrief.faults.iter().map(moment).collect();
+    let mut warnings: Vec<_> = debrief.warnings.iter().map(moment).collect();
+    if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_TOLD) {
+        warnings.truncate(WARNINGS_TOLD);
+        warnings.push(vec![format!("and {more} more")]);
     }
-    moments(&debrief.faults, usize::MAX, clock, text);
-    if !debrief.warnings.is_empty() {
-        text.push_str("\nWarnings, by time first raised:\n\n");
-        moments(&debrief.warnings, WARNINGS_TOLD, clock, text);
-    }
-    if !chains.is_empty() {
-        text.push_str("\nCausal chain when the last alert fired:\n\n");
-    }
-    for chain in chains {
-        for (place, link) in chain.iter().enumerate() {
-            let sign = if place == 0 { "- " } else { "  ← " };
-            append(text, format_args!("{sign}{}\n", literal(link)));
+    let parts = [
+        ("Faults and routine changes:", &faults[..]),
+        ("Warnings, by time first raised:", &warnings),
+        ("Causal chain when the last alert fired:", chains),
+    ];
+    for (index, (title, items)) in parts.iter().filter(|it| !it.1.is_empty()).enumerate() {
+        if index == 0 {
+            page.heading("Timeline");
+        }
+        page.paragraph(title);
+        page.space();
+        for (place, text) in items.iter().flat_map(|it| it.iter().enumerate()) {
+            page.push(if place == 0 { Role::Item } else { Role::Link }, text);
         }
     }
-    if !debrief.cause.is_empty() {
-        text.push('\n');
-        for line in debrief.cause.lines() {
-            append(text, format_args!("{}\n", literal(line)));
-        }
-    }
-    commands("Reference solution", &debrief.solution, text);
-    commands("Common fix that does not work", &debrief.trap, text);
 }
 
-fn commands(title: &str, lines: &[String], text: &mut String) {
+fn commands(title: &str, lines: &[String], page: &mut Page) {
     if lines.is_empty() {
         return;
     }
-    append(text, format_args!("\n## {title}\n\n```text\n"));
+    page.heading(title);
+    page.push(Role::Markup, "```text");
     for line in lines {
-        append(text, format_args!("{}\n", escaped(line)));
+        page.push(Role::Code, line);
     }
-    text.push_str("```\n");
-}
-
-fn moments(moments: &[Moment], most: usize, clock: Clock, text: &mut String) {
-    for moment in moments.iter().take(most) {
-        append(
-            text,
-            format_args!("- {}: {}\n", clock.show(moment.at), literal(&moment.text)),
-        );
-    }
-    if most < moments.len() {
-        append(text, format_args!("- and {} more\n", moments.len() - most));
-    }
-}
-
-/// Text that Markdown renders as written: no HTML, links, emphasis or headings. Simple code spans
-/// stay code.
-fn literal(text: &str) -> String {
-    let text = escaped(text);
-    let has_code = text.matches('`').count().is_multiple_of(2) && !text.contains("``");
-    let is_word = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
-    let (mut markdown, mut in_code) = (String::new(), false);
-    for (at, c) in text.char_indices() {
-        let (before, after) = (&text[..at], &text[at + c.len_utf8()..]);
-        match c {
-            '`' if has_code => {
-                in_code = !in_code;
-                markdown.push(c);
-            }
-            _ if in_code => markdown.push(c),
-            '<' => markdown.push_str("&lt;"),
-            '>' => markdown.push_str("&gt;"),
-            '&' => markdown.push_str("&amp;"),
-            '_' if is_word(before.chars().next_back()) && is_word(after.chars().next()) => {
-                markdown.push(c);
-            }
-            ']' if after.starts_with(['(', '[', ':']) => markdown.extend(['\\', c]),
-            '#' if before.trim_end().is_empty() => markdown.extend(['\\', c]),
-            '\\' | '`' | '*' | '_' | '~' | '|' => markdown.extend(['\\', c]),
-            _ => markdown.push(c),
-        }
-    }
-    markdown
+    page.push(Role::Markup, "```");
 }

@@ -1,5 +1,7 @@
 //! What an attempt leaves for the next shift, from the state of the run.
 
+use crate::compact::SortedMap;
+use crate::kafka::acl::Acl;
 use crate::kafka::config::broker::dynamic::THROTTLES;
 use crate::kafka::quota::{QuotaEntity, QuotaName};
 use crate::rehearsal::Rehearsal;
@@ -79,7 +81,9 @@ impl Session {
         let (mut seen, mut changed) = (Vec::new(), Vec::new());
         for entry in self.command_log().until(self.now()) {
             let current = entry.operation.iter().flat_map(|it| self.settings(it));
-            for ((name, value), (_, before)) in current.zip(&entry.replaced) {
+            let current: SortedMap<_, _> = current.collect();
+            for (name, before) in &entry.replaced {
+                let value = current.get(name).cloned().flatten();
                 if !seen.contains(&name) && value != *before {
                     let [value, before] =
                         [&value, before].map(|it| it.as_deref().unwrap_or("not set"));
@@ -96,6 +100,12 @@ impl Session {
     /// The current values of the settings that an operation changes.
     pub(super) fn settings(&self, operation: &Operation) -> Vec<Setting> {
         let (simulation, mut all) = (&self.simulation, Vec::new());
+        let authorizer = simulation.authorizer();
+        let acls = || authorizer.into_iter().flat_map(|it| it.acls.iter());
+        let acl = |it: &Acl| {
+            let is_set = authorizer.is_some_and(|all| all.acls.contains(it));
+            (acl_name(it), is_set.then(|| "set".to_owned()))
+        };
         for step in &operation.steps {
             match step {
                 Step::Command(Command::SetBroker { broker, changes }) => {
@@ -126,6 +136,10 @@ impl Session {
                         quota_name(entity, key),
                         bits.map(|it| f64::from_bits(*it).to_string()),
                     ));
+                }
+                Step::AddAcls(added) => all.extend(added.iter().map(acl)),
+                Step::RemoveAcls(filter) => {
+                    all.extend(acls().filter(|it| filter.selects(it)).map(acl));
                 }
                 _ => {}
             }
@@ -180,6 +194,14 @@ impl Session {
             }
         }
     }
+}
+
+fn acl_name(acl: &Acl) -> String {
+    let (pattern, principal) = (&acl.pattern, &acl.principal);
+    format!(
+        "ACL {} {principal} {} on {}:{}:{}",
+        acl.permission, acl.operation, pattern.resource, pattern.kind, pattern.name
+    )
 }
 
 fn quota_name(entity: &QuotaEntity, key: &str) -> String {

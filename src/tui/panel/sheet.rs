@@ -2,7 +2,8 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::rehearsal::Review;
+use crate::command::units::show_duration;
+use crate::rehearsal::debrief::page::{Page, Role};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::clock;
@@ -28,7 +29,7 @@ pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
         let share = f64::from(objective.share_ppm) / 1e4;
         say(&format!(
             "Objective: {share} % of records are acknowledged within {}.",
-            objective.within
+            show_duration(objective.within)
         ));
     }
     if let Some(rehearsal) = scene.session.rehearsal() {
@@ -85,33 +86,19 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
     let review = scene.model.view().shift.review.as_ref();
-    let markdown = review.map_or_else(|| debrief.markdown(), Review::markdown);
-    let mut source = markdown.lines().peekable();
-    while let Some(line) = source.next() {
-        // The columns of the comparison are aligned, and need their headings.
-        let is_table_header = source.peek().is_some_and(|next| *next == "|---|---|");
-        if is_table_header || line.starts_with("```") {
-            continue;
-        }
-        let (words, style) = match line.trim_start_matches('#') {
-            heading if heading.len() < line.len() => (heading.trim(), styles.text.strong),
-            plain if plain.starts_with("|---") => continue,
-            plain => (plain, styles.text.plain),
+    for (role, words) in Page::of(debrief, review).lines() {
+        let style = match role {
+            Role::Title | Role::Heading => styles.text.strong,
+            _ => styles.text.plain,
         };
-        let columns = || Some(words.strip_prefix('|')?.replace('|', " "));
-        let words = table_row(words)
-            .or_else(columns)
-            .unwrap_or_else(|| words.to_owned());
-        lines.extend(wrapped(&words, width, style));
+        let indent = text::width(role.mark());
+        let mut mark = role.mark();
+        let parts = text::fold(&text::visible(&words), width.saturating_sub(indent)).into_iter();
+        let parts =
+            parts.map(|it| format!("{:1$}{it}", std::mem::take(&mut mark), usize::from(indent)));
+        lines.extend(text::styled(parts.collect(), style));
     }
     lines
-}
-
-/// `| lost | 3 |` as a row of a table on a screen.
-fn table_row(line: &str) -> Option<String> {
-    let inside = line.strip_prefix("| ")?.strip_suffix(" |")?;
-    let (what, count) = inside.split_once(" | ").filter(|it| !it.1.contains('|'))?;
-    Some(format!("{what:<36}{count:>12}"))
 }
 
 /// Text with paragraphs.

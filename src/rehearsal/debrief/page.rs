@@ -1,0 +1,137 @@
+//! The lines of a debrief, apart from their format: Markdown, or plain text for a terminal.
+
+use crate::text::strings::{append, escaped};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Title,
+    Heading,
+    Text,
+    Item,
+    /// The cause of the line before.
+    Link,
+    /// Shown as it is: a command.
+    Code,
+    /// A table row, with padded cells between `|`.
+    Row,
+    /// Syntax that only Markdown needs.
+    Markup,
+}
+
+impl Role {
+    /// What precedes a line's text in every format.
+    pub(crate) const fn mark(self) -> &'static str {
+        match self {
+            Self::Item => "- ",
+            Self::Link => "  ← ",
+            _ => "",
+        }
+    }
+}
+
+/// Lines without control characters or Markdown escapes.
+#[derive(Default)]
+pub(crate) struct Page(Vec<(Role, String)>);
+
+impl Page {
+    pub(super) fn push(&mut self, role: Role, text: impl AsRef<str>) {
+        self.0.push((role, escaped(text.as_ref())));
+    }
+
+    pub(super) fn item(&mut self, text: impl AsRef<str>) {
+        self.push(Role::Item, text);
+    }
+
+    pub(super) fn paragraph(&mut self, text: impl AsRef<str>) {
+        self.space();
+        self.push(Role::Text, text);
+    }
+
+    pub(super) fn heading(&mut self, text: &str) {
+        self.space();
+        self.push(Role::Heading, text);
+        self.space();
+    }
+
+    /// Ends a block with one empty line.
+    pub(super) fn space(&mut self) {
+        if (self.0.last()).is_some_and(|it| it.0 != Role::Text || !it.1.is_empty()) {
+            self.push(Role::Text, "");
+        }
+    }
+
+    /// The first row is the header. Cells are ASCII.
+    pub(super) fn table<const N: usize>(&mut self, rows: &[[String; N]]) {
+        let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
+        let widths: [usize; N] = std::array::from_fn(width);
+        for (index, row) in rows.iter().enumerate() {
+            let cells = row.iter().zip(widths);
+            let cells: Vec<_> = cells.map(|(it, width)| format!("{it:width$}")).collect();
+            self.push(Role::Row, cells.join("|"));
+            if index == 0 {
+                let rule = widths.map(|width| "-".repeat(width)).join("|");
+                self.push(Role::Markup, format!("|{rule}|"));
+            }
+        }
+    }
+
+    /// The lines for a terminal, without their marks.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (Role, String)> {
+        self.0.iter().filter_map(|(role, text)| match role {
+            Role::Markup => None,
+            Role::Row => Some((*role, text.replace('|', " ").trim_end().to_owned())),
+            _ => Some((*role, text.clone())),
+        })
+    }
+
+    pub(crate) fn plain(&self) -> String {
+        let lines = self
+            .lines()
+            .map(|(role, text)| [role.mark(), &text, "\n"].concat());
+        lines.collect()
+    }
+
+    pub(crate) fn markdown(&self) -> String {
+        let mut markdown = String::new();
+        for (role, text) in &self.0 {
+            let line = match role {
+                Role::Title => format!("# {}", literal(text)),
+                Role::Heading => format!("## {text}"),
+                Role::Text | Role::Item | Role::Link => literal(text),
+                Role::Row => format!("|{text}|"),
+                Role::Code | Role::Markup => text.clone(),
+            };
+            append(&mut markdown, format_args!("{}{line}\n", role.mark()));
+        }
+        markdown
+    }
+}
+
+/// Text that Markdown renders as written: no HTML, links, emphasis or headings. Simple code spans
+/// stay code.
+fn literal(text: &str) -> String {
+    let has_code = text.matches('`').count().is_multiple_of(2) && !text.contains("``");
+    let is_word = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
+    let (mut markdown, mut in_code) = (String::new(), false);
+    for (at, c) in text.char_indices() {
+        let (before, after) = (&text[..at], &text[at + c.len_utf8()..]);
+        match c {
+            '`' if has_code => {
+                in_code = !in_code;
+                markdown.push(c);
+            }
+            _ if in_code => markdown.push(c),
+            '<' => markdown.push_str("&lt;"),
+            '>' => markdown.push_str("&gt;"),
+            '&' => markdown.push_str("&amp;"),
+            '_' if is_word(before.chars().next_back()) && is_word(after.chars().next()) => {
+                markdown.push(c);
+            }
+            ']' if after.starts_with(['(', '[', ':']) => markdown.extend(['\\', c]),
+            '#' if before.trim_end().is_empty() => markdown.extend(['\\', c]),
+            '\\' | '`' | '*' | '_' | '~' | '|' => markdown.extend(['\\', c]),
+            _ => markdown.push(c),
+        }
+    }
+    markdown
+}
