@@ -13,6 +13,7 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::transport::ClientTransport;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::Simulation;
+use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Disconnect, Exception, MemberLoss, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
@@ -40,6 +41,14 @@ impl Process {
             Self::Producer(it) => simulation.focus().has_producer(it),
             Self::Consumer(it) => simulation.focus().has_consumer(it, simulation.config()),
             Self::Controller | Self::Broker(_) => true,
+        }
+    }
+
+    pub(crate) const fn client(self) -> Option<ClientIndex> {
+        match self {
+            Self::Producer(it) => Some(ClientIndex::Producer(it)),
+            Self::Consumer(it) => Some(ClientIndex::Consumer(it)),
+            Self::Controller | Self::Broker(_) => None,
         }
     }
 }
