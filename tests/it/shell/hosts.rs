@@ -259,3 +259,19 @@ fn rollout_status_waits_for_an_operators_deploy() {
     ));
     assert_eq!(shell.0.now().since(asked).as_millis(), 30_000);
 }
+
+#[test]
+fn a_repeated_resize_keeps_the_file_that_filled_the_disk() {
+    let text = "scenario = { title = 'disk', duration = '1m' }\n\
+                cluster = { brokers = 3, disk-size = '100GiB', disk-used = '60GiB' }\n\
+                topic = [{ name = 't' }]\nproducer = [{ name = 'idle' }]";
+    let (name, text) = ("disk".to_owned(), text.to_owned());
+    let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
+    let mut shell = Shell(Session::open(loaded.expect("valid"), Memory::ForwardsOnly));
+    for line in ["disk full 2", "disk resize 2 200G", "disk resize 2 200G"] {
+        shell.ok(line);
+        shell.pass(1);
+    }
+    // The file took the 40 GiB that were free.
+    shell.shows("ssh kafka-2 df -h", "200G   100G");
+}

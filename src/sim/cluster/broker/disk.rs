@@ -202,14 +202,13 @@ impl Cluster {
     }
 
     pub(crate) fn resize_disk(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, size: u64) {
-        let is_full = size <= self.disk_used(at);
-        let filler = self.disk_filler(at);
+        let (used, filler) = (self.disk_used(at), self.disk_filler(at));
         let disk = &mut self.brokers[at.index()].disk;
-        // A volume can only grow. Any other size stands for a new one, with only Kafka's data.
-        disk.filler = filler.filter(|_| disk.capacity.size.is_some_and(|it| it < size));
+        // A size that the file would fill stands for a new volume, with only Kafka's data.
+        disk.filler = filler.filter(|&it| disk.capacity.size.is_some() && used + it < size);
         (disk.capacity.size, disk.headroom, disk.space) = (Some(size), 0, Space::Free);
         self.has_exit_causes = true;
-        if is_full {
+        if size <= used {
             self.fill_disk(ctx, at);
         }
     }
