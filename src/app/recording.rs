@@ -27,6 +27,7 @@ use crate::scenario::select;
 use crate::scenario::{Loaded, Overrides};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::strings::escaped;
 use crate::tui::pace::Speed;
 use crate::tui::settings::Settings;
 
@@ -109,6 +110,9 @@ pub(crate) fn execute(request: &Request, options: &Options) -> Result<Exit, Exit
     let written = stream.write_all(&bytes).and_then(|()| stream.flush());
     written.map_err(|cause| unwritten_to(request.output.as_deref(), &cause))?;
     stream.commit().map_err(unwritten)?;
+    if let Some(path) = &request.output {
+        print_error(&format!("wrote {}", escaped(&path.to_string_lossy())));
+    }
     Ok(Exit::Held)
 }
 

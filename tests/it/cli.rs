@@ -464,6 +464,20 @@ fn a_recording_lasts_as_long_as_its_speed_says() {
 }
 
 #[test]
+fn a_recording_names_its_file_on_standard_error() {
+    let folder = Folder::new(&[("quiet.toml", QUIET)]);
+    let to_file = folder.kdrill(&["record", "quiet.toml", "--to", "1s", "-o", "quiet.cast"]);
+    assert_eq!(
+        [stdout(&to_file), stderr(&to_file)],
+        ["", "wrote quiet.cast\n"]
+    );
+    assert_eq!(
+        stderr(&folder.kdrill(&["record", "quiet.toml", "--to", "1s"])),
+        ""
+    );
+}
+
+#[test]
 fn a_wrong_line_of_a_key_script_is_named() {
     let folder = Folder::new(&[("quiet.toml", QUIET), ("demo.keys", "press space\njump\n")]);
     let recorded = folder.kdrill(&["record", "quiet.toml", "--keys", "demo.keys"]);

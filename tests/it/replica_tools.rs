@@ -161,3 +161,28 @@ fn moving_and_electing_prints_what_the_real_tools_print() {
     go_on(&mut session, 42.0);
     compare(&mut session, &[("100-dead-describe-elected", DESCRIBE)]);
 }
+
+#[test]
+fn many_failed_elections_are_only_named() {
+    let mut session = cluster();
+    let grow = "kafka-topics.sh --create --topic more --replica-assignment 3:1,3:2,3:1";
+    session.command(grow).expect("it runs");
+    go_on(&mut session, 2.0);
+    session.command("broker kill 3").expect("it runs");
+    go_on(&mut session, 12.0);
+    let all = "kafka-leader-election.sh --election-type preferred --all-topic-partitions";
+    let output = printed(&mut session, all);
+    // Broker 3 is the preferred leader of events-2, single-0 and the three new partitions.
+    let lines: Vec<_> = output.split("; ").collect();
+    assert!(
+        lines[..2]
+            .iter()
+            .all(|it| it.starts_with("Error completing")),
+        "{output}"
+    );
+    let rest = [
+        "# kdrill: also failed: more-0, more-1, more-2",
+        "5 replica(s) could not be elected",
+    ];
+    assert_eq!(lines[2..], rest);
+}

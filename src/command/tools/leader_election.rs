@@ -1,10 +1,11 @@
 //! `kafka-leader-election.sh`: flags, parser, rendering and output
 //! (`LeaderElectionCommand`).
 //!
-//! Simplification: of an election that fails the count of failures and the stack trace are left
-//! out.
+//! Simplification: a failed election has no stack trace, and only its first failures have a line
+//! each.
 
 use crate::compact::Sort;
+use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ElectionType};
 use crate::sim::ids::TopicPartition;
@@ -18,6 +19,9 @@ use crate::text::strings::append;
 
 const USAGE: &str = "usage: kafka-leader-election.sh --election-type preferred|unclean \
                      (--topic TOPIC --partition N | --all-topic-partitions)";
+
+/// Further failures are only named: each exception takes three rows of a small screen.
+const FAILURES_SHOWN_MAX: usize = 2;
 
 const ONE_SELECTION: &str = "One and only one of the following options is required: topic, \
                              all-topic-partitions, path-to-json-file";
@@ -196,29 +200,37 @@ pub(crate) fn outcome(
             format_args!("Valid replica already elected for partitions {noop}\n"),
         );
     }
-    let failures = planned.iter().filter_map(|(partition, outcome)| {
-        let error = outcome.error()?;
-        let name = simulation.config().partition_name(*partition);
-        let class = error.exception().qualified_name();
-        let words = format!("{class}: {}", error.default_message());
-        Some(failure(election, &name, &words))
+    let failed = planned.iter().filter_map(|(partition, outcome)| {
+        Some((
+            simulation.config().partition_name(*partition),
+            outcome.error()?,
+        ))
     });
-    let failures: Vec<_> = failures.collect();
-    if failures.is_empty() {
+    let (names, errors): (Vec<_>, Vec<_>) = failed.unzip();
+    if names.is_empty() {
         return Ok(text);
     }
-    if text.is_empty() {
-        return Err(failures.join("; "));
+    let line = |(name, error): (&String, &ErrorCode)| {
+        let class = error.exception().qualified_name();
+        failure(
+            election,
+            name,
+            &format!("{class}: {}", error.default_message()),
+        )
+    };
+    let shown = names.iter().zip(&errors).take(FAILURES_SHOWN_MAX);
+    let mut lines: Vec<_> = shown.map(line).collect();
+    if let rest @ [_, ..] = &names[lines.len()..] {
+        lines.push(format!("# kdrill: also failed: {}", rest.join(", ")));
     }
-    append(
-        &mut text,
-        format_args!(
-            "{}\n{} replica(s) could not be elected\n",
-            failures.join("\n"),
-            failures.len()
-        ),
-    );
-    Ok(text)
+    if !text.is_empty() || names.len() > FAILURES_SHOWN_MAX {
+        lines.push(format!("{} replica(s) could not be elected", names.len()));
+    }
+    if text.is_empty() {
+        // A problem has one line.
+        return Err(lines.join("; "));
+    }
+    Ok(format!("{text}{}\n", lines.join("\n")))
 }
 
 fn failure(election: ElectionType, partition: &str, words: &str) -> String {
