@@ -69,7 +69,8 @@ pub const REFERENCE: &[(&str, &str)] = &[
     ),
     (
         "ssh HOST [COMMAND]",
-        "Choose the shell's host, for systemctl, journalctl, log files, df, du and iostat",
+        "Choose the shell's host, for systemctl, journalctl, log files, df, du, iostat, ping, nc, \
+         dig and openssl",
     ),
     (
         "kubectl|docker COMMAND",

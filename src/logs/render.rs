@@ -10,6 +10,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use super::templates::Template;
 use super::{is_client_start, settings};
 use crate::command::tools::common::uuid;
+use crate::command::tools::properties::{CLIENT_PORT as PORT, broker_ip as ip};
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
@@ -18,7 +19,6 @@ use crate::sim::log_event::{BrokerEvent, LISTED_MAX, LogEntry, LogEvent, Member,
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
-const PORT: u16 = 9092;
 /// 9999-12-31, the last day that has a four-digit year.
 const EPOCH_MS_MAX: u64 = 253_402_300_799_999;
 
@@ -194,7 +194,7 @@ impl Writer<'_> {
     }
 
     fn epoch_ms(&self, at: SimTime) -> u64 {
-        (self.config.start_epoch_ms.max(0) as u64 + at.as_millis()).min(EPOCH_MS_MAX)
+        (self.simulation.epoch_ms(at) as u64).min(EPOCH_MS_MAX)
     }
 
     /// A Java client's `LogContext`.
@@ -242,8 +242,4 @@ fn list<T: Copy>(items: &[T], name: impl Fn(T) -> String) -> String {
     let shown = items.iter().take(LISTED_MAX).map(|&it| name(it));
     let more = (items.len() > LISTED_MAX).then(|| "...".to_owned());
     shown.chain(more).collect::<Vec<_>>().join(", ")
-}
-
-fn ip(broker: BrokerIndex) -> String {
-    format!("10.0.0.{}", broker.0 + 1)
 }

@@ -3,6 +3,14 @@
 use super::log::CommandLog;
 use super::operator::Mode;
 
+/// Where the replies that arrive during a `wait` are shown.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Replies {
+    #[default]
+    InOutput,
+    InConsole,
+}
+
 /// What the operator has done. It survives a rewind.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Attempt {
@@ -14,6 +22,7 @@ pub(crate) struct Attempt {
     pub(crate) is_unscored: bool,
     /// The cause was shown, so no diagnosis counts any more.
     pub(crate) is_revealed: bool,
+    pub(crate) replies: Replies,
     /// Shown instead of the name of an incident that kdrill chose, which would give the cause away.
     pub(crate) alias: Option<&'static str>,
     /// The command that opens the same incident.

@@ -13,11 +13,16 @@ impl Clock {
         let Some(start) = self.0 else {
             return format!("{seconds:.1} s");
         };
-        number::time_of_day(start.max(0) + (seconds * 1e6).round() as i64 / 1_000)
+        number::time_of_day(start + (seconds * 1e6).round() as i64 / 1_000)
     }
 
     /// `HH:MM:SS` in UTC, or `12.500s`.
     pub(crate) fn time(self, at: SimTime) -> String {
         (self.0).map_or_else(|| at.to_string(), |_| self.show(at.as_seconds()))
+    }
+
+    /// `HH:MM:SS` in UTC, or `12.5s`.
+    pub(crate) fn moment(self, at: SimTime) -> String {
+        (self.0).map_or_else(|| number::moment(at), |_| self.time(at))
     }
 }

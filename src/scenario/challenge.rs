@@ -7,11 +7,11 @@ use std::sync::Arc;
 use super::Loaded;
 use crate::command::Names;
 use crate::insight::expect::spec::Spec;
-use crate::insight::metrics::pattern;
 use crate::sim::deploy::{ApplicationChanges, Deploy, Target};
 use crate::sim::operation::Operation;
 use crate::sim::operation::meaning::Meaning;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::pattern;
 use limit::Limit;
 
 /// The `[challenge]` table of a scenario, whose expectations are the goals.

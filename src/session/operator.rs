@@ -10,7 +10,7 @@ use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::{self, show_duration};
 use crate::command::{self, CommandProblem};
 use crate::compact::Sort;
-use crate::rehearsal::attempt::Attempt;
+use crate::rehearsal::attempt::{Attempt, Replies};
 use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind, Scheduled};
 use crate::rehearsal::operator::{CAUSES, STOP_TIMEOUT, TEAMS};
@@ -57,11 +57,16 @@ impl Session {
 
     /// How times are shown: in operator mode, as in logs and tools.
     pub(crate) fn clock(&self) -> Clock {
-        Clock((self.mode() == Mode::Operator).then_some(self.scenario.config.start_epoch_ms))
+        Clock((self.mode() == Mode::Operator).then(|| self.simulation.epoch_ms(SimTime::ZERO)))
     }
 
     pub(crate) const fn attempt(&self) -> &Attempt {
         &self.attempt
+    }
+
+    /// The front end shows [`Session::completions`] itself from now on.
+    pub(crate) const fn attach_console(&mut self) {
+        self.attempt.replies = Replies::InConsole;
     }
 
     /// The cause has been shown: a diagnosis no longer counts.
@@ -132,7 +137,8 @@ impl Session {
         // The shell reports an interruption.
         let _stopped = self.advance_until("waiting", target, Stride::Samples, &is_decided);
         let mut text = format!("waited until {}", self.clock().time(self.now()));
-        for (at, message) in self.completions().filter(|(at, _)| from < *at) {
+        let lists = self.attempt.replies == Replies::InOutput;
+        for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {
             let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
             append(
                 &mut text,

@@ -140,7 +140,8 @@ impl Session {
             let times = times(at_ms, span_ms, step_ms, steps.min(affordable));
             query.history(&store, times.take_while(is_running), work)
         };
-        let chart = |history: &Matrix| render::charts(history, &|at| monitor.time_of(at));
+        let show_time = |at| self.clock().moment(monitor.time_of(at));
+        let chart = |history: &Matrix| render::charts(history, &show_time);
         let is_empty = matches!(&value, Value::Vector(it) if it.is_empty());
         let mut text = match value {
             Value::String(text) => render::line(&text),
@@ -154,7 +155,7 @@ impl Session {
             }
         };
         let interval = SimSpan::from_millis(step_ms as u64);
-        text += &render::footer(now, interval, since);
+        text += &render::footer(now, interval, since, self.clock());
         Ok(text + &self.notes(expr, &names, is_empty))
     }
 

@@ -71,6 +71,11 @@ pub(super) fn refusal(name: &str) -> Option<Stop> {
     Some(unsupported(format!("`{name}` is not simulated; {instead}")))
 }
 
+/// A word of a command's usage in the reference.
+fn word((usage, _): &(String, String), index: usize) -> Option<&str> {
+    usage.split(' ').nth(index)
+}
+
 impl Machine<'_> {
     /// Shortens the grammar's answer to an unknown word, and offers an operator no fault.
     pub(super) fn unknown(&self, stop: Stop, words: &[String]) -> Stop {
@@ -80,22 +85,19 @@ impl Machine<'_> {
         };
         let is_unknown =
             matches!(problem.kind, Kind::UnknownCommand(it) if it != Resembles::KafkaTool);
-        let usages = if is_operator {
-            command::operator_reference
-        } else {
-            command::reference
-        };
-        let word = |usage: &str, at| usage.split(' ').nth(at).map(str::to_owned);
-        let has_verb = |it: &(String, String)| it.0.split(' ').next() == Some(name);
         if !is_unknown && (words.len() > 1 || !is_operator || super::tool::is_tool(name)) {
             return stop;
         }
-        if command::reference().iter().any(has_verb) {
-            let own = usages().into_iter().filter(has_verb);
-            let verbs: Vec<_> = own.filter_map(|it| word(&it.0, 1)).collect();
-            let verbs: Vec<_> = verbs.iter().map(String::as_str).collect();
+        let has_verb = |it: &(String, String)| word(it, 0) == Some(name);
+        let mut usages = command::reference();
+        let is_verb = usages.iter().any(has_verb);
+        if is_operator {
+            usages = command::operator_reference();
+        }
+        if is_verb && is_operator {
+            let own = usages.iter().filter(|it| has_verb(it));
+            let verbs: Vec<_> = own.filter_map(|it| word(it, 1)).collect();
             let hint = match verbs.first() {
-                _ if !is_operator => return stop,
                 None => "it is only available in practice mode".to_owned(),
                 Some(it) if it.starts_with(char::is_lowercase) => {
                     format!("expected {}", listed(&verbs, "or"))
@@ -104,13 +106,12 @@ impl Machine<'_> {
             };
             return Stop::Refused(problem.clone().hint(hint));
         }
-        if !is_unknown {
+        if is_verb || !is_unknown {
             return stop;
         }
-        let verbs: Vec<_> = usages().iter().filter_map(|it| word(&it.0, 0)).collect();
+        let verbs = usages.iter().filter_map(|it| word(it, 0));
         let others = "diagnose escalate grep logs query wait".split(' ');
-        let known =
-            (verbs.iter().map(String::as_str)).chain(OFFERED.split_whitespace().chain(others));
+        let known = verbs.chain(OFFERED.split_whitespace().chain(others));
         let is_typo =
             |it: &&str| it.len() > 3 && strsim::damerau_levenshtein(it, name) <= 1 + name.len() / 8;
         let (message, range) = (&problem.detail.message, problem.detail.range.clone());

@@ -27,13 +27,13 @@ pub(super) fn duration(text: &str) -> Result<SimSpan, String> {
 }
 
 pub(super) fn epoch_ms(simulation: &Simulation, at: SimTime) -> i64 {
-    simulation.config().start_epoch_ms.max(0) + at.as_millis() as i64
+    simulation.epoch_ms(at)
 }
 
 /// Milliseconds since 1970 of a time such as `10 min ago`, `-1h`, `5m`, `today` or `12:30`.
 pub(super) fn instant(text: &str, simulation: &Simulation) -> Result<i64, String> {
     super::expand::check_set(&[text])?;
-    let now = epoch_ms(simulation, simulation.now());
+    let now = simulation.epoch_ms(simulation.now());
     let today = now - now % DAY_MS;
     let relative = text.trim_end_matches(" ago").trim_start_matches('-');
     let found = match text {

@@ -356,7 +356,7 @@ impl Machine<'_> {
     }
 
     fn time_of(&self, at: SimTime, pattern: &str) -> String {
-        clock::format(clock::epoch_ms(self.backend.simulation(), at), pattern)
+        clock::format(self.backend.simulation().epoch_ms(at), pattern)
     }
 
     fn age_of(&self, at: SimTime) -> String {

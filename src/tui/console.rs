@@ -109,6 +109,10 @@ impl Console {
         }
     }
 
+    pub(super) const fn width(&self) -> u16 {
+        self.size.width
+    }
+
     /// The numbers of rows above and below the visible ones.
     pub(super) fn hidden(&self) -> (usize, usize) {
         let rows: usize = self.blocks.iter().map(|it| it.rows.len()).sum();

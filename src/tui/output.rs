@@ -1,9 +1,15 @@
-//! Lays out a command's output: prose wraps; a table loses its padding, then scrolls sideways.
+//! Lays out a command's output: prose wraps; a table loses its padding, then wraps a last column
+//! of prose, and otherwise scrolls sideways.
 
 use crate::tui::text;
 
 /// Columns that one key press scrolls sideways.
 pub(super) const SIDEWAYS_CELLS: u16 = 20;
+/// A last column with this many words in a cell is prose.
+const PROSE_WORDS_MIN: usize = 4;
+/// With less room in its column, prose moves below its row and is indented.
+const PROSE_CELLS_MIN: usize = 30;
+const PROSE_INDENT: &str = "    ";
 
 /// The rows of `output` in `width` columns. Only the rows of a table can be wider.
 pub(super) fn rows(output: &str, width: u16) -> Vec<String> {
@@ -23,8 +29,43 @@ fn block_rows(block: &[&str], width: u16) -> Vec<String> {
     if fits(&lines) || !lines.iter().any(has_columns) {
         return lines.iter().flat_map(|it| text::fold(it, width)).collect();
     }
-    let roomy = Some(without_padding(&lines, 2)).filter(fits);
-    roomy.unwrap_or_else(|| without_padding(&spaced(1), 1))
+    let roomy = without_padding(&lines, 2);
+    if fits(&roomy) {
+        return roomy;
+    }
+    with_prose_wrapped(&roomy, width).unwrap_or_else(|| without_padding(&spaced(1), 1))
+}
+
+/// Wraps the last column, if it is prose in a line that is too wide.
+fn with_prose_wrapped(lines: &[String], width: u16) -> Option<Vec<String>> {
+    let is_wide = |line: &&String| text::width(line) > width;
+    let cells = lines
+        .iter()
+        .filter(is_wide)
+        .filter_map(|it| it.rsplit_once("  "));
+    let prose = cells.filter(|it| it.1.split(' ').count() >= PROSE_WORDS_MIN);
+    let start = prose.map(|it| it.0.len() + 2).max()?;
+    let is_beside = start + PROSE_CELLS_MIN <= width.into();
+    let indent = if is_beside {
+        " ".repeat(start)
+    } else {
+        PROSE_INDENT.to_owned()
+    };
+    let mut rows = Vec::new();
+    for line in lines {
+        let parts = line
+            .split_at_checked(start)
+            .filter(|it| is_wide(&line) && it.0.ends_with("  "));
+        let Some((head, prose)) = parts else {
+            rows.push(line.clone());
+            continue;
+        };
+        let mut prose = text::wrap(prose, width.saturating_sub(indent.len() as u16)).into_iter();
+        let beside = is_beside.then(|| prose.next()).flatten();
+        rows.push(beside.map_or_else(|| head.trim_end().to_owned(), |it| format!("{head}{it}")));
+        rows.extend(prose.map(|it| format!("{indent}{it}")));
+    }
+    Some(rows)
 }
 
 /// Narrows each run of columns that are blank in all lines to `gap`, which keeps the alignment.

@@ -30,7 +30,7 @@ use crate::tui::settings::{Switch, meant, words};
 use crate::tui::shell::{Exit, Launch, Outcome};
 use crate::tui::theme::Charset;
 use crate::tui::view::View;
-use crate::tui::{busy, clock, draw, panel, text};
+use crate::tui::{busy, draw, panel, text};
 
 use changes::Changes;
 
@@ -124,7 +124,7 @@ impl Teller<'_> {
         let (name, origin, end) = (
             text::visible(session.shown_name()),
             panel::header::origin(session),
-            clock::time(session, session.end()),
+            session.clock().time(session.end()),
         );
         writeln!(self.out, "{name}, {origin}, runs until {end}")?;
         // Not the dashboard's sheet: that names keys.
@@ -233,7 +233,7 @@ impl Teller<'_> {
         let mut lines: Vec<_> = text.lines().collect();
         match session.watch() {
             Some(watch) if watch.follows_from.is_none() => {
-                let now = clock::time(session, session.now());
+                let now = session.clock().time(session.now());
                 writeln!(self.out, "{now} every {}:", watch.every)?;
             }
             _ => {
@@ -358,7 +358,7 @@ impl Teller<'_> {
 
     fn pace(&mut self, msg: Msg) -> io::Result<()> {
         self.apply(msg);
-        let now = clock::time(&self.run.session, self.run.session.now());
+        let now = self.run.session.clock().time(self.run.session.now());
         let speed = self.run.model.pace.speed.name();
         let state = if self.run.is_moving() {
             "running"
@@ -424,7 +424,7 @@ impl Teller<'_> {
         writeln!(
             self.out,
             "{} {}{of}: {value}",
-            clock::time(scene.session, scene.now()),
+            scene.session.clock().time(scene.now()),
             scene.pane_name(pane)
         )
     }

@@ -12,7 +12,6 @@ use crate::insight::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::time::SimTime;
-use crate::tui::clock;
 use crate::tui::msg::Trouble;
 use crate::tui::widget::timeline::{Mark, MarkKind};
 
@@ -115,7 +114,7 @@ pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble>
 /// What is said on arrival.
 pub fn words(session: &Session, at: SimTime) -> String {
     let ahead = session.change_times().into_iter().filter(|it| at < *it);
-    let (ahead, at) = (ahead.count(), clock::time(session, at));
+    let (ahead, at) = (ahead.count(), session.clock().time(at));
     match ahead {
         0 => format!("at {at}"),
         1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),

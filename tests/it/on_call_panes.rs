@@ -59,16 +59,24 @@ load = [{ topic = "pay", rate = 7, transaction = { every = "50s" } }]
 "#;
 
 fn on_call(profile: &str) -> Session {
-    let (name, text) = ("night".to_owned(), NIGHT.replace("PROFILE", profile));
+    begin_with(NIGHT.replace("PROFILE", profile))
+}
+
+fn begin_with(text: String) -> Session {
+    let name = "night".to_owned();
     let loaded = scenario::open(Source::Text { name, text }, &Overrides::default());
     begin(&loaded.unwrap(), Some(kdrill::rehearsal::Mode::Operator)).unwrap()
 }
 
 fn stage(profile: &str, size: (u16, u16)) -> Stage {
+    stage_of(on_call(profile), size).at(25.0)
+}
+
+fn stage_of(session: Session, size: (u16, u16)) -> Stage {
     let mut stage = Stage::new("full-buffer", size);
     let settings = stage.run.model.settings.clone();
-    stage.run = Run::new(on_call(profile), settings, Speed::REAL, Origin::CommandLine);
-    stage.at(25.0)
+    stage.run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    stage
 }
 
 /// The line of a pane's table that begins with this name.
@@ -217,6 +225,78 @@ fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
         .shows("Ongoing")
         .lacks("Buffer fill");
     stage.type_in("i").shows("describe-producers");
+}
+
+#[test]
+fn the_paged_producer_leads_a_table_that_says_how_many_rows_it_hides() {
+    // `shop` has the fullest buffer, but the page names `payer`, between two scrapes.
+    let paged = "up{producer='payer'} and on () vector(time() % 3600) >= 22";
+    let text = NIGHT
+        .replace("PROFILE", "jmx")
+        .replace("vector(time() % 3600) >= 20", paged)
+        .replace(
+            "evaluation-interval = \"5s\"",
+            "evaluation-interval = \"1s\"",
+        );
+    let stage = stage_of(begin_with(text), SMALL);
+    assert_eq!(stage.run.session.now(), seconds(22.0));
+    let (scene, area) = (stage.run.scene(), Rect::new(1, 0, 40, 2));
+    let mut buffer = Buffer::empty(Rect::new(0, 0, 41, 2));
+    panel::read(&scene, Pane::Fill, area).draw(area, &mut buffer);
+    let text = |y| (1..7).map(|x| buffer[(x, y)].symbol()).collect::<String>();
+    assert_eq!([text(0), text(1)], ["1 of 3", "payer "]);
+}
+
+#[test]
+fn the_partition_counts_are_those_of_the_alerts() {
+    for profile in ["kdrill", "strimzi", "jmx", "wikimedia"] {
+        // Both topics have one replica, so only `__transaction_state` can be under-replicated.
+        let mut stage = stage(profile, MEDIUM).at(55.0);
+        let name = "(?i)kafka_server_replicamanager_underreplicatedpartitions";
+        let count = query(&mut stage, &format!("sum({{__name__=~'{name}'}})"));
+        assert!(count > 0.0);
+        stage.shows(&format!("offline, {count} under-replicated"));
+    }
+}
+
+#[test]
+fn queries_and_the_time_bar_keep_the_wall_clock() {
+    let mut stage = stage("kdrill", SMALL);
+    let chart = stage
+        .run
+        .session
+        .command("query --chart count(up)")
+        .unwrap();
+    assert!(
+        chart.contains("03:00:00") && chart.contains("at 03:00:25,"),
+        "{chart}"
+    );
+    // The run lasts 120 s.
+    let stage = stage.type_in(":give-up\n").press(&[KeyCode::Esc]);
+    stage.shows("03:02:00").lacks("120.000s");
+}
+
+#[test]
+fn the_header_leaves_out_the_parts_of_a_page_that_do_not_fit() {
+    for width in (80..130).step_by(7) {
+        let text = NIGHT.replace("PROFILE", "jmx");
+        let text = text.replace(
+            "\"Late\"",
+            "\"UnderReplicatedPartitions\", say = \"a replica is behind\"",
+        );
+        let stage = stage_of(begin_with(text), (width, 24));
+        let screen = stage.text();
+        let header = screen.lines().next().unwrap();
+        assert!(
+            header.contains("PAGE UnderReplicatedPartitions"),
+            "{header}"
+        );
+        assert_eq!(
+            header.contains(", s"),
+            header.contains(", since 03:00:20"),
+            "{header}"
+        );
+    }
 }
 
 #[test]

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use crate::insight::metrics::registry::Scope;
 use crate::insight::metrics::sampler::ASKED_MAX;
-use crate::insight::metrics::{inventory, path, pattern};
+use crate::insight::metrics::{inventory, path};
 use crate::session::Session;
+use crate::text::pattern;
 use crate::text::strings::escaped;
 
 const HINT: &str = "`kdrill metrics SCENARIO` lists the available metrics";

@@ -1,19 +1,18 @@
 //! Picks a random incident.
 
+mod compat;
+
 use crate::compact::Sort;
-use crate::scenario::{Level, Source, library};
+use crate::scenario::{Level, library};
+
+pub use compat::pick;
 
 /// In variant 0 this incident is drawn at its released level, so that a script with `--level` and
 /// `--seed` still gets the incident that it was written for.
 const RELEASED_LEVEL: (&str, u8) = ("dark-brokers", 3);
 
-/// An incident of the library, drawn by `seed` among those of `level` (1 is the easiest); the one
-/// that came `last` only where there is no other.
-pub fn pick(seed: u64, level: Option<u8>, last: Option<&str>) -> Option<Source> {
-    pick_for(0, seed, level, last).map(Source::Embedded)
-}
-
-/// The name of the incident that [`pick`] draws for a variant.
+/// The name of a library incident, drawn by `seed` among those of `level` (1 is the easiest).
+/// It is `last` only if there is no other.
 pub(crate) fn pick_for(
     variant: u64,
     seed: u64,
@@ -69,29 +68,22 @@ const fn mixed(seed: u64) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::{Overrides, open};
-
-    fn name(source: Option<Source>) -> Option<String> {
-        match source? {
-            Source::Embedded(name) => Some(name),
-            _ => None,
-        }
-    }
+    use crate::scenario::{Overrides, Source, open};
 
     #[test]
     fn every_incident_comes_up_and_the_last_one_does_not_come_twice() {
         let drawn: std::collections::BTreeSet<_> = (0..40)
-            .filter_map(|seed| name(pick(seed, None, None)))
+            .filter_map(|seed| pick_for(0, seed, None, None))
             .collect();
         assert!(3 <= drawn.len() && drawn.len() <= library::incidents().len());
-        let last = name(pick(7, None, None)).unwrap();
-        assert_ne!(name(pick(7, None, Some(&last))), Some(last));
+        let last = pick_for(0, 7, None, None).unwrap();
+        assert_ne!(pick_for(0, 7, None, Some(&last)), Some(last));
     }
 
     #[test]
     fn a_level_is_kept() {
         for seed in 0..10 {
-            let drawn = name(pick(seed, Some(1), None)).unwrap();
+            let drawn = pick_for(0, seed, Some(1), None).unwrap();
             let scenario = open(Source::Embedded(drawn.clone()), &Overrides::default());
             assert_eq!(scenario.unwrap().level, Some(Level::Beginner), "{drawn}");
         }

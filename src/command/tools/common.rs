@@ -105,11 +105,6 @@ pub(super) fn broker_id(simulation: &Simulation, broker: BrokerIndex) -> u32 {
     simulation.config().brokers[broker.index()].id
 }
 
-/// Milliseconds since the run began, as a Unix timestamp.
-pub(super) fn epoch_ms(simulation: &Simulation, millis: u64) -> u64 {
-    simulation.config().start_epoch_ms.max(0) as u64 + millis
-}
-
 /// `1,2,3`
 pub(super) fn broker_ids(simulation: &Simulation, brokers: &[BrokerIndex]) -> String {
     joined(brokers.iter().map(|&it| broker_id(simulation, it)))

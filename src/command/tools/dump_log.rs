@@ -288,10 +288,7 @@ impl Dump<'_> {
             Some(TimestampType::LogAppendTime) => ("LogAppendTime", batch.appended),
             _ => ("CreateTime", created.unwrap_or(batch.appended)),
         };
-        format!(
-            "{clock}: {}",
-            super::common::epoch_ms(self.simulation, at.as_millis())
-        )
+        format!("{clock}: {}", self.simulation.epoch_ms(at))
     }
 }
 

@@ -11,6 +11,7 @@ use crate::kafka::error::ErrorCode;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry, OffsetTime, OffsetsInquiry};
 use crate::sim::ids::{PartitionIndex, TopicIndex, TopicPartition};
+use crate::sim::time::SimTime;
 
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
@@ -199,7 +200,7 @@ fn timed(time: OffsetTime, partition: PartitionIndex, simulation: &Simulation) -
     let found = match time {
         OffsetTime::At(millis) => {
             // A time after the scenario's `start` is a Unix timestamp.
-            let start = simulation.config().start_epoch_ms.max(0) as u64;
+            let start = simulation.epoch_ms(SimTime::ZERO) as u64;
             let millis = millis.checked_sub(start).unwrap_or(millis);
             moments.find(|(_, moment)| moment.as_millis() >= millis)
         }

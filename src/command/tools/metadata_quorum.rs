@@ -9,7 +9,7 @@ use crate::sim::Simulation;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::view::quorum::{QuorumNode, QuorumView};
 
-use super::common::{epoch_ms, uuid};
+use super::common::uuid;
 use super::query::Query;
 use crate::command::names::Names;
 use crate::command::parse::Resolver;
@@ -204,7 +204,7 @@ fn replication(quorum: &QuorumView, simulation: &Simulation) -> String {
     ];
     let row = |node: Node| {
         let lag = quorum.high_watermark.saturating_sub(node.log.end_offset);
-        let fetched = epoch_ms(simulation, node.log.fetched.as_millis()).to_string();
+        let fetched = simulation.epoch_ms(node.log.fetched).to_string();
         vec![
             node.id.to_string(),
             node.directory,

@@ -9,8 +9,10 @@ use crate::sim::Simulation;
 use crate::sim::environment::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 
+/// The address at which brokers see every client.
+pub(crate) const CLIENT_IP: &str = "10.0.1.1";
 /// The port that logs show.
-const CLIENT_PORT: u16 = 9092;
+pub(crate) const CLIENT_PORT: u16 = 9092;
 const REPLICATION_PORT: u16 = 9091;
 /// Listeners for further protocols follow the controller's port.
 const CONTROLLER_PORT: u16 = 9093;

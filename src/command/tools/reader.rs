@@ -208,9 +208,7 @@ impl Read {
             partition,
             leader,
             offset: record.offset,
-            epoch_ms: config
-                .start_epoch_ms
-                .saturating_add_unsigned(at.as_millis()),
+            epoch_ms: simulation.epoch_ms(at),
             key,
             value,
         });

@@ -6,6 +6,7 @@ use crate::sim::command::{
     AbortTransaction, Command, HangingScope, Inquiry, TransactionToAbort, TransactionsInquiry,
 };
 use crate::sim::ids::TopicPartition;
+use crate::sim::time::SimTime;
 
 use crate::command::grammar::whole;
 use crate::command::names::Names;
@@ -308,7 +309,7 @@ pub(crate) fn answer(
         }
     };
     for time in times {
-        *time = super::common::epoch_ms(simulation, *time);
+        *time = simulation.epoch_ms(SimTime::from_millis(*time)) as u64;
     }
     Ok(answer.table())
 }

@@ -1,4 +1,4 @@
-//! Wildcards in metric paths, producer names and messages.
+//! Wildcards in metric paths.
 
 use strum::VariantArray;
 
@@ -6,30 +6,10 @@ use super::path::{self, PathProblem};
 use super::registry::Scope;
 use super::{MetricId, inventory};
 use crate::sim::config::Config;
+use crate::text::pattern::matches;
 
 /// The most metrics that one pattern may match.
 const MATCHES_MAX: usize = 10_000;
-
-/// Whether all of `text` matches `pattern`, in which `*` stands for any text.
-pub(crate) fn matches(pattern: &str, text: &str) -> bool {
-    let mut pieces = pattern.split('*');
-    let (Some(first), Some(last)) = (pieces.next(), pieces.next_back()) else {
-        return pattern == text;
-    };
-    text.strip_prefix(first)
-        .and_then(|rest| skip(pieces, rest))
-        .is_some_and(|rest| rest.ends_with(last))
-}
-
-/// Whether some part of `text` matches `pattern`.
-pub(crate) fn contains(pattern: &str, text: &str) -> bool {
-    skip(pattern.split('*'), text).is_some()
-}
-
-/// What follows the pieces, if `text` has them in order.
-fn skip<'p, 't>(mut pieces: impl Iterator<Item = &'p str>, text: &'t str) -> Option<&'t str> {
-    pieces.try_fold(text, |rest, piece| Some(rest.split_once(piece)?.1))
-}
 
 /// The metrics that a path names; at least one. A `*` matches within one name or number, so
 /// `topic.*.kdrill-records-in` includes no partitions and a sum counts nothing twice.
@@ -82,16 +62,6 @@ fn matches_segments(pattern: &str, segments: &[String]) -> bool {
 mod tests {
     use super::*;
     use crate::insight::testing::config;
-
-    #[test]
-    fn a_star_matches_any_text_without_overlap() {
-        assert!(matches(
-            "producer.*.record-*",
-            "producer.a.b.record-send-rate"
-        ));
-        assert!(matches("**", ""));
-        assert!(!matches("ab*ba", "aba"));
-    }
 
     #[test]
     fn a_wildcard_stays_within_one_name_even_if_names_have_dots() {

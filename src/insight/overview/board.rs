@@ -1,7 +1,8 @@
 //! The data of the four main panes on call: figures by producer and by partition, with history.
 //!
 //! Invariant: a board is given only the simulated Prometheus, which `query` reads too, and the
-//! answers of `kafka-transactions.sh`. It changes only at a scrape, and clones share its data.
+//! answers of `kafka-transactions.sh`. Its figures change only at a scrape, and the order of its
+//! rows also when an alert fires. Clones share its data.
 
 mod figure;
 mod transactions;
@@ -42,17 +43,6 @@ pub(crate) struct Board {
     transactions: Arc<Transactions>,
     /// The rows of each [`Table`], worst first.
     rankings: Arc<[Vec<usize>]>,
-    summary: Summary,
-}
-
-/// Numbers of partitions at the latest scrape.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Summary {
-    /// Those in the cluster's metadata; 0 if no broker responded.
-    pub(crate) partitions: usize,
-    /// Those of them without a leader that responds.
-    pub(crate) offline: usize,
-    pub(crate) under_replicated: usize,
 }
 
 /// Everything that has had a series, in the order of appearance.
@@ -96,15 +86,21 @@ impl Board {
             groups: Arc::default(),
             transactions: Arc::default(),
             rankings: vec![Vec::new(); Table::VARIANTS.len()].into(),
-            summary: Summary::default(),
         }
     }
 
-    /// Evaluates every figure, if the monitor has scraped at this sample.
+    /// Follows the monitor, if it has scraped or an alert has fired at this sample.
     pub(super) fn sample(&mut self, now: SimTime, monitor: &Monitor, tool: Tool<'_>) {
-        if now < self.next_scrape {
+        if now >= self.next_scrape {
+            self.scrape(now, monitor, tool);
+        } else if monitor.firings().next_back().is_none_or(|it| it.at < now) {
             return;
         }
+        let rank = |table: &Table| self.rank(*table, monitor);
+        self.rankings = Table::VARIANTS.iter().map(rank).collect();
+    }
+
+    fn scrape(&mut self, now: SimTime, monitor: &Monitor, tool: Tool<'_>) {
         let interval = monitor.setup().scrape_interval;
         self.next_scrape = SimTime::ZERO + interval.times(now.as_nanos() / interval.as_nanos() + 1);
         let mut columns = Vec::new();
@@ -122,19 +118,13 @@ impl Board {
         let keys = self.rows(Table::Transactions).keys.iter().enumerate();
         let unstable = keys.filter(|(row, _)| self.value(Figure::LsoLag, *row) > Some(0.0));
         self.transactions = Arc::new(tool.read(unstable));
-        self.rankings = Table::VARIANTS.iter().map(|it| self.rank(*it)).collect();
-        let rows = || 0..self.len(Table::Partitions);
-        self.summary = Summary {
-            partitions: rows()
-                .filter_map(|it| self.value(Figure::Replicas, it))
-                .count(),
-            offline: rows().filter(|&it| self.is_offline(it)).count(),
-            under_replicated: rows().filter(|&it| self.is_under_replicated(it)).count(),
-        };
     }
 
     /// The largest value of each row. An unchanged column is shared with the previous scrape.
     fn column(&mut self, figure: Figure, vector: &[(Labels, f64)]) -> Arc<[f64]> {
+        if figure >= Figure::UnderReplicated {
+            return vector.iter().map(|it| it.1).collect();
+        }
         let mut series: Vec<_> = vector
             .iter()
             .filter_map(|it| Some((key(&it.0)?, it)))
@@ -158,15 +148,33 @@ impl Board {
         if figure == Figure::Lag {
             self.groups = Arc::new(groups);
         }
-        let bits = |all: &[f64]| all.iter().map(|it| it.to_bits()).collect::<Vec<_>>();
+        let bits = |it: &f64| it.to_bits();
         let previous = self.scrapes.last().map(|it| &it.columns[figure as usize]);
-        let same = previous.filter(|it| bits(it) == bits(&values));
+        let same = previous.filter(|it| it.iter().map(bits).eq(values.iter().map(bits)));
         same.map_or_else(|| values.into(), Arc::clone)
     }
 
-    fn rank(&self, table: Table) -> Vec<usize> {
+    /// The subjects of firing alerts come first, led by the one in the latest page's text.
+    fn rank(&self, table: Table, monitor: &Monitor) -> Vec<usize> {
+        let mut paged = SortedMap::new();
+        let is_firing = |rule| monitor.active(rule).is_some_and(|it| it.is_firing);
+        for firing in monitor.firings().filter(|it| is_firing(it.rule)) {
+            for (index, (labels, _)) in firing.alerts.iter().enumerate() {
+                let subject = match table {
+                    Table::Fill | Table::Wait => labels.get("producer"),
+                    Table::Partitions => labels.get("topic"),
+                    Table::Transactions => None,
+                };
+                let priority =
+                    (index == 0, firing.at).max(paged.get(&subject).copied().unwrap_or_default());
+                paged.insert(subject, priority);
+            }
+        }
         let mut rows: Vec<_> = (0..self.len(table)).collect();
-        rows.stable_sort_by_cached_key(|&row| Reverse(self.severity(table, row)));
+        rows.stable_sort_by_cached_key(|&row| {
+            let name = self.rows(table).keys[row].0.as_str();
+            Reverse((paged.get(&Some(name)).copied(), self.severity(table, row)))
+        });
         rows
     }
 
@@ -256,8 +264,14 @@ impl Board {
         self.groups.get(&row).map(String::as_str)
     }
 
-    pub(crate) const fn summary(&self) -> Summary {
-        self.summary
+    /// A total of the cluster at the latest scrape; 0 without a series.
+    pub(crate) fn total(&self, figure: Figure) -> usize {
+        self.value(figure, 0).unwrap_or(0.0) as usize
+    }
+
+    /// Whether any broker listed the partitions at the latest scrape.
+    pub(crate) fn has_metadata(&self) -> bool {
+        (0..self.len(Table::Partitions)).any(|it| self.value(Figure::Replicas, it).is_some())
     }
 
     pub(crate) fn transactions(&self) -> &Transactions {

@@ -1,6 +1,7 @@
 //! The lines of the controller, brokers and coordinators.
 
 use super::{PORT, Writer, ip, list};
+use crate::command::tools::properties::CLIENT_IP;
 use crate::insight::names;
 use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::hash::coordinator_partition;
@@ -12,8 +13,6 @@ use crate::sim::log_event::{
     Transition,
 };
 
-/// The address of every client.
-const CLIENT_IP: &str = "10.0.1.1";
 /// An idle controller appends a record this often.
 const IDLE_RECORD_MS: u64 = 500;
 pub(super) const CLOSED: &str = "the consumer is being closed";

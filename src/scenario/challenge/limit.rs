@@ -1,6 +1,5 @@
 //! A challenge's bounds on settings, and how the settings are read.
 
-use crate::insight::metrics::pattern;
 use crate::insight::names;
 use crate::kafka::config::catalog::{Component, Pairs};
 use crate::kafka::config::shown;
@@ -10,6 +9,7 @@ use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::text::number;
+use crate::text::pattern;
 
 /// librdkafka's keys for which 0 means no limit.
 const UNLIMITED_AT_ZERO: [&str; 3] = [

@@ -5,7 +5,6 @@ use crate::insight::expect::expectation::{
     Bound, Check, EventCheck, EventKind, Expectation, Harm, MetricCheck, Reduce, Window,
 };
 use crate::insight::expect::spec::{Across, Options, Spec, event_kinds};
-use crate::insight::metrics::pattern;
 use crate::kafka::exception::ExceptionClass;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -15,6 +14,7 @@ use crate::sim::fact::ErrorClass;
 use crate::sim::fact::exception::AUTHENTICATION_SUBCLASSES;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::pattern;
 use crate::text::strings::{append, listed, nearest};
 
 use super::{World, conflicts_with_at, metric};

@@ -4,6 +4,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::compact::{Sort, SortedSet};
 use crate::promql::{Labels, Matrix};
+use crate::rehearsal::clock::Clock;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::text::strings::{append, escaped};
@@ -28,13 +29,13 @@ pub(super) fn value(value: f64) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-pub(super) fn footer(now: SimTime, interval: SimSpan, since: SimTime) -> String {
-    let (interval, at) = (number::span(interval), number::moment(now));
+pub(super) fn footer(now: SimTime, interval: SimSpan, since: SimTime, clock: Clock) -> String {
+    let (interval, at) = (number::span(interval), clock.moment(now));
     match since {
         SimTime::ZERO => format!("\nat {at}, scraped every {interval}\n"),
         _ => format!(
             "\nat {at}, scraped every {interval} from {}\n",
-            number::moment(since)
+            clock.moment(since)
         ),
     }
 }
@@ -143,7 +144,7 @@ fn scale(points: &[(i64, f64)], rows: usize) -> (f64, f64, impl Fn(f64) -> usize
 }
 
 /// One chart per series, all over the same time.
-pub(super) fn charts(history: &Matrix, time_of: &dyn Fn(i64) -> SimTime) -> String {
+pub(super) fn charts(history: &Matrix, show_time: &dyn Fn(i64) -> String) -> String {
     let times: SortedSet<_> = history
         .iter()
         .flat_map(|it| it.1.iter().map(|it| it.0))
@@ -191,7 +192,7 @@ pub(super) fn charts(history: &Matrix, time_of: &dyn Fn(i64) -> SimTime) -> Stri
                 format_args!("{label:>8} |{}\n", cells.collect::<String>().trim_end()),
             );
         }
-        let [from, to] = [from, to].map(|it| number::moment(time_of(it)));
+        let [from, to] = [from, to].map(show_time);
         append(&mut text, format_args!("{:10}{from:30}{to:>30}\n", ""));
     }
     if history.len() > CHARTS_MAX {

@@ -11,6 +11,7 @@ use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::operation::Verb;
 use crate::sim::simulation::health::MOUNT_POINT;
+use crate::text::pattern::matches;
 use crate::text::strings::append;
 
 /// The file that `disk full` leaves in the log directory.
@@ -39,14 +40,6 @@ fn size(bytes: u64, options: &Options) -> String {
         format!("{:.1}{unit}", (value * 10.0).ceil() / 10.0)
     } else {
         format!("{}{unit}", value.ceil())
-    }
-}
-
-/// Whether a name fits a pattern with at most one `*`.
-fn matches(pattern: &str, name: &str) -> bool {
-    match pattern.split_once('*') {
-        Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
-        None => name == pattern,
     }
 }
 

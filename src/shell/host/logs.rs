@@ -92,7 +92,7 @@ impl Machine<'_> {
         }
         // What was written since following began is never cut.
         let began = self.watching.as_ref().and_then(|it| it.follows_from);
-        let began = began.map(|it| clock::epoch_ms(self.backend.simulation(), it));
+        let began = began.map(|it| self.backend.simulation().epoch_ms(it));
         let earlier = lines.partition_point(|it| began.is_none_or(|began| it.epoch_ms <= began));
         let skipped = selection.tail.map_or(0, |it| earlier.saturating_sub(it));
         if selection.follows {

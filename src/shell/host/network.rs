@@ -12,10 +12,10 @@ use crate::sim::ids::BrokerIndex;
 use crate::sim::log_event::Process;
 use crate::sim::operation::{Address, AddressFault, Credential, Validity, Verb};
 use crate::sim::time::SimTime;
-use crate::sim::view::BrokerView;
 use crate::text::pattern::is_in;
 
 const LOOPBACK: &str = "127.0.0.1";
+const UNKNOWN_NAME: &str = "Name or service not known";
 const PINGS_MAX: u32 = 1_000;
 const DAY_MS: i64 = 86_400_000;
 /// Certificates last a year. Those of the start of the run are 90 days old.
@@ -34,22 +34,29 @@ struct Destination {
     fault: Option<AddressFault>,
 }
 
+impl Destination {
+    fn resolves(&self) -> bool {
+        self.fault != Some(AddressFault::Unresolvable)
+    }
+
+    /// The ends of the link to a broker; `None` on the broker's own host.
+    fn link(&self, broker: BrokerIndex) -> Option<(Peer, Peer)> {
+        Some((self.from?, Peer::Broker(broker))).filter(|it| it.0 != it.1)
+    }
+}
+
 impl Machine<'_> {
     /// Without a current host, commands run beside the first producer, as Kafka's tools do.
     fn destination(&mut self, tool: &str, name: &str) -> Result<Destination, Stop> {
         expand::check_set(&[name])?;
         let here = self.state.host.as_ref().map(|it| self.find_service(it));
         let here = here.transpose()?.and_then(|it| it.first().copied());
-        let (simulation, config) = (
-            self.backend.simulation(),
-            self.backend.simulation().config(),
-        );
+        let simulation = self.backend.simulation();
+        let config = simulation.config();
         let from = here.map(|it| crate::logs::peer(config, it));
         let by_ip = config.broker_indices().find(|it| broker_ip(*it) == name);
-        let (is_local, label) = (
-            name == LOOPBACK || name == "localhost",
-            name.split('.').next(),
-        );
+        let is_local = name == LOOPBACK || name == "localhost";
+        let label = name.split('.').next();
         let is_bootstrap =
             label.is_some_and(|it| it.ends_with("bootstrap") || is_broker_service(it));
         let brokers = match (by_ip, from) {
@@ -94,12 +101,6 @@ impl Machine<'_> {
         })
     }
 
-    fn link_to(&self, to: &Destination, broker: BrokerIndex) -> LinkState {
-        let (simulation, broker) = (self.backend.simulation(), Peer::Broker(broker));
-        let from = to.from.filter(|it| *it != broker);
-        from.map_or(LinkState::Up, |it| simulation.link_state(it, broker))
-    }
-
     /// The broker that accepts a connection and whether the port uses TLS, or the system's error.
     fn connect(
         &self,
@@ -119,13 +120,14 @@ impl Machine<'_> {
                     "port {port} is not simulated; use {known}"
                 )));
             };
-            let BrokerView { state, .. } = simulation.broker(broker);
+            let state = simulation.broker(broker).state;
             // The kernel accepts connections for a paused process.
             let listens = state == Paused || state != Starting && simulation.is_serving(broker);
-            outcome = outcome.or(match (to.fault, self.link_to(to, broker)) {
-                (Some(AddressFault::Unresolvable), _) => Err("Name or service not known"),
-                (Some(AddressFault::Dropped), _) | (_, LinkState::Cut) => Err(TIMED_OUT),
-                (Some(AddressFault::Refused), _) | (_, LinkState::Refusing) => Err(REFUSED),
+            let link = to.link(broker).map(|(a, b)| simulation.link_state(a, b));
+            outcome = outcome.or(match (to.fault, link) {
+                (Some(AddressFault::Unresolvable), _) => Err(UNKNOWN_NAME),
+                (Some(AddressFault::Dropped), _) | (_, Some(LinkState::Cut)) => Err(TIMED_OUT),
+                (Some(AddressFault::Refused), _) | (_, Some(LinkState::Refusing)) => Err(REFUSED),
                 _ => listens.then_some((broker, has_tls)).ok_or(REFUSED),
             });
         }
@@ -138,18 +140,15 @@ impl Machine<'_> {
         let name = options.shift("a host")?;
         let count = options.number("c")?.unwrap_or(4_u32).clamp(1, PINGS_MAX);
         let to = self.destination("ping", &name)?;
-        if to.fault == Some(AddressFault::Unresolvable) {
-            self.note(&format!("ping: {name}: Name or service not known"));
+        if !to.resolves() {
+            self.note(&format!("ping: {name}: {UNKNOWN_NAME}"));
             return Ok(2);
         }
-        let (simulation, broker) = (self.backend.simulation(), to.brokers.first().copied());
-        let ends = to
-            .from
-            .zip(broker.map(Peer::Broker))
-            .filter(|it| it.0 != it.1);
+        let simulation = self.backend.simulation();
+        let ends = to.brokers.first().and_then(|it| to.link(*it));
         let quality = ends.and_then(|(a, b)| simulation.link_quality(a, b));
         let (round_trip, loss_ppm) = quality.unwrap_or_default();
-        let lost = match broker.map(|it| self.link_to(&to, it)) {
+        let lost = match ends.map(|(a, b)| simulation.link_state(a, b)) {
             Some(LinkState::Cut) => count,
             _ => (count * loss_ppm + 500_000) / 1_000_000,
         };
@@ -187,7 +186,7 @@ impl Machine<'_> {
         let name = options.operands.iter().find(is_name);
         let name = name.ok_or_else(|| format!("{} needs a host name", options.command))?;
         let to = self.destination(&options.command, name)?;
-        let is_known = to.fault != Some(AddressFault::Unresolvable);
+        let is_known = to.resolves();
         let ips = to.ips.iter().filter(|_| is_known);
         let lines = |line: &dyn Fn(&String) -> String| filters::unlines(ips.clone().map(line));
         let (text, failure) = match options.command.as_str() {
@@ -242,7 +241,7 @@ impl Machine<'_> {
             ));
         }
         let (subject, from, until) = self.certificate(Process::Broker(broker))?;
-        let verdict = if until <= self.epoch_ms(self.now()) {
+        let verdict = if self.expires(until, 0) {
             "10 (certificate has expired)"
         } else {
             "0 (ok)"
@@ -254,8 +253,9 @@ impl Machine<'_> {
         ))
     }
 
-    fn epoch_ms(&self, at: SimTime) -> i64 {
-        clock::epoch_ms(self.backend.simulation(), at)
+    /// Whether a certificate that is valid `until` then has expired after so many more seconds.
+    fn expires(&self, until: i64, seconds: u32) -> bool {
+        until <= self.backend.simulation().epoch_ms(self.now()) + i64::from(seconds) * 1000
     }
 
     /// The subject of a process's certificate, and its first and last valid times.
@@ -279,9 +279,9 @@ impl Machine<'_> {
         let found = found.filter(|it| simulation.check_credential(&it.1[0]).is_ok());
         let (subject, credentials) = found.ok_or("this host uses no TLS certificate")?;
         let from = match simulation.credential_change(&credentials) {
-            Some((Validity::Expired, at)) => self.epoch_ms(at) - CERTIFICATE_LIFE_MS,
-            Some((Validity::Valid, at)) => self.epoch_ms(at),
-            None => self.epoch_ms(SimTime::ZERO) - CERTIFICATE_AGE_MS,
+            Some((Validity::Expired, at)) => simulation.epoch_ms(at) - CERTIFICATE_LIFE_MS,
+            Some((Validity::Valid, at)) => simulation.epoch_ms(at),
+            None => simulation.epoch_ms(SimTime::ZERO) - CERTIFICATE_AGE_MS,
         };
         Ok((subject, from, from + CERTIFICATE_LIFE_MS))
     }
@@ -310,7 +310,7 @@ impl Machine<'_> {
         let Some(seconds) = options.number::<u32>("checkend")? else {
             return Ok(0);
         };
-        let expires = until <= self.epoch_ms(self.now()) + i64::from(seconds) * 1000;
+        let expires = self.expires(until, seconds);
         let not = if expires { "" } else { "not " };
         self.print(&format!("Certificate will {not}expire\n"))?;
         Ok(expires.into())

@@ -86,6 +86,12 @@ impl Simulation {
         }
     }
 
+    /// The Unix timestamp of a simulated time, in milliseconds. It is never negative.
+    pub(crate) fn epoch_ms(&self, at: SimTime) -> i64 {
+        let start = self.config.start_epoch_ms.max(0);
+        start.saturating_add_unsigned(at.as_millis())
+    }
+
     /// The simulated time of a Unix timestamp; zero for one before the run.
     pub(crate) fn time_of_epoch_ms(&self, epoch_ms: i64) -> SimTime {
         let millis = epoch_ms.saturating_sub(self.config.start_epoch_ms).max(0) as u64;

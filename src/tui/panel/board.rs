@@ -172,7 +172,14 @@ impl BoardPane<'_> {
         } else {
             "partition"
         };
-        let mut columns = vec![Column::words(subject, names.max(NAME_CELLS_MIN))];
+        // `2 of 5` replaces the first heading, because a narrow title has no room for it.
+        let share = (rows.len() < self.rows.len())
+            .then(|| format!("{} of {}", rows.len(), self.rows.len()));
+        let least = share.as_deref().map_or(0, text::width).max(NAME_CELLS_MIN);
+        let mut columns = vec![Column::words(
+            share.as_ref().map_or(subject, |_| ""),
+            names.max(least),
+        )];
         for (index, &(heading, cell)) in self.spec.columns.iter().enumerate() {
             let spans: Vec<_> = rows.iter().map(|&row| self.span(cell, row)).collect();
             let cells = text::widest(spans.iter().map(|it| &*it.content).chain([heading]));
@@ -196,8 +203,10 @@ impl BoardPane<'_> {
             }
         }
         let excess = total_cells(&columns).saturating_sub(area.width);
-        columns[0].cells = columns[0].cells.saturating_sub(excess).max(NAME_CELLS_MIN);
+        columns[0].cells = columns[0].cells.saturating_sub(excess).max(least);
         table::Table::new(self.theme, &columns, &lines).render(area, buffer);
+        let style = self.theme.styles.text.accent;
+        text::put(buffer, area, (0, 0), &share.unwrap_or_default(), style);
         total_cells(&columns)
     }
 
@@ -205,17 +214,15 @@ impl BoardPane<'_> {
     fn summary(&self) -> Vec<String> {
         let (board, transactions) = (self.board, self.board.transactions());
         let count = |count: usize, what| format!("{} {what}", number::count(count as u64));
-        let summary = board.summary();
         match (self.table, self.selected) {
             (_, Some((row, is_pinned))) => {
                 let pinned = is_pinned.then(|| "pinned".to_owned());
                 [self.name(row)].into_iter().chain(pinned).collect()
             }
-            _ if summary.partitions == 0 => vec!["no data".to_owned()],
+            _ if !board.has_metadata() => vec!["no data".to_owned()],
             (Table::Partitions, _) => [
-                (summary.offline, "offline"),
-                (summary.under_replicated, "under-replicated"),
-                (summary.partitions, "in all"),
+                (board.total(Figure::Offline), "offline"),
+                (board.total(Figure::UnderReplicated), "under-replicated"),
             ]
             .into_iter()
             .filter(|it| it.0 > 0)

@@ -6,9 +6,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::insight::expect::judge::Outcome;
+use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::sim::time::SimTime;
-use crate::tui::clock;
 use crate::tui::layout::right_of;
 use crate::tui::model::Model;
 use crate::tui::msg::Life;
@@ -20,6 +20,11 @@ use crate::tui::text;
 use crate::tui::theme::Theme;
 use crate::tui::widget::timeline::{Mark, Timeline};
 use crate::tui::zoom::TimeWindow;
+
+/// In a narrower header, an alarm displaces the actual speed and the seed.
+const ROOMY_CELLS_MIN: u16 = 100;
+/// A part of an alarm is left out, rather than cut to fewer cells than this.
+const ALARM_PART_CELLS_MIN: usize = 16;
 
 /// What the header shows.
 #[derive(Debug)]
@@ -85,8 +90,8 @@ impl Labels {
         let session = scene.session;
         Self {
             origin: origin(session),
-            now: clock::time(session, session.now()),
-            end: clock::time(session, session.end()),
+            now: session.clock().time(session.now()),
+            end: session.clock().time(session.end()),
         }
     }
 
@@ -111,6 +116,11 @@ fn what_if(scene: &Scene<'_>) -> Option<Line<'static>> {
 /// Which branch this is, where the run was split, and what it does, in words.
 fn state(scene: &Scene<'_>) -> Line<'static> {
     let mut state = run_state(scene);
+    // After the debrief, the simulator's panes and `goto` use the time since the start.
+    if scene.session.mode() == Mode::Operator && !scene.session.is_on_call() {
+        let seconds = format!(", {:.1}s", scene.now().as_seconds());
+        state.push_span(scene.theme().dim(seconds));
+    }
     if let Some(branch) = scene.model.fork {
         let words = format!("branch {}, ", branch.name());
         let style = scene.theme().styles.text.subject;
@@ -164,7 +174,7 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     let left = left.map_or(String::new(), |left| {
         format!(", {:.1} s left", left.as_secs_f64())
     });
-    let to = clock::time(scene.session, to);
+    let to = scene.session.clock().time(to);
     Line::from(vec![
         Span::styled(format!("seeking to {to}"), styles.tone.warn),
         Span::styled(left, styles.text.dim),
@@ -237,12 +247,15 @@ impl Header<'_> {
             ..area
         };
         let styles = self.theme.styles;
+        let is_roomy = self.alarm.is_none() || area.width >= ROOMY_CELLS_MIN;
         let mut right = self.state.clone();
         if self.speed.width() > 0 {
             right.push_span(Span::raw("   "));
-            right.extend(self.speed.clone());
+            // The first two spans are the speed that was asked for.
+            let spans = if is_roomy { usize::MAX } else { 2 };
+            right.extend(self.speed.iter().take(spans).cloned());
         }
-        right.push_span(self.theme.dim(format!("   {}", labels.origin)));
+        right.extend(is_roomy.then(|| self.theme.dim(format!("   {}", labels.origin))));
         let right_width = (right.width() as u16).min(area.width);
         let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);
@@ -253,8 +266,14 @@ impl Header<'_> {
         let name = text::visible(self.name);
         let after = text::put(buffer, left, (0, 0), &name, styles.text.subject);
         let place = right_of(left, after + 2);
-        if let Some(alarm) = &self.alarm {
-            text::put_line_cut(buffer, place, 0, alarm, self.theme.glyphs.ellipsis);
+        if let Some(mut alarm) = self.alarm.clone() {
+            while let [_, .., last] = &alarm.spans[..]
+                && alarm.width() - last.width().saturating_sub(ALARM_PART_CELLS_MIN)
+                    > place.width.into()
+            {
+                alarm.spans.pop();
+            }
+            text::put_line_cut(buffer, place, 0, &alarm, self.theme.glyphs.ellipsis);
         } else {
             let title = text::visible(self.title);
             let title = text::fit(&title, place.width, self.theme.glyphs.ellipsis);

@@ -100,7 +100,7 @@ const FAULTS: [&str; 2] = [
     "broker kill 1   broker pause 1 --for 20s   broker slow 1 100ms",
     "disk slow 1 512KiB/s   link cut 1 *",
 ];
-const REHEARSAL_COMMANDS: [&str; 6] = [
+pub(in crate::tui) const REHEARSAL_COMMANDS: [&str; 6] = [
     "kafka-topics.sh --describe   kafka-consumer-groups.sh --list   logs",
     "kubectl get events                what changed",
     "kubectl rollout undo deploy/NAME  roll a client back",

@@ -5,7 +5,6 @@ use crate::insight::events::kind::{Severity, severity};
 use crate::insight::events::message::sentence;
 use crate::insight::warning::Standing;
 use crate::sim::time::SimTime;
-use crate::tui::clock;
 use crate::tui::cue::{News, What};
 use crate::tui::panel::caption::prefix;
 use crate::tui::scene::Scene;
@@ -49,7 +48,7 @@ impl Changes {
             .map(|(at, words)| {
                 format!(
                     "{} {}",
-                    clock::time(scene.session, *at),
+                    scene.session.clock().time(*at),
                     text::visible(words)
                 )
             })

@@ -2,7 +2,6 @@
 
 use super::{Run, typed};
 use crate::compact::Sort;
-use crate::session::operator::wait_time;
 use crate::sim::time::SimTime;
 use crate::tui::clock;
 use crate::tui::console::{Console, Kind};
@@ -10,10 +9,12 @@ use crate::tui::cue::{self, What};
 use crate::tui::line_edit::Edit;
 use crate::tui::model::{Layer, Notice, Rehearsing};
 use crate::tui::msg::{Effect, Msg};
+use crate::tui::panel::help;
 use crate::tui::update::update;
 
 const INTRODUCTION: &str = "Use Kafka's tools, logs, query, kubectl get events, kubectl rollout \
     undo, wait, escalate and diagnose. `help` says more.";
+const MORE_HELP: &str = "help WORD, help shell             search all commands, keys and settings";
 
 impl Run {
     /// Gives a rehearsal a console. Without one, Enter closes the prompt and output opens a sheet,
@@ -67,11 +68,12 @@ impl Run {
         let time = clock::wall(&self.session, self.session.now());
         let view = (self.model.focus, self.model.detail);
         self.session.end_watch();
+        self.session.attach_console();
         let outcome = (line != "clear").then(|| typed(self, line.to_owned()));
-        if wait_time(line).is_some() {
-            // The reply of `wait` lists them.
-            self.model.view_mut().shift.announced = self.session.completions().count();
-        }
+        let outcome = match outcome {
+            Some(Msg::HelpOn(words)) => Some(Msg::Answered(Ok(self.help(&words)))),
+            other => other,
+        };
         let command = self.model.prompt.secrets.mask_command(line);
         let prompt = self.shell_prompt();
         let watch = self.watch_status();
@@ -96,13 +98,27 @@ impl Run {
                 console.watch = watch;
             }
             Some(other) => {
-                console.resumes_prompt = matches!(other, Msg::HelpOn(_) | Msg::OpenBriefing);
+                console.resumes_prompt = other == Msg::OpenBriefing;
                 let _none = update(&mut self.model, other);
                 if self.model.layer == Layer::None && !opens_dialog {
                     self.model.layer = Layer::Prompt;
                 }
             }
         }
+    }
+
+    /// The output of `help WORDS`: the entries that have them, or else the main commands.
+    fn help(&mut self, words: &str) -> String {
+        if words.trim().is_empty() {
+            return format!("{}\n{MORE_HELP}", help::REHEARSAL_COMMANDS.join("\n"));
+        }
+        self.model.search.set(words);
+        let lines = help::lines(&self.model, self.model.console().map_or(0, Console::width));
+        self.model.search.take();
+        if lines.is_empty() {
+            return "no matches".to_owned();
+        }
+        lines.iter().map(|it| it.to_string() + "\n").collect()
     }
 
     /// Adds these replies and any new alerts in the order of their times, and then the notice

@@ -14,6 +14,7 @@ use crate::session::Session;
 use crate::sim::Progress;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
+use crate::text::pattern::contains;
 use crate::tui::model::Detail;
 use crate::tui::msg::{Completion, Trouble};
 use crate::tui::pane::Pane;
@@ -132,13 +133,13 @@ fn search(
     let of_names = |is_wanted: &dyn Fn(&str) -> bool| -> Vec<_> {
         inventory::select(config, |it| is_wanted(it.name))
             .filter(|it| is_visible(*it, session))
-            .filter(|it| subject.is_empty() || pattern::contains(subject, &it.path(config)))
+            .filter(|it| subject.is_empty() || contains(subject, &it.path(config)))
             .take(SEARCHED_MAX)
             .collect()
     };
     let mut found = of_names(&|it| it == name);
     if found.is_empty() {
-        found = of_names(&|it| pattern::contains(name, it));
+        found = of_names(&|it| contains(name, it));
     }
     let is_followed =
         |it: &MetricId| followed.is_some_and(|one| it.subject == Subject::Producer(one));

@@ -1,7 +1,7 @@
 //! Keeps the output of `watch` and `tail -f` up to date.
 
 use super::Run;
-use crate::tui::clock;
+use crate::command::units::show_duration;
 use crate::tui::model::{Layer, Sheet};
 
 /// Stands for empty output, which would not open a sheet.
@@ -59,7 +59,7 @@ impl Run {
 
     /// Sets the title. A followed log stays at its end, unless the user has scrolled up.
     fn show_watch(&mut self, was_at_end: bool) {
-        let now = clock::time(&self.session, self.session.now());
+        let now = self.session.clock().time(self.session.now());
         let title = match self.session.watch() {
             Some(watch) if watch.follows_from.is_some() => {
                 if was_at_end {
@@ -67,7 +67,7 @@ impl Run {
                 }
                 format!("Following, at {now}")
             }
-            Some(watch) => format!("Every {}, at {now}", watch.every),
+            Some(watch) => format!("Every {}, at {now}", show_duration(watch.every)),
             None => format!("Output at {now}"),
         };
         self.model.view_mut().sheet_title = Some(title);

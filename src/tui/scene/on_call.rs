@@ -4,7 +4,7 @@ use super::Scene;
 use crate::insight::overview::board::{Board, Table};
 use crate::rehearsal::Mode;
 use crate::session::Session;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::model::Model;
 use crate::tui::pane::Pane;
 use crate::tui::view::View;
@@ -71,7 +71,7 @@ impl<'a> Scene<'a> {
 
     /// On call, the epoch milliseconds of time zero: axes then show the time of day.
     pub(crate) fn clock(&self) -> Option<u64> {
-        let epoch_ms = self.config().start_epoch_ms.max(0) as u64;
+        let epoch_ms = self.session.simulation().epoch_ms(SimTime::ZERO) as u64;
         self.model.is_on_call().then_some(epoch_ms)
     }
 

@@ -4,6 +4,7 @@
 //! member's id ends with its number.
 
 use crate::command::tools::common::{address, joined, topic_name};
+use crate::command::tools::properties::CLIENT_IP;
 use crate::compact::Sort;
 use crate::kafka::settings::Assignor;
 use crate::sim::Simulation;
@@ -24,8 +25,6 @@ const NAME_CELLS: usize = 15;
 const INSTANCE_HEADER: &str = "GROUP-INSTANCE-ID";
 /// Cells of assignments at least.
 const ASSIGNMENT_CELLS: usize = 20;
-/// The address of every client, as in the logs.
-const HOST: &str = "/10.0.1.1";
 
 /// What the tool shows, or why it does not.
 pub(crate) fn answer(inquiry: &GroupsInquiry, simulation: &Simulation) -> Result<String, String> {
@@ -250,7 +249,7 @@ fn offsets(
                 read.high_watermark,
                 number(lag),
                 owner.map_or("-".to_owned(), |it| member_id(simulation, it)),
-                owner.map_or("-", |_| HOST),
+                owner.map_or("-".to_owned(), |_| format!("/{CLIENT_IP}")),
                 owner.map_or("-", |owner| owner.client_id.as_str()),
             ),
         );
@@ -313,10 +312,9 @@ fn members_table(
         append(
             text,
             format_args!(
-                "\n{name:<15} {:<id_cells$} {}{:<15} {:<client_cells$} {:<15}{}",
+                "\n{name:<15} {:<id_cells$} {}/{CLIENT_IP:<14} {:<client_cells$} {:<15}{}",
                 member_id(simulation, member),
                 instance_cell(instance(member).unwrap_or("")),
-                HOST,
                 member.client_id,
                 member.assigned.len(),
                 rest(member),

@@ -228,9 +228,7 @@ pub(crate) fn planned(reset: &GroupReset, simulation: &Simulation) -> Result<Rep
         reply.stderr +=
             "# kdrill: offsets are interpolated; history = \"batches\" makes them exact\n";
     }
-    let now_ms = config
-        .start_epoch_ms
-        .saturating_add_unsigned(now.as_millis());
+    let now_ms = simulation.epoch_ms(now);
     if matches!(reset.to, ResetTarget::Datetime(ms) if ms > now_ms) {
         append(
             &mut reply.stderr,

@@ -5,12 +5,12 @@ use crate::insight::events::log;
 use crate::insight::events::row::Event;
 use crate::insight::expect::expectation::{EventCheck, EventKind};
 use crate::insight::expect::spec::Options;
-use crate::insight::metrics::pattern;
 use crate::insight::names;
 use crate::sim::config::{Call, Config};
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
 use crate::text::number;
+use crate::text::pattern;
 
 /// What an expectation about events has seen.
 #[derive(Clone, Debug, Default)]

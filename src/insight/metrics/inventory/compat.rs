@@ -3,8 +3,8 @@
 use super::select;
 use crate::insight::metrics::MetricId;
 use crate::insight::metrics::metric::Metric;
-use crate::insight::metrics::pattern::matches;
 use crate::sim::config::Config;
+use crate::text::pattern::matches;
 
 /// Every [`Metric`] whose path matches `pattern`, in which `*` stands for any text.
 pub fn matching(pattern: &str, config: &Config) -> impl Iterator<Item = Metric> {

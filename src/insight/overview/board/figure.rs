@@ -6,8 +6,10 @@ use crate::insight::monitor::Setup;
 
 const JAVA: &str = "kafka_producer_producer_metrics";
 const OFFSET: &str = "kafka_topic_partition_current_offset";
-/// Profiles differ only in its capitals.
+/// Profiles differ only in the capitals of these three.
 const LSO_LAG: &str = "kafka_cluster_partition_laststableoffsetlag";
+const UNDER_REPLICATED: &str = "kafka_server_replicamanager_underreplicatedpartitions";
+const OFFLINE: &str = "kafka_controller_kafkacontroller_offlinepartitionscount";
 
 /// One of the four panes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
@@ -47,6 +49,9 @@ pub(crate) enum Figure {
     Lag,
     LsoLag,
     Lso,
+    /// This and the next are totals of the cluster, which include internal topics.
+    UnderReplicated,
+    Offline,
 }
 
 impl Figure {
@@ -57,9 +62,13 @@ impl Figure {
     /// An expression that has no result for a target that is down.
     pub(super) fn expression(self, setup: &Setup) -> String {
         let interval_ms = setup.scrape_interval.as_millis();
-        let mut names = setup.naming.metric_names();
-        let lso_lag = names.find(|it| it.eq_ignore_ascii_case(LSO_LAG));
-        let lso_lag = format!("max by (topic, partition) ({})", lso_lag.unwrap_or(LSO_LAG));
+        let spelled = |name| {
+            let mut names = setup.naming.metric_names();
+            names
+                .find(|it| it.eq_ignore_ascii_case(name))
+                .unwrap_or(name)
+        };
+        let lso_lag = format!("max by (topic, partition) ({})", spelled(LSO_LAG));
         let (total, available) = (
             format!("{JAVA}_buffer_total_bytes"),
             format!("{JAVA}_buffer_available_bytes"),
@@ -90,6 +99,8 @@ impl Figure {
             Self::Lag => "kafka_consumergroup_lag >= 0".to_owned(),
             Self::LsoLag => format!("{lso_lag} and on (topic, partition) {OFFSET}"),
             Self::Lso => format!("{OFFSET} - on (topic, partition) {lso_lag}"),
+            Self::UnderReplicated => format!("sum({})", spelled(UNDER_REPLICATED)),
+            Self::Offline => format!("sum({})", spelled(OFFLINE)),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! What pods run on: nodes, and the brokers' volumes and heaps.
 
-use crate::command::tools::properties::broker_ip;
+use crate::command::tools::properties::{CLIENT_IP, broker_ip};
 use crate::shell::absent::STATIC_CHANGE;
 use crate::shell::host::disk::UNLIMITED_BYTES;
 use crate::shell::host::row;
@@ -16,8 +16,6 @@ pub(super) const VOLUMES: &str = "pvc pvcs persistentvolumeclaim persistentvolum
 pub(super) const RESIZE: &str = "grow a broker's volume with `disk resize ID SIZE`";
 const PATCH: &str = "namespace,n= context= kubeconfig= p,patch= type=";
 const HEAP: &str = "KAFKA_HEAP_OPTS";
-/// Brokers see all clients at this address.
-const CLIENT_IP: &str = "10.0.1.1";
 
 /// A size in the largest binary unit that divides it. `units` start with that of bytes.
 fn quantity(bytes: u64, units: [&str; 4]) -> String {

@@ -65,7 +65,9 @@ const PARTITIONS: Spec = Spec {
     essential: 4,
     charted: &[Figure::Rate, Figure::Lag],
     about: "From kafka_exporter at the last scrape. The rate is the rise of the high watermark \
-            since the scrape before. The lag is that of the group that is furthest behind.",
+            since the scrape before. The lag is that of the group that is furthest behind. \
+            The counts in the title are the brokers' and the controller's, as in alerts. They \
+            include __transaction_state, which has no rows.",
 };
 const TRANSACTIONS: Spec = Spec {
     columns: &[

@@ -65,6 +65,40 @@ fn the_prompt_stays_open_only_in_a_console() {
 }
 
 #[test]
+fn help_is_output_and_a_reply_is_shown_once() {
+    let mut run = on_call();
+    run.open_console();
+    assert!(press(&mut run, ":help\n").contains("diagnose CAUSE"));
+    assert!(press(&mut run, "help linger\n").contains("linger.ms"));
+    assert!(run.model.layer == Layer::Prompt && run.model.search.is_empty());
+
+    press(&mut run, "clear\nescalate security; wait 61s\n");
+    let reply = run.session.completions().next().unwrap().1;
+    let console = run.model.console_mut().unwrap();
+    console.measure(Size::new(200, 50));
+    let rows: Vec<_> = console.visible().map(|it| it.1).collect();
+    assert!(rows[0].contains("$ escalate"), "{rows:?}");
+    assert_eq!(rows.join(" ").matches(reply).count(), 1, "{rows:?}");
+}
+
+#[test]
+fn a_last_column_of_prose_wraps_beside_or_below_its_row() {
+    let table = "AGE   TYPE   MESSAGE\n5s    Info   one two three four five six seven eight";
+    // The message starts in column 11, and has 39 cells.
+    let beside = [
+        "5s   Info  one two three four five six",
+        "           seven eight",
+    ];
+    assert_eq!(output::rows(table, 41)[1..], beside);
+    let below = [
+        "5s   Info",
+        "    one two three four five six seven",
+        "    eight",
+    ];
+    assert_eq!(output::rows(table, 40)[1..], below);
+}
+
+#[test]
 fn the_scrollback_drops_its_oldest_blocks() {
     let mut console = Console::default();
     // Each block is 2^17 bytes in 2^10 rows, so 1 MiB holds eight.
