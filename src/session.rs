@@ -516,7 +516,7 @@ impl Session {
         }
         self.logs.observe(&self.output, &self.simulation);
         if let Some(rehearsal) = &mut self.rehearsal {
-            rehearsal.observe_batch(&self.output);
+            rehearsal.observe_batch(&self.output, self.simulation.focus());
         }
         self.narrator
             .observe(&self.output, self.simulation.config());

@@ -222,7 +222,7 @@ fn finish(
             progress.show(advance.reached);
         }
         if let Some(advice) = advice.take_if(|_| pace.is_behind(advance.reached)) {
-            progress.note(&format!("note: {advice}"));
+            progress.note(&format!("note: the run is slower than real time; {advice}"));
         }
         pace.wait(advance.reached);
     }

@@ -91,8 +91,8 @@ impl fmt::Display for Untypable {
 
 impl std::error::Error for Untypable {}
 
-/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it, and so does
-/// `replay`, the command that opens a variant again.
+/// Plays the script and writes the debrief. A chosen mode adds a [`Review`] to it, and so do a
+/// focus and `replay`, the command that opens a variant again.
 pub(crate) fn execute(
     request: &Request,
     options: &Options,
@@ -100,8 +100,9 @@ pub(crate) fn execute(
     trials: Option<Trials>,
 ) -> Result<Exit, Exit> {
     let set = options.overrides();
-    let mode = options.mode.or(replay.as_ref().map(|_| Mode::default()));
     let scenario = open_rehearsal_with(&request.source, request.seed, &set).map_err(refuse)?;
+    let is_reviewed = replay.is_some() || scenario.setup.focus.is_partial();
+    let mode = options.mode.or(is_reviewed.then(Mode::default));
     let lines = match &request.script {
         Some(path) => read_script(path).map_err(refuse)?,
         None => Vec::new(),

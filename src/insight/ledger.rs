@@ -27,6 +27,7 @@ mod tests;
 
 use crate::compact::Sort;
 use crate::kafka::settings::{Acks, RequiredAcks};
+use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::{Appended, Fact, Flow, UnassignedEnd};
@@ -249,6 +250,25 @@ impl Ledger {
     /// The whole account, given how many records the accumulators took.
     pub fn account(&self, records_sent: u64) -> Account {
         Account::new(self.total, records_sent)
+    }
+
+    /// The account of the producers that the run's totals count, given what each has sent.
+    pub(crate) fn counted(
+        &self,
+        simulation: &Simulation,
+        sent: impl Fn(ProducerIndex) -> u64,
+    ) -> Account {
+        let focus = simulation.focus();
+        let counted = simulation.exact_producers().filter(|it| focus.counts(*it));
+        let tally = if focus.counts_all() {
+            self.total
+        } else {
+            counted
+                .clone()
+                .map(|it| self.of(it))
+                .fold(Tally::default(), Tally::plus)
+        };
+        Account::new(tally, counted.map(sent).sum())
     }
 
     /// One producer's account, given how many records its accumulator took.

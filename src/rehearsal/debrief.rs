@@ -176,7 +176,8 @@ impl Debrief {
         let now = simulation.now();
         let entries = attempt.log.until(now);
         let verdict = rehearsal.verdict_after(entries);
-        let account = insight.account(simulation);
+        let sent = |it| simulation.producer_totals(it).records_sent;
+        let account = insight.ledger().counted(simulation, sent);
         let plan = &rehearsal.playbook;
         let late = rehearsal.late();
         let budget = plan.objective.map(|objective| {

@@ -39,6 +39,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Config;
 use crate::sim::event_batch::EventBatch;
 use crate::sim::fact::Flow;
+use crate::sim::focus::Focus;
 use crate::sim::time::{SimSpan, SimTime};
 
 use attempt::Attempt;
@@ -233,11 +234,13 @@ impl Rehearsal {
     }
 
     /// Takes what the engine said since the last time.
-    pub(crate) fn observe_batch(&mut self, output: &EventBatch) {
+    pub(crate) fn observe_batch(&mut self, output: &EventBatch, focus: &Focus) {
         if let Some(objective) = self.playbook.objective {
             let late = output.flows.iter().filter_map(|flow| match flow {
                 Flow::Acknowledged(batch) if objective.within < batch.at.since(batch.created) => {
-                    Some(u64::from(batch.records))
+                    focus
+                        .counts(batch.producer)
+                        .then_some(u64::from(batch.records))
                 }
                 _ => None,
             });

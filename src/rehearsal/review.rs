@@ -36,6 +36,9 @@ pub struct Review {
     pub(crate) unavoidable: u64,
     /// The command that opens the same variant.
     pub(crate) replay: Option<String>,
+    /// Which services were exact, and whose records count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) focus: Option<String>,
     #[serde(skip)]
     pub(crate) wording: Wording,
 }
@@ -166,6 +169,7 @@ impl Review {
             left_behind: Vec::new(),
             unavoidable: rehearsal.playbook.unavoidable,
             replay: None,
+            focus: None,
             wording: Wording {
                 clock,
                 verdict: debrief::verdict_text(

@@ -146,15 +146,7 @@ impl Incident {
         if self.variant > 0 {
             root = variant::apply(root, self, host, victims);
         }
-        let (focus, has_own) = (
-            focus::names(host, victims),
-            table(&own, "scenario").contains_key("focus"),
-        );
-        if let Some(Value::Table(scenario)) = root.get_mut("scenario")
-            && (has_own || !focus.is_empty())
-        {
-            scenario.insert("focus".to_owned(), focus.into());
-        }
+        focus::apply(&mut root, host, victims);
         let mut name = self.loaded.name.clone();
         if let Some(reference) = &host.reference {
             root.insert("extends".to_owned(), reference.clone().into());

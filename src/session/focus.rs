@@ -9,7 +9,7 @@ use crate::os::interrupt::Interrupted;
 use crate::sim::config::Peer;
 use crate::sim::operation::Operation;
 use crate::sim::operation::meaning::Meaning;
-use crate::text::strings::escaped;
+use crate::text::strings::{escaped, listed};
 
 impl Session {
     /// What to tell the user of a run that falls behind real time, if a focus could help.
@@ -19,7 +19,33 @@ impl Session {
             return None;
         };
         let name = escaped(&first.name);
-        (!focus.is_partial()).then(|| format!("slower than real time; try --focus {name}"))
+        (!focus.is_partial()).then(|| format!("try --focus {name}"))
+    }
+
+    /// The exact services, or else groups; `None` if all clients are exact.
+    pub(crate) fn focus_names(&self) -> Option<Vec<&str>> {
+        let focus = Some(self.simulation.focus()).filter(|it| it.is_partial())?;
+        let [services, groups] = focus.names(true, self.simulation.config());
+        Some(if services.is_empty() {
+            groups
+        } else {
+            services
+        })
+    }
+
+    /// What a debrief says about the focus.
+    pub(super) fn focus_note(&self) -> Option<String> {
+        let (exact, focus) = (self.focus_names()?, self.simulation.focus());
+        let counted = focus
+            .services()
+            .iter()
+            .filter(|it| focus.has_producer(it.first()) && focus.counts(it.first()));
+        let counted: Vec<_> = counted.map(|it| it.name.as_str()).collect();
+        Some(format!(
+            "Focus: {}. The other services only loaded the brokers. Records are those of {}.",
+            listed(&exact, "and"),
+            listed(&counted, "and"),
+        ))
     }
 
     pub(super) fn focus_on_clients_of(&mut self, operation: &Operation) -> Result<(), Interrupted> {
@@ -50,6 +76,10 @@ impl Session {
         }
         wider.restart_snapshots();
         wider.run_to("replaying with a wider focus", self.now())?;
+        if self.is_on_call() && self.called_at().is_some() {
+            // The page may now come a little later.
+            wider.skip_to_page();
+        }
         wider.shell = self.shell.clone();
         wider.what_ifs = std::mem::take(&mut self.what_ifs);
         wider.trials = self.trials.take();

@@ -73,6 +73,9 @@ impl Session {
     fn notes(&self, expr: &str, names: &SortedSet<String>, is_empty: bool) -> String {
         let profile = self.insight.monitor().setup().naming.profile;
         match names.first().filter(|_| names.len() == 1) {
+            _ if is_empty && self.simulation.focus().is_partial() => render::line(
+                "note: clients in the background are not simulated, and export nothing",
+            ),
             Some(name) if is_empty => {
                 let series = self.insight.scrape(&self.simulation, &|it| it == name);
                 let note =

@@ -143,6 +143,7 @@ impl Session {
     pub(crate) fn quick_review(&self) -> Option<Review> {
         let rehearsal = self.rehearsal.as_ref()?;
         let mut review = Review::of(self.debrief()?, rehearsal, &self.attempt, self.clock());
+        review.focus = self.focus_note();
         review.left_behind = self.left_behind();
         review.replay.clone_from(&self.attempt.replay);
         Some(review)

@@ -8,7 +8,7 @@ use chrono::DateTime;
 use super::machine::{Stop, unsupported};
 use super::options::Options;
 use crate::sim::Simulation;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimSpan;
 
 const DAY_MS: i64 = 86_400_000;
 /// A hundred years.
@@ -24,10 +24,6 @@ pub(super) fn duration(text: &str) -> Result<SimSpan, String> {
     let seconds = seconds.filter(|it| (0.0..SECONDS_MAX).contains(it));
     let seconds = seconds.ok_or_else(|| format!("invalid duration `{text}`"))?;
     Ok(SimSpan::from_millis((seconds * 1e3).round() as u64))
-}
-
-pub(super) fn epoch_ms(simulation: &Simulation, at: SimTime) -> i64 {
-    simulation.epoch_ms(at)
 }
 
 /// Milliseconds since 1970 of a time such as `10 min ago`, `-1h`, `5m`, `today` or `12:30`.

@@ -13,7 +13,7 @@ use crate::sim::config::{Call, Config, HistoryDetail, Peer, ProducerConfig, Rate
 use crate::sim::environment::ClientIndex;
 use crate::sim::extension::Setup;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
-use crate::sim::operation::meaning::{Subject, Target};
+use crate::sim::operation::meaning::{Meaning, Subject, Target};
 use crate::sim::operation::{Operation, Step};
 use crate::sim::runtime::access::Access;
 
@@ -50,6 +50,8 @@ pub(crate) struct Focus {
     producers: Arc<[bool]>,
     groups: Arc<[bool]>,
     topics: Arc<[bool]>,
+    /// By producer: whether `[rehearsal] services` leaves it out. Empty without that key.
+    uncounted: Arc<[bool]>,
 }
 
 impl Focus {
@@ -96,6 +98,20 @@ impl Focus {
     pub(crate) fn has_consumer(&self, consumer: ConsumerIndex, config: &Config) -> bool {
         let member = config.consumers.get(consumer.index());
         member.is_none_or(|it| self.has_group(it.group))
+    }
+
+    /// Lets the totals of a rehearsal count only these services, and what commands add.
+    pub(crate) fn count_only(&mut self, names: &[String]) {
+        let of = |it: &Service| std::iter::repeat_n(!names.contains(&it.name), it.producers.len());
+        self.uncounted = self.services.iter().flat_map(of).collect();
+    }
+
+    pub(crate) fn counts_all(&self) -> bool {
+        self.uncounted.is_empty()
+    }
+
+    pub(crate) fn counts(&self, producer: ProducerIndex) -> bool {
+        self.uncounted.get(producer.index()) != Some(&true)
     }
 
     /// Whether only exact producers write to the topic.
@@ -189,6 +205,7 @@ impl Setup {
             producers: producers.into(),
             groups: groups.iter().map(|is_exact| !is_exact).collect(),
             topics: topics.into(),
+            uncounted: Arc::clone(&focus.uncounted),
         };
     }
 
@@ -212,7 +229,7 @@ impl Setup {
         let mut hosts = Vec::new();
         for step in operations.flat_map(|it| &it.steps) {
             hosts.extend(step.endpoints());
-            for subject in step.meanings(config).iter().flat_map(|it| it.subjects()) {
+            for subject in step.meanings(config).iter().flat_map(Meaning::subjects) {
                 hosts.extend(match subject {
                     Subject::Target(Target::Host(host)) => Some(*host),
                     Subject::Target(Target::Name(name))

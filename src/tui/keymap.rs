@@ -119,6 +119,8 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
         binding.context == context
             && !binding.footer.is_empty()
             && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
+            // These keys say themselves why they have to wait for the debrief.
+            && !(model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save))
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))

@@ -21,6 +21,7 @@ pub(super) fn ask(session: &mut Session, paths: &[String]) -> Result<(), String>
 
 fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
     let config = Arc::clone(&session.scenario().config);
+    let focus = session.simulation().focus().clone();
     let mut ask = |metric| {
         session.track(metric).map(drop).map_err(|_too_many| {
             format!("more than {ASKED_MAX} additional metrics\n\nuse a narrower pattern")
@@ -37,10 +38,21 @@ fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
         }
         return metrics.try_for_each(ask);
     }
-    ask(path::resolve(path, &config).map_err(|problem| {
+    let metric = path::resolve(path, &config).map_err(|problem| {
         let hint = problem
             .nearest
             .map_or_else(|| HINT.to_owned(), |near| format!("did you mean `{near}`?"));
         format!("{}\n\n{hint}", escaped(&problem.message))
-    })?)
+    })?;
+    if let Some(name) = metric
+        .subject
+        .client(&config)
+        .and_then(|it| focus.background_name(it, &config))
+    {
+        return Err(format!(
+            "not simulated, because `{}` is outside the focus",
+            escaped(name)
+        ));
+    }
+    ask(metric)
 }

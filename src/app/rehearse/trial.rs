@@ -151,6 +151,11 @@ impl<'a> Trial<'a> {
             } else {
                 solved.playbook().unavoidable
             };
+            let (focus, config) = (solved.simulation().focus(), solved.simulation().config());
+            if focus.is_partial() {
+                let [services, _] = focus.names(true, config);
+                victims.counted = services.into_iter().map(str::to_owned).collect();
+            }
             let is_unasked = self.host.focus.as_ref().is_some_and(Vec::is_empty);
             return Ok(Arranged {
                 source: incident.on(&self.host, &victims),

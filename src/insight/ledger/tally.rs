@@ -33,6 +33,25 @@ pub struct Tally {
 }
 
 impl Tally {
+    pub(crate) fn plus(self, other: Self) -> Self {
+        Self {
+            acknowledged_present: self.acknowledged_present + other.acknowledged_present,
+            acknowledged_lost: self.acknowledged_lost + other.acknowledged_lost,
+            unconfirmed: self.unconfirmed + other.unconfirmed,
+            failed_present: self.failed_present + other.failed_present,
+            failed_absent: self.failed_absent + other.failed_absent,
+            abandoned_present: self.abandoned_present + other.abandoned_present,
+            abandoned_absent: self.abandoned_absent + other.abandoned_absent,
+            refused: self.refused + other.refused,
+            duplicated: self.duplicated + other.duplicated,
+            reordered: self.reordered + other.reordered,
+            late: self.late + other.late,
+            duplicated_by: std::array::from_fn(|it| {
+                self.duplicated_by[it] + other.duplicated_by[it]
+            }),
+        }
+    }
+
     /// Acknowledged records, whatever became of them.
     pub fn acknowledged(&self) -> u64 {
         self.acknowledged_present + self.acknowledged_lost + self.unconfirmed

@@ -61,6 +61,7 @@ fn details(debrief: &Debrief, review: Option<&Review>, page: &mut Page) {
     let clock = review.map_or(Clock(None), |it| it.wording.clock);
     if let Some(review) = review {
         comparison(review, page);
+        review.focus.iter().for_each(|it| page.paragraph(it));
     }
     times(debrief, clock, page);
     goals(debrief, review, clock, page);

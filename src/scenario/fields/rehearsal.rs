@@ -83,6 +83,12 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "bad records that cost no error budget; `--variant` sets it to the solution's count",
         ),
         optional(
+            "services",
+            Kind::List(&Kind::Text),
+            "producer tables whose records count in `ledger` totals, the error budget and the \
+             debrief; all by default. A focused `--on` sets it to leave out the bystanders",
+        ),
+        optional(
             "begins",
             DURATION,
             "earliest time at which the outcome can be decided; defaults to the first timeline \

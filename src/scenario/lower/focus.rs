@@ -10,33 +10,22 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::config::Peer;
 use crate::sim::extension::Setup;
-use crate::text::strings::nearest;
+use crate::text::{self, strings::nearest};
 
 use super::World;
 
-/// Sets the focus of `setup`, if the scenario has one.
+/// Sets the focus of `setup` and the services that its rehearsal counts, if the scenario has any.
 pub(super) fn lower(
     world: &mut World<'_>,
-    scenario: &Fields<'_>,
+    root: Fields<'_>,
     setup: &mut Setup,
     playbook: Option<&Playbook>,
 ) {
-    let names = scenario.texts("focus").into_iter().enumerate();
-    let names = names.filter_map(|(index, name)| {
-        let place = scenario
-            .items("focus")
-            .get(index)
-            .map_or(scenario.place, |it| it.place);
-        resolve(name, setup)
-            .map_err(|it| world.problem(it.at(place, "")))
-            .ok()
-    });
-    let mut named: Vec<String> = Vec::new();
-    for name in names {
-        if !named.contains(&name) {
-            named.push(name);
-        }
+    let counted = names(world, (root.table("rehearsal"), "services"), setup);
+    if !counted.is_empty() {
+        setup.focus.count_only(&counted);
     }
+    let named = names(world, (root.table("scenario"), "focus"), setup);
     if named.is_empty() {
         return;
     }
@@ -49,8 +38,25 @@ pub(super) fn lower(
     setup.set_focus(named, &hosts);
 }
 
+/// The services and groups in a list, each once.
+fn names(
+    world: &mut World<'_>,
+    (table, key): (Option<Fields<'_>>, &str),
+    setup: &Setup,
+) -> Vec<String> {
+    let mut names = Vec::new();
+    for item in table.iter().flat_map(|it| it.items(key)) {
+        match item.as_text().map(|name| resolve(name, key, setup)) {
+            Some(Ok(name)) if !names.contains(&name) => names.push(name),
+            Some(Err(problem)) => world.problem(problem.at(item.place, "")),
+            _ => {}
+        }
+    }
+    names
+}
+
 /// The service or group that a name stands for. One producer stands for its service.
-fn resolve(name: &str, setup: &Setup) -> Result<String, Problem> {
+fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
     let (config, focus) = (&setup.config, &setup.focus);
     let services = focus.services().iter().map(|it| it.name.as_str());
     let known = services.chain(config.groups.iter().map(|it| it.name.as_str()));
@@ -61,7 +67,7 @@ fn resolve(name: &str, setup: &Setup) -> Result<String, Problem> {
     let service = producer.and_then(|it| focus.service_of(it));
     service.map(|it| it.name.clone()).ok_or_else(|| {
         let problem = Problem::new(format!(
-            "`focus` names no producer or consumer group: `{name}`"
+            "`{key}` names no producer or consumer group: `{name}`"
         ));
         problem.maybe(nearest(name, known))
     })
@@ -111,8 +117,9 @@ fn background_client<'a>(spec: &Spec, setup: &'a Setup) -> Option<(&'static str,
             (None, Some(names)) => {
                 let mut matching = config.producer_indices();
                 let name = matching.find_map(|it| {
-                    name_of(Peer::Producer(it))
-                        .filter(|_| pattern::matches(names, &config.producers[it.index()].name))
+                    name_of(Peer::Producer(it)).filter(|_| {
+                        text::pattern::matches(names, &config.producers[it.index()].name)
+                    })
                 });
                 ("producer", name?)
             }

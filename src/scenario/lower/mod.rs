@@ -140,7 +140,7 @@ pub(crate) fn lower(
     let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
     let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
     topic::histories(&mut world, root, &producers);
-    let mut config = Config {
+    let config = Config {
         seed: overrides.seed.or(scenario.whole("seed")).unwrap_or(1),
         duration: overrides.until.unwrap_or(world.duration),
         kafka: world.kafka,
@@ -160,6 +160,18 @@ pub(crate) fn lower(
         moved_leader: cluster::moved_leader(root, world.kafka),
         added: Added::default(),
     };
+    let focus = Focus::exact(plans.iter().filter_map(producer::Plan::service).collect());
+    Some(lower_run(world, root, overrides, config, focus))
+}
+
+/// Lowers what refers to the cluster and its clients: commands, expectations and presentation.
+fn lower_run(
+    mut world: World<'_>,
+    root: Fields<'_>,
+    overrides: &Overrides,
+    mut config: Config,
+    focus: Focus,
+) -> Lowered {
     environment::acls(&mut world, root);
     let timeline = timeline::timeline(&mut world, root, &mut config);
     environment::default_acls(&mut world, root, &config);
@@ -171,7 +183,7 @@ pub(crate) fn lower(
     compression::curves(&mut world, root, &mut config);
     let expectations = expect::expectations(&mut world, root, &config);
     let mut translated = None;
-    let (root, naming) = prometheus::lower(&mut world, root, &mut translated, sample);
+    let (root, naming) = prometheus::lower(&mut world, root, &mut translated, config.sample);
     let first = timeline.first().map_or(SimTime::ZERO, |(at, _)| *at);
     let playbook = rehearsal::playbook(&mut world, root, &config, first);
     let (view, narration) =
@@ -184,11 +196,11 @@ pub(crate) fn lower(
         initial_leaders: std::mem::take(&mut world.initial_leaders),
         environment: std::mem::take(&mut world.environment),
         groups: std::mem::take(&mut world.group_setup),
-        focus: Focus::exact(plans.iter().filter_map(producer::Plan::service).collect()),
+        focus,
     };
-    focus::lower(&mut world, &scenario, &mut setup, playbook.as_ref());
+    focus::lower(&mut world, root, &mut setup, playbook.as_ref());
     focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
-    Some(Lowered {
+    Lowered {
         challenge,
         shell,
         setup,
@@ -199,7 +211,7 @@ pub(crate) fn lower(
         narration,
         monitor: world.monitor,
         naming,
-    })
+    }
 }
 
 /// Checked first, because lowering compares these tables with each other.

@@ -53,6 +53,8 @@ pub(crate) struct Victims {
     pub(crate) stable_offset: u64,
     /// The records that use error budget in spite of the reference solution.
     pub(crate) unavoidable: u64,
+    /// The services that were exact in focused trials. Only their records count.
+    pub(crate) counted: Vec<String>,
 }
 
 impl Host {
@@ -201,5 +203,6 @@ pub(super) fn choose(roles: &Roles, host: &Host, seed: u64) -> Result<Victims, S
         group: groups.get(draw(groups.len())).copied(),
         stable_offset: 0,
         unavoidable: 0,
+        counted: Vec::new(),
     })
 }

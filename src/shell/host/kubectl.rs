@@ -9,7 +9,7 @@ use super::{Control, Phase, row, table};
 use crate::logs::processes::Exit;
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
 use crate::shell::options::Options;
-use crate::shell::{clock, expand, filters};
+use crate::shell::{expand, filters};
 use crate::sim::fact::BrokerState;
 use crate::sim::log_event::Process;
 use crate::text::pattern::is_in;
@@ -274,7 +274,7 @@ impl Machine<'_> {
         }
         let (_, processes) = self.resources(options)?;
         let mut selection = self.selection(options)?;
-        let epoch = |at| Some(clock::epoch_ms(self.backend.simulation(), at));
+        let epoch = |at| Some(self.backend.simulation().epoch_ms(at));
         if let [process] = processes[..] {
             // Unlike in Kubernetes, `--previous` still has the log of a deleted pod.
             let life = self.see(process).life;

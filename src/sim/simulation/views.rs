@@ -55,9 +55,9 @@ impl Simulation {
     /// Records that clients took more than so long ago, and of which they know no outcome yet.
     pub fn records_waiting_over(&self, age: SimSpan) -> u64 {
         let is_old = |taken| age < self.now.since(taken);
-        self.producers
-            .iter()
-            .map(|it| it.records_waiting(is_old))
+        let counted = self.exact_producers().filter(|it| self.focus().counts(*it));
+        counted
+            .map(|it| self.producers[it.index()].records_waiting(is_old))
             .sum()
     }
 

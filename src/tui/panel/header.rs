@@ -35,7 +35,7 @@ pub struct Header<'a> {
     pub name: &'a str,
     /// The scenario's title; nothing while it would tell too much.
     pub title: &'a str,
-    /// The alert that fires, or else what the what-ifs have changed, in place of the title.
+    /// The alert that fires, or else the what-ifs and the focus, in place of the title.
     pub alarm: Option<Line<'static>>,
     /// The seed.
     pub seed: u64,
@@ -65,7 +65,7 @@ impl<'a> Header<'a> {
             } else {
                 &scenario.title
             },
-            alarm: playbook::alarm(scene).or_else(|| what_if(scene)),
+            alarm: playbook::alarm(scene).or_else(|| alterations(scene)),
             seed: scene.config().seed,
             now: scene.now(),
             furthest: scene.session.furthest(),
@@ -108,9 +108,24 @@ pub(crate) fn origin(session: &Session) -> String {
     }
 }
 
-fn what_if(scene: &Scene<'_>) -> Option<Line<'static>> {
-    let label = text::visible(&scene.session.what_if_label(None)?).into_owned();
-    Some(Span::styled(label, scene.theme().styles.text.accent).into())
+/// The focus and what the what-ifs have changed, or else that a focus would help.
+fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
+    let (session, styles) = (scene.session, scene.theme().styles);
+    let focus = session.focus_names().filter(|_| !scene.is_secret());
+    let focus = focus.map(|it| format!("focus {}", it.join(", ")));
+    let labels: Vec<_> = session
+        .what_if_label(None)
+        .into_iter()
+        .chain(focus)
+        .collect();
+    if labels.is_empty() {
+        let pace = &scene.model.pace;
+        let is_behind = pace.reached().is_some_and(|it| it < 0.9 && lags(pace, it));
+        let advice = (is_behind && session.rehearsal().is_none()).then(|| session.focus_advice());
+        return Some(Span::styled(format!("slow: {}", advice??), styles.tone.warn).into());
+    }
+    let label = text::visible(&labels.join("; ")).into_owned();
+    Some(Span::styled(label, styles.text.accent).into())
 }
 
 /// Which branch this is, where the run was split, and what it does, in words.

@@ -16,8 +16,12 @@ pub(super) fn definitions(scope: Scope) -> Vec<Definition> {
             if let Subject::ProducerLedger(producer) = subject {
                 return Some(of(producer)? as f64);
             }
-            let sent = run.producers.iter().map(|it| it.totals.records_sent);
-            let all = run.ledger.account(sent.sum()).field(field);
+            let sent = |it: ProducerIndex| {
+                run.producers
+                    .get(it.index())
+                    .map_or(0, |it| it.totals.records_sent)
+            };
+            let all = run.ledger.counted(run.simulation, sent).field(field);
             // An operator's test records are not the applications' data.
             let tools: u64 = run
                 .simulation

@@ -8,6 +8,7 @@ use crate::sim::cluster::background::TICK;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::{LogBatch, Stamp};
 use crate::sim::runtime::context::Context;
+use crate::sim::runtime::network::Way;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
@@ -63,8 +64,10 @@ impl Cluster {
             .iter()
             .filter(|it| **it != at);
         let delays = followers.map(|&it| {
-            let round_trip = ctx.network.latency(ctx.network.replica(at, it)).times(2);
-            round_trip + self.brokers[it.index()].disk_backlog(ctx.now)
+            let socket = ctx.network.fetcher_socket(self.fetcher(it, at));
+            let earlier = ctx.network.backlog(socket, Way::between(at, it), ctx.now);
+            let round_trip = ctx.network.latency(socket.link).times(2);
+            earlier + round_trip + self.brokers[it.index()].disk_backlog(ctx.now)
         });
         delays.max().unwrap_or_default()
     }

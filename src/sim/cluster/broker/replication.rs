@@ -530,7 +530,7 @@ impl Cluster {
         }
     }
 
-    fn fetcher(&self, follower: BrokerIndex, leader: BrokerIndex) -> Fetcher {
+    pub(super) fn fetcher(&self, follower: BrokerIndex, leader: BrokerIndex) -> Fetcher {
         Fetcher {
             follower,
             leader,

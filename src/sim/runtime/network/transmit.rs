@@ -225,6 +225,16 @@ impl Network {
         self.hosts[1 + broker.index()].ingress.free_at.since(now)
     }
 
+    /// How long it takes until everything that was sent on a connection has arrived.
+    pub(crate) fn backlog(&self, socket: Socket, way: Way, now: SimTime) -> SimSpan {
+        let direction = &self.directions[socket.link.0 as usize * 2 + way as usize];
+        let stream = match socket.lane {
+            Lane::Regular => Some(&direction.regular),
+            lane => (direction.rest.as_ref()).map(|it| &it.streams[lane as usize - 1]),
+        };
+        stream.map_or(SimSpan::ZERO, |it| it.last_arrival.since(now))
+    }
+
     /// A link's latency, bandwidth and loss, with its faults.
     pub(crate) fn link_config(&self, link: LinkIndex) -> LinkConfig {
         self.links[link.0 as usize].now

@@ -8,7 +8,7 @@ use super::Cluster;
 use crate::insight::metrics::sampler::pressure::Load;
 use crate::sim::config::Peer;
 use crate::sim::fact::{LinkState, Node};
-use crate::sim::ids::BrokerIndex;
+use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::view::{ConnectionState, ProducerView};
 use crate::tui::pane::Pane;
 use crate::tui::scene::Scene;
@@ -151,7 +151,7 @@ pub(super) fn producer_order(scene: &Scene<'_>, height: u16) -> Vec<usize> {
     let producers = &scene.config().producers;
     let loads = &scene.session.insight().sampler().pressure().loads;
     let mut order: Vec<_> = (scene.session.simulation().exact_producers())
-        .map(|it| it.index())
+        .map(ProducerIndex::index)
         .collect();
     order.retain(|&it| scene.shows(Pane::Cluster, || producers[it].name.clone()));
     scene.worst_first(Pane::Cluster, &mut order, height, |it| {
