@@ -178,6 +178,7 @@ fn one(
 fn prepare(session: &mut Session, request: &Request) -> Result<(), String> {
     for wanted in &request.outputs.trace_entity {
         entity::check(wanted, &session.scenario().config)
+            .and_then(|()| entity::check_exact(wanted, session.simulation()))
             .map_err(|problem| format!("error: --trace-entity: {problem}"))?;
     }
     metrics::ask(session, &request.metrics)

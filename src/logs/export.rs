@@ -38,15 +38,17 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    /// Creates `directory`, for one file per process in `config`. Fails if such a file would
+    /// Creates `directory`, for one file per simulated process. Fails if such a file would
     /// replace a folder or one of `inputs`.
     pub(crate) fn create(
         directory: &Path,
-        config: &Config,
+        simulation: &Simulation,
         inputs: &[PathBuf],
     ) -> Result<Self, WriteError> {
+        let config = simulation.config();
         let path = |process| directory.join(file_name(config, process));
         let files: SortedMap<_, _> = processes(config, Peer::Any)
+            .filter(|process| process.is_exact(simulation))
             .map(|process| (process, (path(process), String::new())))
             .collect();
         // Only regular files: opening a named pipe would block.

@@ -3,11 +3,9 @@
 //! A service is the producers of one `[[producer]]` table. Services and consumer groups are exact
 //! or in the background as a whole.
 
-use std::cell::LazyCell;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::kafka::acl;
 use crate::sim::command::Command;
 use crate::sim::config::{Call, Config, HistoryDetail, Peer, ProducerConfig, Rate};
 use crate::sim::environment::ClientIndex;
@@ -15,7 +13,6 @@ use crate::sim::extension::Setup;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::operation::meaning::{Meaning, Subject, Target};
 use crate::sim::operation::{Operation, Step};
-use crate::sim::runtime::access::Access;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Service {
@@ -39,7 +36,7 @@ impl Service {
 }
 
 /// The default is a run in which everything is exact.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Focus {
     /// In the order of their producers.
     services: Arc<[Service]>,
@@ -52,6 +49,14 @@ pub(crate) struct Focus {
     topics: Arc<[bool]>,
     /// By producer: whether `[rehearsal] services` leaves it out. Empty without that key.
     uncounted: Arc<[bool]>,
+}
+
+/// Equal if they give the same run, however they are written.
+impl PartialEq for Focus {
+    fn eq(&self, other: &Self) -> bool {
+        let is_same = (&self.producers, &self.groups) == (&other.producers, &other.groups);
+        (is_same || !self.is_partial() && !other.is_partial()) && self.uncounted == other.uncounted
+    }
 }
 
 impl Focus {
@@ -216,7 +221,6 @@ impl Setup {
         config: &Config,
         operations: impl Iterator<Item = &'a Operation>,
     ) -> Vec<Peer> {
-        let access = LazyCell::new(|| Access::new(&self.config, &self.environment));
         let only = |has: &dyn Fn(ProducerIndex) -> bool| {
             let mut owners = self
                 .focus
@@ -235,9 +239,12 @@ impl Setup {
                     Subject::Target(Target::Name(name))
                     | Subject::Grantee(name, _)
                     | Subject::User(name) => {
-                        let principal = acl::principal(name);
-                        only(&|it| **access.principal(ClientIndex::Producer(it)) == *principal)
-                            .map(Peer::Producer)
+                        let user = name.strip_prefix("User:").unwrap_or(name);
+                        let principal = |it| {
+                            self.environment
+                                .principal(config, ClientIndex::Producer(it))
+                        };
+                        only(&|it| principal(it).is_some_and(|own| own == user)).map(Peer::Producer)
                     }
                     Subject::ClientId(id) => {
                         only(&|it| config.producers[it.index()].client.client_id() == id)

@@ -116,11 +116,13 @@ pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Opti
 /// The bindings that do something in a context now, for the footer.
 pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = &'static Binding> {
     KEYMAP.iter().filter(move |binding| {
+        // These keys say themselves why they have to wait for the debrief.
+        let waits =
+            model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save);
         binding.context == context
             && !binding.footer.is_empty()
             && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
-            // These keys say themselves why they have to wait for the debrief.
-            && !(model.is_some_and(Model::is_on_call) && matches!(binding.msg, Msg::Fork | Msg::Save))
+            && !waits
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))

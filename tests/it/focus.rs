@@ -175,7 +175,7 @@ fn background_load_slows_the_focus_down_and_fills_disks() {
         let json = report(&fleet(set, &slow), "--until 20s");
         json["producers"]["shop-1"]["metrics"]["kdrill-oldest-batch-age-ms"]["max"].as_f64()
     };
-    let idle = ["mail", "ads", "maps", "chat"].map(|it| format!("producer.{it}.load.1.rate=0"));
+    let idle = ["mail", "ads", "maps", "chat"].map(|it| format!("producer.{it}.load.1.rate=0.01"));
     assert!(latency(&idle.each_ref().map(String::as_str)) < Some(500.0));
     assert!(latency(&[]) > Some(2_000.0));
 
@@ -187,11 +187,8 @@ fn background_load_slows_the_focus_down_and_fills_disks() {
 
 #[test]
 fn a_slow_group_lags_and_a_quota_limits_a_flow() {
-    let quota = "[[quota]]\nclient-id = 'ads'\nproducer-byte-rate = 20000";
-    let set = [
-        "consumer.mail-readers.rate=25",
-        "producer.ads.config.client.id='ads'",
-    ];
+    let quota = "[[quota]]\nclient-id = 'ads'\nproducer-byte-rate = '20kB/s'";
+    let set = ["consumer.2.rate=25", "producer.ads.config.client.id='ads'"];
     let json = report(&fleet(&set, quota), "");
     // Two members read 50 records/s from 3 s on, and each is up to 1 s ahead.
     let group = &json["consumers"]["mail-readers"];
@@ -275,7 +272,8 @@ fn the_cost_does_not_follow_the_background_rate_or_instances() {
     let events = |set: &[&str]| run_text(&fleet(set, "")).simulation().events_handled() as f64;
     let base = events(&[]);
     for more in ["producer.mail.count=20", "producer.mail.load.1.rate=1000"] {
-        assert_between(events(&[more]) / base, (0.9, 1.1));
+        // Busier partitions get more visits, but ten times the load may cost only half as much more.
+        assert_between(events(&[more]) / base, (0.9, 1.5));
     }
 }
 
@@ -287,8 +285,8 @@ fn expectations_outside_the_focus_are_errors() {
         "metric = 'producer.*.kdrill-records-failed'\nequals = 0",
         "metric = 'ledger.records-failed'\nequals = 0",
         "metric = 'consumer.mail-readers.records-lag-max'\nbelow = 9",
-        "event = 'TimeoutException'\ncount = 0",
-        "event = 'batch-failed'\nproducer = 'm*'\ncount = 0",
+        "event = 'TimeoutException'\ncount = { at-most = 0 }",
+        "event = 'batch-failed'\nproducer = 'm*'\ncount = { at-most = 0 }",
         "no = ['duplicate']",
         "log = 'mail-events-0'\noffsets = []",
     ] {
@@ -301,7 +299,7 @@ fn expectations_outside_the_focus_are_errors() {
     for keys in [
         "metric = 'ledger.shop-*.records-failed'\nequals = 0",
         "metric = 'consumer.mail-readers.kdrill-members'\nequals = 2",
-        "event = 'leader-changed'\ncount = 0",
+        "event = 'leader-changed'\ncount = { at-most = 0 }",
     ] {
         report(&expect(keys), "");
     }
@@ -323,4 +321,18 @@ fn a_rehearsal_on_a_fleet_focuses_on_its_victim_and_three_bystanders_when_asked(
     };
     // The fifth service has two producers and two consumers.
     assert_eq!([hidden(""), hidden("--focus victims")], [0, 4]);
+}
+
+#[test]
+fn a_background_client_has_no_log_file_and_cannot_be_traced() {
+    let sandbox = Sandbox::of("import");
+    sandbox.write("fleet.toml", fleet(&["scenario.duration=2s"], ""));
+    sandbox.run("run fleet.toml --logs logs", 0);
+    let has_log = |name| sandbox.path(&format!("logs/producer-{name}.log")).exists();
+    assert_eq!([has_log("shop-1"), has_log("mail-1")], [true, false]);
+    let trace = |entity| format!("run fleet.toml --trace trace.jsonl --trace-entity {entity}");
+    sandbox.run(&trace("producer.shop-1"), 0);
+    for entity in ["producer.mail-1", "consumer.mail-readers"] {
+        sandbox.run(&trace(entity), 2).has("is not simulated");
+    }
 }

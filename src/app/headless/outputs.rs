@@ -54,7 +54,7 @@ impl<'a> Outputs<'a> {
         session: &Session,
         inputs: &[PathBuf],
     ) -> Result<(), Exit> {
-        let export = Export::create(folder, session.simulation().config(), inputs);
+        let export = Export::create(folder, session.simulation(), inputs);
         self.logs = Some(export.map_err(unwritten)?);
         Ok(())
     }

@@ -3,7 +3,9 @@
 
 use crate::insight::metrics::inventory;
 use crate::insight::names;
-use crate::sim::config::Config;
+use crate::sim::Simulation;
+use crate::sim::config::{Config, ProducerConfig};
+use crate::sim::ids::ProducerIndex;
 use crate::text::strings::{escaped, nearest};
 
 /// Entities that a message lists at most.
@@ -26,13 +28,31 @@ pub fn check(entity: &str, config: &Config) -> Result<(), String> {
     Err(format!("unknown entity `{}`\n\n{hint}", escaped(entity)))
 }
 
-fn all(config: &Config) -> Vec<String> {
-    let mut all = Vec::new();
-    for producer in &config.producers {
-        all.push(format!("producer.{}", producer.name));
-        let id = producer.client.transactional_id();
-        all.extend(id.map(|id| format!("txn.{}", escaped(id))));
+/// Refuses a client in the background, whose trace would be empty.
+pub(crate) fn check_exact(entity: &str, simulation: &Simulation) -> Result<(), String> {
+    let (config, focus) = (simulation.config(), simulation.focus());
+    let producers = (0..).map(ProducerIndex).zip(&config.producers);
+    let producers = producers.filter(|(index, _)| !focus.has_producer(*index));
+    let groups = config.group_indices().filter(|it| !focus.has_group(*it));
+    let groups = groups.map(|it| format!("consumer.{}", config.groups[it.index()].name));
+    let mut background = producers.flat_map(|(_, it)| of_producer(it)).chain(groups);
+    if background.any(|it| it == entity) {
+        return Err(format!(
+            "`{}` is not simulated, because it is outside the focus",
+            escaped(entity)
+        ));
     }
+    Ok(())
+}
+
+fn of_producer(producer: &ProducerConfig) -> impl Iterator<Item = String> {
+    let id = producer.client.transactional_id();
+    let transactions = id.map(|id| format!("txn.{}", escaped(id)));
+    std::iter::once(format!("producer.{}", producer.name)).chain(transactions)
+}
+
+fn all(config: &Config) -> Vec<String> {
+    let mut all: Vec<String> = config.producers.iter().flat_map(of_producer).collect();
     all.extend(config.groups.iter().map(|g| format!("consumer.{}", g.name)));
     all.extend(config.brokers.iter().map(|b| format!("broker.{}", b.id)));
     all.extend(config.topics.iter().map(|t| format!("topic.{}", t.name)));

@@ -36,7 +36,7 @@ fn open(names: &[&str]) -> Session {
 }
 
 fn export(session: &mut Session, directory: &Path) {
-    let mut export = Export::create(directory, session.simulation().config(), &[]).unwrap();
+    let mut export = Export::create(directory, session.simulation(), &[]).unwrap();
     let _ = session.advance_observing(session.end(), u64::MAX, &mut |session, batch| {
         export.observe(batch, session.simulation()).unwrap();
     });
@@ -71,7 +71,7 @@ fn a_file_is_complete_although_the_session_keeps_a_tail() {
 #[test]
 fn names_that_differ_only_in_case_get_their_own_files() {
     let (session, directory) = (open(&["app", "App"]), tempfile::tempdir().unwrap());
-    let export = Export::create(directory.path(), session.simulation().config(), &[]);
+    let export = Export::create(directory.path(), session.simulation(), &[]);
     export.unwrap().commit().unwrap();
     let files = fs::read_dir(directory.path()).unwrap();
     let mut names: Vec<_> = files.map(|it| it.unwrap().file_name()).collect();
@@ -94,7 +94,7 @@ fn inputs_and_the_targets_of_links_are_never_overwritten() {
     fs::write(&input, "keys").unwrap();
     fs::hard_link(&input, directory.path().join("producer-app.log")).unwrap();
     let inputs = [input.clone()];
-    let refused = Export::create(directory.path(), session.simulation().config(), &inputs);
+    let refused = Export::create(directory.path(), session.simulation(), &inputs);
     assert!(refused.unwrap_err().to_string().contains("also an input"));
     assert!(!directory.path().join("controller.log").exists());
 

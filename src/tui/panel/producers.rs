@@ -99,14 +99,18 @@ pub(super) fn read<'a>(scene: &'a Scene<'a>, area: Rect) -> (Rollup<'a>, Vec<Row
     // A command-line tool that has exited is not down.
     let tools = scene.config().tool_producers();
     let done = tools.filter(|it| loads.get(it.index()).is_none_or(|it| it.score.is_none()));
-    let expected = scene.session.simulation().exact_producers().count() - done.count();
+    let exact = scene.session.simulation().exact_producers().count();
+    let expected = exact - done.count();
     let table = Rollup {
         theme: scene.theme(),
         columns: COLUMNS,
         visible: visible.map(|&it| rows[it].cells()).collect(),
         rows: order.len(),
         listing: Listing::table(&sort_keys),
-        value: format!("{up} of {expected} up"),
+        value: match producers.len() - exact {
+            0 => format!("{up} of {expected} up"),
+            others => format!("{up} of {expected} up, {others} not simulated"),
+        },
     };
     let key = |&it: &usize| RowKey::Producers(rows[it].from, rows[it].to);
     (table, order.iter().map(key).collect())
@@ -140,7 +144,7 @@ impl Row<'_> {
             .focus()
             .has_producer(ProducerIndex(self.from))
         {
-            let cells = ["", "not", "simulated"].map(|it| Span::styled(it, styles.dim));
+            let cells = COLUMNS[1..].iter().map(|_| no_value(theme));
             return [Span::styled(name, styles.dim)]
                 .into_iter()
                 .chain(cells)
