@@ -96,7 +96,7 @@ impl ServiceFlow {
         }
     }
 
-    /// Accepts a tick's records, as far as the buffers have room, and lists the partitions to visit.
+    /// Accepts a tick's records while the buffers have room, and lists the partitions to visit.
     pub(super) fn advance(
         &mut self,
         now: SimTime,
@@ -110,7 +110,7 @@ impl ServiceFlow {
         self.cadence.due(tick, self.queues.len())
     }
 
-    /// Moves a partition's records on. Returns when to come again, if before the next regular visit.
+    /// Moves a partition's records on. Returns the time of an extra visit, if one is needed.
     pub(super) fn visit(
         &mut self,
         cluster: &mut Cluster,
