@@ -22,6 +22,7 @@ pub mod rehearse;
 pub(crate) mod runbook;
 pub mod scaffold;
 pub mod screenshot;
+pub(crate) mod serve;
 pub mod swarm;
 pub mod sweep;
 

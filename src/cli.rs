@@ -15,6 +15,7 @@ mod record;
 mod rehearse;
 mod run;
 mod screen;
+mod serve;
 mod shot;
 mod swarm;
 mod sweep;

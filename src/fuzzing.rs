@@ -36,6 +36,11 @@ pub fn scenario(text: &str) {
     secrets::redact_override(text);
 }
 
+/// The requests of real clients, without their length.
+pub fn frames(bytes: &[u8]) {
+    crate::wire::check_frame(bytes);
+}
+
 /// Configuration files of every syntax, and the clients' validation.
 pub fn properties(text: &str) {
     let Ok(imported) = config::read(

@@ -21,6 +21,7 @@ pub mod names;
 pub(crate) mod overview;
 pub(crate) mod pipeline;
 pub mod placing;
+pub(crate) mod real_clients;
 pub(crate) mod record_trace;
 pub mod skew;
 #[cfg(test)]
@@ -142,6 +143,11 @@ impl Insight {
         }
     }
 
+    /// Judges these expectations from now on, in place of the earlier ones.
+    pub(crate) fn expect(&mut self, expectations: &Arc<[Spec]>) {
+        self.judge = Judge::new(expectations, &mut self.sampler, &self.config);
+    }
+
     // === What the world did ===
 
     /// Commands have named more producers or topics; their figures are sampled from `start` on.
@@ -242,6 +248,8 @@ impl Insight {
         self.views.update(simulation);
         self.check_up(simulation);
         self.diagnose(simulation);
+        self.judge
+            .close_open_windows(&self.sampler, simulation.now());
         self.judge.finish(simulation, self.ledger.total());
         self.audit = self.ledger.audit(simulation);
     }

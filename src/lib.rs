@@ -56,6 +56,7 @@ mod shell;
 pub mod sim;
 mod text;
 pub mod tui;
+mod wire;
 
 // Public paths of modules that are defined elsewhere.
 pub use crate::app::alerts;

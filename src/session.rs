@@ -16,6 +16,7 @@ mod compat;
 mod focus;
 mod journal;
 mod known;
+pub(crate) mod live;
 mod logs;
 mod narration;
 pub(crate) mod operator;
@@ -43,6 +44,7 @@ use crate::insight::metrics::metric::Metric;
 use crate::insight::metrics::sampler;
 use crate::insight::metrics::sampler::TooManySeries;
 use crate::insight::monitor::Monitor;
+use crate::insight::real_clients::RealClients;
 use crate::logs::Logs;
 use crate::os::interrupt;
 use crate::rehearsal::Rehearsal;
@@ -125,6 +127,8 @@ pub struct Session {
     what_ifs: Vec<String>,
     /// The runs of a rehearsal's comparison, if they were played before in this mode.
     trials: Option<Trials>,
+    /// Set once a server listens for them.
+    real_clients: Option<RealClients>,
     /// Reused for what the engine says.
     output: EventBatch,
 }
@@ -160,6 +164,7 @@ impl Session {
             is_finished: false,
             what_ifs: Vec::new(),
             trials: None,
+            real_clients: None,
             output: EventBatch::default(),
             scenario,
         };
@@ -532,6 +537,9 @@ impl Session {
     fn sample_if_due(&mut self) {
         if self.next_sample <= self.now() {
             self.insight.sample(&self.simulation);
+            if let Some(real) = &mut self.real_clients {
+                real.sample(self.simulation.now());
+            }
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.evaluate(&self.insight, &self.attempt, &self.simulation);
             }

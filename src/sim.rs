@@ -22,6 +22,7 @@ pub(crate) mod deploy;
 pub(crate) mod environment;
 pub(crate) mod event_batch;
 pub mod extension;
+pub(crate) mod external;
 pub mod fact;
 pub(crate) mod focus;
 pub mod ids;

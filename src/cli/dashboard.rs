@@ -16,11 +16,13 @@ use crate::session::{Memory, Session};
 use crate::tui::lesson::Lesson;
 use crate::tui::pace::Speed;
 use crate::tui::{self, Checklist, Launch, Outcome, Start, plain};
+use crate::wire::Server;
 
 /// What only some subcommands give the front end.
 #[derive(Default)]
 pub(super) struct Extras {
     pub(super) exporter: Option<Exporter>,
+    pub(super) server: Option<Server>,
     pub(super) checklist: Option<Checklist>,
     pub(super) lesson: Option<Lesson>,
     /// Values of `--set` for the scenarios that the picker opens.
@@ -92,7 +94,7 @@ pub(super) fn show(start: Start, screen: &ScreenArgs, extras: Extras) -> Result<
             plain::print(*session, &launch, keyboard.as_ref(), out)
                 .map_err(|error| unwritten_to(None, &error))?
         }
-        start => tui::dashboard(start, launch)
+        start => tui::dashboard(start, launch, extras.server)
             .map_err(|error| refuse(format!("error: cannot use the terminal: {error}")))?,
     };
     if let Some(frame) = &outcome.last_frame {

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, Parser};
 
-use super::{config, diff, keys, learn, man, record, rehearse, run, shot, swarm, sweep};
+use super::{config, diff, keys, learn, man, record, rehearse, run, serve, shot, swarm, sweep};
 use crate::app::import_options::{LintOptions, NewOptions};
 use crate::app::{alerts, catalog, explain, lint, runbook, scaffold};
 use crate::os::Exit;
@@ -51,6 +51,7 @@ enum Subcommand {
     Rehearse(rehearse::Rehearse),
     Runbook(runbook::RunbookOptions),
     Alerts(alerts::AlertsOptions),
+    Serve(Box<serve::Serve>),
 
     #[command(subcommand_help_heading = "Bring your own files")]
     New(NewOptions),
@@ -111,6 +112,7 @@ impl Root {
             Subcommand::Rehearse(it) => code(it.run()),
             Subcommand::Runbook(it) => it.run().into(),
             Subcommand::Alerts(it) => alerts::run(&it).into(),
+            Subcommand::Serve(it) => code(it.run()),
             Subcommand::New(it) => scaffold::generate(&it).into(),
             Subcommand::Check(it) => catalog::print_problems(&it).into(),
             Subcommand::Lint(it) => lint::explain(&it).into(),

@@ -20,7 +20,7 @@ pub(super) mod query;
 mod reader;
 mod writer;
 
-pub(super) mod configs;
+pub(crate) mod configs;
 pub(super) mod consumer_groups;
 pub(crate) mod dump_log;
 pub(super) mod features;
@@ -28,7 +28,7 @@ pub(super) mod get_offsets;
 pub(super) mod leader_election;
 pub(super) mod metadata_quorum;
 pub(super) mod reassign_partitions;
-pub(super) mod topics;
+pub(crate) mod topics;
 pub(super) mod transactions;
 
 use crate::sim::Simulation;

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::diagnosis::Diagnosis;
 use super::focus::FocusSummary;
+use super::served::RealClients;
 use super::warnings::{self, WarningDetails};
 use crate::session::Session;
 
@@ -16,6 +17,7 @@ pub(crate) struct Details {
     /// In the order of the report's warnings.
     pub(super) warnings: Vec<WarningDetails>,
     pub(super) focus: Option<FocusSummary>,
+    pub(super) real_clients: Option<RealClients>,
 }
 
 impl Details {
@@ -27,6 +29,7 @@ impl Details {
             records_aborted: insight.aborted().total(),
             warnings: WarningDetails::of(session),
             focus: FocusSummary::of(session.simulation()),
+            real_clients: RealClients::of(session),
         }
     }
 
@@ -36,6 +39,9 @@ impl Details {
         report["totals"]["records_aborted_acknowledged"] = json!(self.records_aborted);
         if let Some(focus) = &self.focus {
             report["focus"] = json!(focus);
+        }
+        if let Some(real) = &self.real_clients {
+            report["real_clients"] = json!(real);
         }
         warnings::extend_json(report, &self.warnings);
     }

@@ -46,6 +46,12 @@ fn of_run(report: &Report, details: Option<&Details>) -> TestSuite {
     }
     let expectations = report.expectations.iter();
     suite.add_test_cases(expectations.map(|it| case(&it.name, status(it))));
+    let real = details.and_then(|it| it.real_clients.as_ref());
+    for name in real.iter().flat_map(|it| &it.not_applicable) {
+        let mut skipped = TestCaseStatus::skipped();
+        skipped.set_message("not applicable: it needs a simulated client");
+        suite.add_test_case(case(name, skipped));
+    }
     if let Some(details) = details.filter(|it| !it.diagnosis.is_empty()) {
         suite.set_system_out(text::diagnosis(details).trim_start());
     }

@@ -16,6 +16,7 @@ pub(crate) mod junit;
 mod model;
 mod openmetrics;
 pub mod serve;
+mod served;
 mod text;
 pub mod trace;
 mod warnings;

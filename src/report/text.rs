@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use super::model::{Measured, RecordStory};
+use super::served::RealClients;
 use super::{Details, Expected, Happening, Outcome, Report, warnings};
 use crate::insight::ledger::DuplicateCause;
 use crate::text::number;
@@ -65,9 +66,15 @@ fn of_run(text: &mut String, report: &Report, details: &Details) {
     }
     happenings(text, report);
     expectations(text, report);
+    not_applicable(text, details);
     warnings::write(text, &report.warnings, &details.warnings);
     skew(text, report);
-    records(text, report, details);
+    if let Some(real) = &details.real_clients {
+        real_records(text, real);
+    }
+    if !details.real_clients.as_ref().is_some_and(|it| it.are_alone) {
+        records(text, report, details);
+    }
     text.push_str(&diagnosis(details));
     keys(text, report);
     consumers(text, report);
@@ -253,9 +260,46 @@ fn expectation(text: &mut String, expected: &Expected) {
     }
 }
 
+fn not_applicable(text: &mut String, details: &Details) {
+    let names = details
+        .real_clients
+        .iter()
+        .flat_map(|it| &it.not_applicable);
+    for (index, name) in names.enumerate() {
+        if index == 0 {
+            text.push_str("\nNot applicable, because they need a simulated client\n");
+        }
+        line(text, "  ", &escaped(name));
+    }
+}
+
+fn real_records(text: &mut String, real: &RealClients) {
+    let _written = writeln!(
+        text,
+        "\nRecords of real clients, as {}",
+        escaped(&real.producer)
+    );
+    record_line(text, "received by brokers", real.records_received);
+    record_line(text, "appended", real.records_appended);
+    record_line(text, "acknowledged", real.records_acked);
+    record_line(
+        text,
+        "acknowledged but lost",
+        real.records_lost_acknowledged,
+    );
+    record_line(text, "duplicated", real.records_duplicated);
+    record_line(text, "reordered", real.records_reordered);
+    record_line(text, "aborted", real.records_aborted);
+    line(text, "  ", "Only the application knows which sends failed.");
+}
+
 fn records(text: &mut String, report: &Report, details: &Details) {
     let totals = &report.totals;
-    let scope = details.focus.as_ref().map_or("", |_| " in focus");
+    let scope = match (&details.real_clients, &details.focus) {
+        (Some(_), _) => " of real and simulated clients",
+        (None, Some(_)) => " in focus",
+        (None, None) => "",
+    };
     let _written = writeln!(text, "\nRecords{scope}");
     record_line(text, "accepted by send()", totals.records_sent);
     record_line(text, "acknowledged", totals.records_acked);

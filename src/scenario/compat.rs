@@ -110,6 +110,7 @@ impl From<Arc<Scenario>> for Loaded {
             challenge: None,
             monitor: Arc::default(),
             naming: Naming::default(),
+            served: None,
             files: scenario.path.iter().cloned().collect(),
             scenario,
         }

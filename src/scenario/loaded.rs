@@ -13,6 +13,7 @@ use crate::sim::config::Peer;
 use crate::sim::extension::Setup;
 
 use super::challenge::Challenge;
+use super::served::Served;
 use super::view::View;
 use super::{Scenario, Source};
 
@@ -35,6 +36,8 @@ pub struct Loaded {
     pub(crate) monitor: Arc<monitor::Setup>,
     /// How metrics are named for Prometheus.
     pub(crate) naming: Naming,
+    /// Set if real clients take part.
+    pub(crate) served: Option<Arc<Served>>,
     pub(super) files: Vec<PathBuf>,
 }
 

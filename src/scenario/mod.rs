@@ -27,6 +27,7 @@ mod render;
 mod schema;
 pub(crate) mod secrets;
 pub mod select;
+pub(crate) mod served;
 mod set;
 mod shape;
 mod sources;
@@ -212,6 +213,7 @@ fn open_with(
         challenge: lowered.challenge.map(Arc::new),
         monitor: lowered.monitor,
         naming: lowered.naming,
+        served: None,
         files: sources.files(),
     })
 }

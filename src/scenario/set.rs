@@ -192,6 +192,13 @@ fn put_in_item(
     rest: &[Part],
     node: Node,
 ) -> Result<(), Problem> {
+    if let (Merge::By("name"), [name], Value::Table(own)) = (merge, rest, &node.value)
+        && own.entries.is_empty()
+        && spec.field(&name.text).is_none()
+    {
+        add_item(table, key, name);
+        return Ok(());
+    }
     let none = || {
         Problem::of_path(format!("the scenario has no [[{}]]", key.text))
             .at(key.place, "not defined")
@@ -233,6 +240,29 @@ fn put_in_item(
     match items.get_mut(at).map(|item| &mut item.value) {
         Some(Value::Table(inner)) => put(spec, inner, &rest[taken..], node),
         _ => Err(none()),
+    }
+}
+
+/// `producer.NAME={}` adds a table with that name, unless there is one.
+fn add_item(table: &mut Table, key: &Part, name: &Part) {
+    let entry = |key: &str, value| Entry {
+        key: key.to_owned(),
+        key_place: name.place,
+        node: Node {
+            place: name.place,
+            value,
+        },
+    };
+    if table.get(&key.text).is_none() {
+        table.put(entry(&key.text, Value::Array(Vec::new())));
+    }
+    let is_it = |item: &Node| name_of(item, 0, Merge::By("name")) == name.text;
+    if let Some(Value::Array(items)) = table.get_mut(&key.text).map(|node| &mut node.value)
+        && !items.iter().any(is_it)
+    {
+        let mut item = Table::default();
+        item.put(entry("name", Value::Text(name.text.clone())));
+        items.push(entry("", Value::Table(item)).node);
     }
 }
 

@@ -111,6 +111,7 @@ impl Session {
         let words: Vec<&str> = line.split_whitespace().collect();
         let is_rehearsal = self.rehearsal.is_some();
         Some(match words[..] {
+            ["wait", ..] if self.is_live() => Err(problem(super::live::TIME_IS_REAL, line)),
             ["wait", ..] => wait_time(line)?.map(|span| self.wait(span)),
             ["escalate"] if is_rehearsal => Ok(self.escalations()),
             ["escalate", "to", team, ref rest @ ..] | ["escalate", team, ref rest @ ..]

@@ -52,6 +52,10 @@ impl Session {
             Some(path) => with_extension(path),
             None => PathBuf::from(format!("{}{ADDED}.toml", stem(self.shown_name()))),
         };
+        if self.is_live() {
+            let why = "a run with real clients cannot be replayed";
+            return Err(SaveError::Unwritten(wanted, io::Error::other(why)));
+        }
         if self.is_on_call() {
             let why = "a saved run contains the cause; save it after the debrief";
             return Err(SaveError::Unwritten(wanted, io::Error::other(why)));

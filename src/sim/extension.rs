@@ -14,7 +14,7 @@ use crate::kafka::transaction::TransactionResult;
 use crate::sim::config::Config;
 use crate::sim::environment::Environment;
 use crate::sim::focus::Focus;
-use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, TopicIndex};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::transactions::producer_states::Fate;
 use crate::sim::time::SimTime;
 
@@ -34,6 +34,8 @@ pub struct Setup {
     pub(crate) environment: Environment,
     pub(crate) groups: groups::GroupSetup,
     pub(crate) focus: Focus,
+    /// The producer that real clients replace.
+    pub(crate) external: Option<ProducerIndex>,
 }
 
 impl From<Arc<Config>> for Setup {
@@ -45,6 +47,7 @@ impl From<Arc<Config>> for Setup {
             environment: Environment::default(),
             groups: groups::GroupSetup::default(),
             focus: Focus::default(),
+            external: None,
             config,
         }
     }

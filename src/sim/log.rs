@@ -1,9 +1,9 @@
 //! Partition logs: replicas, segments, compaction and transaction state.
 
-pub(super) mod batches;
+pub(crate) mod batches;
 pub(super) mod compaction;
 mod leader_epochs;
-pub(super) mod partition;
+pub(crate) mod partition;
 pub mod segments;
 mod sums;
 pub mod transactions;

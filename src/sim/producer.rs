@@ -147,6 +147,17 @@ impl Producer {
         }
     }
 
+    /// Real clients take its place: it runs, but has no application or client.
+    pub(crate) fn give_way(&mut self) {
+        self.state = ProcessState::Running;
+    }
+
+    /// Counts the records of real clients.
+    pub(crate) fn count_external(&mut self, sent: u64, acked: u64) {
+        self.earlier.client.sent += sent;
+        self.earlier.client.acked += acked;
+    }
+
     /// When it next does something by itself.
     #[inline]
     fn next_at(&self) -> SimTime {

@@ -1,6 +1,7 @@
 //! Requests, responses and metadata that actors exchange.
 
 pub(super) mod consumer;
+pub(super) mod external;
 pub(super) mod metadata;
 pub(super) mod request;
 pub mod source;

@@ -11,6 +11,7 @@ mod commands;
 mod delivery;
 mod deploy;
 mod dispatch;
+mod external;
 pub mod files;
 mod group_views;
 pub(crate) mod health;
@@ -69,6 +70,8 @@ pub struct Simulation {
     environment: Arc<Environment>,
     /// Clients outside it never start.
     focus: Focus,
+    /// Set if real clients take part.
+    external: Option<Box<external::External>>,
     /// Deploys and `set producer` commands so far.
     reconfigurations: u64,
     /// Oldest first.
@@ -159,6 +162,7 @@ impl Simulation {
         let mut simulation = Self {
             environment: Arc::new(setup.environment.clone()),
             focus: setup.focus.clone(),
+            external: None,
             reconfigurations: 0,
             releases: Vec::new(),
             now: SimTime::ZERO,
@@ -188,11 +192,18 @@ impl Simulation {
             config,
         };
         simulation.apply_group_setup(&setup.groups);
-        for (at, action) in &setup.timeline {
-            simulation.submit(*at, action.clone());
+        match setup.external {
+            Some(producer) => simulation.admit_real_clients(producer, &setup.timeline),
+            None => simulation.submit_timeline(&setup.timeline, SimSpan::ZERO),
         }
         simulation.start_clients();
         simulation
+    }
+
+    fn submit_timeline(&mut self, timeline: &[(SimTime, Operation)], delay: SimSpan) {
+        for (at, action) in timeline {
+            self.submit(*at + delay, action.clone());
+        }
     }
 
     fn start_clients(&mut self) {
@@ -237,7 +248,8 @@ impl Simulation {
 
     /// When the run ends.
     pub fn end(&self) -> SimTime {
-        SimTime::ZERO + self.config.duration
+        let external = self.external.as_ref();
+        external.map_or(SimTime::ZERO + self.config.duration, |it| it.end)
     }
 
     /// The moment of the next event, if there is any.

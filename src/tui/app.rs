@@ -19,9 +19,14 @@ use crate::tui::settings::{Settings, Switch};
 use crate::tui::shell::{Exit, Launch, Outcome, Start};
 use crate::tui::terminal::Screen;
 use crate::tui::{busy, tour};
+use crate::wire::Server;
 
 /// Shows the dashboard until the user quits.
-pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
+pub(crate) fn dashboard(
+    start: Start,
+    launch: Launch<'_>,
+    server: Option<Server>,
+) -> io::Result<Outcome> {
     let stage = match start {
         Start::Picker => Stage::Pick(Box::new(Picker::new(launch.settings.looks()))),
         Start::Run(session) => Stage::Run(welcome(*session, Origin::CommandLine, &launch)),
@@ -43,6 +48,7 @@ pub(crate) fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome>
             screen,
             stage,
             launch,
+            server,
             clock: None,
             drawn: None,
             grip: Grip::Free,
@@ -60,6 +66,7 @@ fn welcome(session: Session, origin: Origin, launch: &Launch<'_>) -> Box<Run> {
     run.open_console();
     let has_time = run.model.rehearsing == Rehearsing::Not
         && run.model.lesson().is_none()
+        && !run.session.is_live()
         && launch.settings.presenter == Switch::Off;
     if has_time && launch.state.take_tour() {
         tour::begin(&mut run.model);
@@ -86,6 +93,8 @@ struct App<'a> {
     screen: Screen,
     stage: Stage,
     launch: Launch<'a>,
+    /// Set if real clients take part. It moves the run, in place of the pace.
+    server: Option<Server>,
     /// When the last frame began, while simulated time passes.
     clock: Option<Instant>,
     drawn: Option<Drawn>,
@@ -146,6 +155,9 @@ impl App<'_> {
     /// When the next frame is due; never when nothing moves and nothing changed.
     fn next_frame(&self) -> Option<Instant> {
         let drawn = self.drawn?;
+        if self.server.is_some() {
+            return Some(drawn.at);
+        }
         let wanted = drawn.is_stale || self.is_moving();
         wanted.then(|| drawn.at + FRAME)
     }
@@ -200,6 +212,11 @@ impl App<'_> {
 
     /// A frame's time has come: simulated time follows.
     fn frame(&mut self) -> io::Result<Option<Exit>> {
+        if let (Some(server), Stage::Run(run)) = (&mut self.server, &mut self.stage) {
+            run.serve(server, FRAME);
+            self.changed();
+            return Ok(None);
+        }
         if !self.is_moving() {
             self.clock = None;
             return Ok(None);

@@ -7,6 +7,7 @@ mod console;
 mod dialog;
 mod fork;
 mod learning;
+mod live;
 mod logs;
 mod navigate;
 mod rehearsing;
@@ -193,6 +194,7 @@ impl Run {
     fn on_dashboard(&mut self, msg: Msg) -> Vec<Effect> {
         let is_look = rehearsing::is_look(&msg);
         let msg = Action::of(&msg).map_or(Some(msg), |action| self.act(action));
+        let msg = msg.map(|it| self.unless_live(it));
         let effects = msg.map_or_else(Vec::new, |msg| update(&mut self.model, msg));
         if is_look {
             self.session
@@ -329,6 +331,9 @@ fn masked(mut outcome: Msg, line: &str, secrets: &Secrets) -> Msg {
 }
 
 fn split(run: &mut Run) -> Msg {
+    if let Some(refusal) = run.refuse_if_live("fork") {
+        return refusal;
+    }
     if run.model.is_on_call() {
         return rehearsing::failed(
             "forking is only available in practice mode or after the debrief",
@@ -449,6 +454,9 @@ fn sought(run: &mut Run, target: Target) -> Msg {
 
 /// Goes to another moment, or as far as that can be done at once.
 fn seek_to(run: &mut Run, to: SimTime) -> Msg {
+    if let Some(refusal) = run.refuse_if_live("rewind or skip") {
+        return refusal;
+    }
     let wait = match run.patience {
         Patience::Frame => Wait::Short,
         Patience::Whole => Wait::Long,

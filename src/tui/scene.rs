@@ -12,7 +12,7 @@ use crate::compact::Sort;
 use crate::insight::events::row::{Event, Row};
 use crate::insight::expect::expectation::Bound;
 use crate::insight::metrics::metric::{Metric, PartitionFigure, ProducerFigure, TopicFigure};
-use crate::insight::metrics::series::Bucket;
+use crate::insight::metrics::series::{Bucket, Series};
 use crate::insight::names;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::session::Session;
@@ -451,13 +451,17 @@ impl<'a> Scene<'a> {
     }
 
     fn samples_in(&self, session: &Session, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        let columns = usize::from(cells) * DOTS_X;
-        let Some(series) = session.insight().series(metric) else {
-            return vec![None; columns];
-        };
+        match session.insight().series(metric) {
+            Some(series) => self.samples_of(series, cells),
+            None => vec![None; usize::from(cells) * DOTS_X],
+        }
+    }
+
+    /// [`Self::samples`] of any series.
+    pub(crate) fn samples_of(&self, series: &Series, cells: u16) -> Vec<Option<Sample>> {
         let window = self.window();
         series
-            .columns(window.from, window.to, columns)
+            .columns(window.from, window.to, usize::from(cells) * DOTS_X)
             .iter()
             .map(|bucket| {
                 bucket.mean().map(|mean| Sample {

@@ -188,6 +188,17 @@ impl Judge {
         }
     }
 
+    /// Decides the windows that last until the end of a run with real clients.
+    pub(crate) fn close_open_windows(&mut self, sampler: &Sampler, now: SimTime) {
+        for ((_, state), judgement) in self.each() {
+            if let State::Metric(state) = state
+                && let Some(decision) = state.close_if_open(sampler, now)
+            {
+                judgement.update(decision, now);
+            }
+        }
+    }
+
     /// Takes the samples of `now`.
     pub(crate) fn sample(&mut self, sampler: &Sampler, now: SimTime) {
         for ((spec, state), judgement) in self.each() {

@@ -197,6 +197,7 @@ fn lower_run(
         environment: std::mem::take(&mut world.environment),
         groups: std::mem::take(&mut world.group_setup),
         focus,
+        external: None,
     };
     focus::lower(&mut world, root, &mut setup, playbook.as_ref());
     focus::check(&mut world, &root.tables("expect"), &expectations, &setup);

@@ -10,6 +10,7 @@ use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
+use crate::scenario::set;
 use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
 use crate::sim::environment::ClientIndex;
 use crate::sim::focus::Service;
@@ -119,7 +120,9 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
             fields.place,
         ));
     }
-    if loads.is_empty() && script.is_empty() {
+    // `kdrill serve` adds a producer without work through `--set`.
+    let is_added = world.sources.path(fields.place.source) == set::SHOWN_AS;
+    if loads.is_empty() && script.is_empty() && !is_added {
         let name = fields.text("name").unwrap_or("?");
         let note = Problem::new(format!("producer `{name}` sends nothing"));
         world

@@ -6,6 +6,7 @@ pub(super) mod cleaner;
 mod consumers;
 mod disk;
 pub(super) mod dynamic;
+mod external;
 mod fetch;
 pub(super) mod fetch_session;
 mod handler;

@@ -6,6 +6,7 @@
 mod background;
 mod committed;
 mod coordinator;
+mod external;
 mod log_events;
 mod static_members;
 mod tool;
@@ -22,6 +23,7 @@ use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
 };
 use crate::sim::protocol::consumer::{CallId, Identity, Join, Joined, MemberId, MemberInfo};
+use crate::sim::protocol::external::Opaque;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{GroupMemberView, GroupPartitionView, GroupState, GroupView};
 
@@ -52,6 +54,8 @@ pub struct Group {
     first_join: FirstJoin,
     /// The broker that has the group loaded.
     host: Option<BrokerIndex>,
+    /// The assignments of real members, as their leader encoded them.
+    opaque_assignments: SortedMap<MemberId, Opaque>,
 }
 
 /// Offsets that were committed in a transaction that is open.
@@ -114,6 +118,7 @@ impl Group {
             turn: 0,
             first_join: FirstJoin::No,
             host: None,
+            opaque_assignments: SortedMap::new(),
         }
     }
 

@@ -255,6 +255,7 @@ impl Consumer {
             owned,
             session: SimSpan::from_millis(self.settings.session_timeout_ms),
             rebalance: SimSpan::from_millis(self.settings.max_poll_interval_ms),
+            protocols: None,
         };
         self.log(ctx, ConsumerEvent::Joining);
         self.membership.stage = MemberStage::Joining;

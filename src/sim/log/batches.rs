@@ -27,12 +27,22 @@ pub const BATCHES_KEPT_MAX: usize = 200_000;
 #[derive(Clone, Debug)]
 pub struct Log {
     detail: HistoryDetail,
+    /// Set once real clients write to it.
+    real: Option<Box<RealRecords>>,
     start_offset: u64,
     end_offset: u64,
     batches: BatchList,
     records_in: u64,
     bytes_in: u64,
     sums: LogSums,
+}
+
+/// The records of real clients in one log, including those that were truncated or deleted since.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RealRecords {
+    producer: ProducerIndex,
+    pub(crate) appended: u64,
+    pub(crate) aborted: u64,
 }
 
 /// One batch in a log.
@@ -159,6 +169,7 @@ impl Log {
     pub fn new(start_offset: u64, detail: HistoryDetail) -> Self {
         Self {
             detail,
+            real: None,
             start_offset,
             end_offset: start_offset,
             batches: BatchList::default(),
@@ -166,6 +177,55 @@ impl Log {
             bytes_in: 0,
             sums: LogSums::new(start_offset),
         }
+    }
+
+    pub(crate) const fn has_real_records(&self) -> bool {
+        self.real.is_some()
+    }
+
+    pub(crate) fn real_records(&self) -> Option<&RealRecords> {
+        self.real.as_deref()
+    }
+
+    /// Counts the real records of a transaction that is aborted, given its first offset.
+    pub(crate) fn count_aborted(&mut self, producer_id: i64, first_offset: u64) {
+        let Some(mut real) = self.real.take() else {
+            return;
+        };
+        let batches = self.batches_from(first_offset);
+        let own = batches
+            .filter(|it| (it.producer, it.stamp.producer_id) == (real.producer, producer_id));
+        let records: u64 = own.map(|it| u64::from(it.records)).sum();
+        real.aborted += records;
+        self.real = Some(real);
+    }
+
+    /// Keeps every batch from now on, up to [`BATCHES_KEPT_MAX`], because real clients fetch them.
+    pub(crate) fn keep_real_records(&mut self, producer: ProducerIndex) {
+        self.real = Some(Box::new(RealRecords {
+            producer,
+            appended: 0,
+            aborted: 0,
+        }));
+        if self.detail == HistoryDetail::Sums {
+            self.detail = HistoryDetail::Batches;
+        }
+    }
+
+    /// The offset below which batches of real records may have been forgotten.
+    pub(crate) fn first_fetchable(&self) -> u64 {
+        if self.has_real_records() && self.batches.len() >= BATCHES_KEPT_MAX {
+            self.oldest_remembered()
+        } else {
+            self.start_offset
+        }
+    }
+
+    /// Where a tail from `offset` on is cut. Real bytes cannot be split, so their whole batch goes.
+    pub(crate) fn cut_before(&self, offset: u64) -> u64 {
+        let batch = self.batches_from(offset).next();
+        let batch = batch.filter(|_| self.has_real_records());
+        batch.map_or(offset, |it| it.base_offset.min(offset))
     }
 
     /// Prefetches the last batch, and where the next one goes.
@@ -219,6 +279,13 @@ impl Log {
         self.end_offset += u64::from(batch.records);
         self.records_in += u64::from(batch.records);
         self.bytes_in += u64::from(batch.bytes);
+        if let Some(real) = self
+            .real
+            .as_mut()
+            .filter(|it| it.producer == batch.producer)
+        {
+            real.appended += u64::from(batch.records);
+        }
         self.sums.append(batch.records, batch.bytes);
         self.batches.push(batch);
         self.fold(replicated);

@@ -14,7 +14,9 @@ use crate::kafka::settings::{Assignor, OffsetReset, TopicCreation};
 use crate::sim::cache::prefetch_from;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
+use crate::sim::protocol::external::Protocols;
 use crate::sim::protocol::metadata::Image;
+use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::network::Lane;
 use crate::sim::runtime::pool::Pool;
 use crate::sim::runtime::queue::Timer;
@@ -98,6 +100,8 @@ pub struct Call {
     pub answer: ConsumerResponse,
     /// Bytes of that on the wire.
     pub response_bytes: u32,
+    /// The request of a real client that it came in, and that takes the response back.
+    pub origin: Option<RequestId>,
 }
 
 /// What a consumer asks.
@@ -176,6 +180,8 @@ pub struct Join {
     pub session: SimSpan,
     /// `max.poll.interval.ms`, as the rebalance timeout.
     pub rebalance: SimSpan,
+    /// Set for a real client.
+    pub(crate) protocols: Option<Arc<Protocols>>,
 }
 
 /// A `Fetch` request and its response.
@@ -195,6 +201,19 @@ pub struct Fetch {
     /// Offsets within the response that the application is not given: control records, and of
     /// committed consumers aborted ones. Stretches in order, partition after partition.
     pub hidden: Vec<(PartitionIndex, u64, u64)>,
+}
+
+impl Fetch {
+    /// A real client's, which lists all its partitions every time.
+    pub(crate) fn without_session() -> Self {
+        Self {
+            is_full: true,
+            turn: 0,
+            session: None,
+            parts: SmallVec::new(),
+            hidden: Vec::new(),
+        }
+    }
 }
 
 /// One partition of a fetch.
@@ -317,6 +336,7 @@ impl Calls {
             ask,
             answer: ConsumerResponse::Nothing,
             response_bytes: 0,
+            origin: None,
         });
         CallId { slot, uses: *uses }
     }

@@ -11,6 +11,8 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::settings::CompressionType;
 use crate::sim::cache::{prefetch_at, prefetch_from};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::protocol::consumer::ConsumerRequest;
+use crate::sim::protocol::external::{Details, Exchange};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::transaction::{Transact, TxnAsk};
 use crate::sim::runtime::event::Channel;
@@ -92,6 +94,8 @@ pub struct Request {
     pub producer_id: Option<(i64, i16)>,
     /// What a transactional producer asks with it, and is answered.
     pub transaction: Option<Box<Transact>>,
+    /// Set if a real client sent it.
+    pub(crate) external: Option<Box<Exchange>>,
 }
 
 impl Request {
@@ -111,7 +115,20 @@ impl Request {
         self.api == ApiKey::Produce && self.acks == 0
     }
 
+    /// What a real client requests as a consumer.
+    pub(crate) fn consumer_request(&self) -> Option<&ConsumerRequest> {
+        Some(&self.external.as_ref()?.call.as_ref()?.1)
+    }
+
+    /// `None` for a simulated client.
+    pub(crate) fn details(&self) -> Option<&Details> {
+        Some(&self.external.as_ref()?.details)
+    }
+
     pub(crate) fn protocol_api(&self) -> Api {
+        if let Some(api) = self.consumer_request().and_then(ConsumerRequest::api) {
+            return api;
+        }
         match (self.api, self.transaction.as_ref().map(|it| &it.ask)) {
             (ApiKey::ApiVersions, _) => Api::ApiVersions,
             (ApiKey::Metadata, _) => Api::Metadata,
@@ -183,7 +200,7 @@ impl Requests {
         request.parts.clear();
         request.topics.clear();
         request.denied_topics.clear();
-        (request.image, request.transaction) = (None, None);
+        (request.image, request.transaction, request.external) = (None, None, None);
         (request.channel, request.broker, request.api) = (channel, broker, api);
         (request.sent, request.waiting, request.holders) = (now, 0, 2);
         let not_yet = SimTime::ZERO;
@@ -274,6 +291,7 @@ impl Requests {
             waiting: 0,
             throttle_ms: 0,
             transaction: None,
+            external: None,
             holders: 0,
             uses: 0,
         }

@@ -39,6 +39,10 @@ impl Simulation {
     pub(super) fn admit_members(&mut self, count: (GroupIndex, u16)) {
         // A count beyond a limit is refused when the deploy is applied.
         let _reserved = Arc::make_mut(&mut self.config).admit_members(count);
+        self.add_consumer_slots();
+    }
+
+    pub(super) fn add_consumer_slots(&mut self) {
         self.reserve_ranks();
         for index in self.consumers.len()..self.config.consumers.len() {
             let added = ConsumerIndex(index as u16);

@@ -105,6 +105,15 @@ impl Simulation {
         ) {
             self.check_admin_at(at, command)?;
         }
+        if let Command::Producer(producer, _)
+        | Command::SetClient { producer, .. }
+        | Command::SetRate { producer, .. }
+        | Command::CloneProducer {
+            original: producer, ..
+        } = command
+        {
+            self.check_simulated(*producer)?;
+        }
         let (mut ctx, cluster, producers) = self.split(at);
         let ctx = &mut ctx;
         match command {

@@ -74,6 +74,9 @@ impl Simulation {
                 let (mut ctx, consumers) = self.split_consumers(at);
                 consumers[consumer.index()].on_message(&mut ctx, message);
             }
+            Receiver::Producer(producer) if self.external_producer() == Some(producer) => {
+                self.deliver_to_real_client(message);
+            }
             Receiver::Producer(producer) => {
                 let limit = self.limit_of(producer, at, target);
                 let (mut ctx, _, producers) = self.split(at);

@@ -44,6 +44,7 @@ impl Simulation {
             // `set producer` and `producer clone` change only the producer itself.
             Target::Producers(ref producers) => {
                 for &index in producers {
+                    self.check_simulated(index)?;
                     let producer = &self.producers[index.index()];
                     config.producers[index.index()].given = producer.properties().to_vec();
                     let host = environment.clients.entry(ClientIndex::Producer(index));

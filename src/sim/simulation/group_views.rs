@@ -11,7 +11,7 @@ use crate::sim::view::{AssignedView, GroupMemberView, GroupPartitionView, GroupV
 #[derive(Clone, Debug, Default)]
 pub(super) struct Roster {
     pub(super) members: Vec<ConsumerIndex>,
-    topics: SortedSet<TopicIndex>,
+    pub(super) topics: SortedSet<TopicIndex>,
 }
 
 impl Roster {
@@ -91,7 +91,7 @@ impl Simulation {
         if views.len() > subscribed {
             views.stable_sort_by_key(|it| it.partition.name());
         }
-        if !self.focus.has_group(group) {
+        if !self.focus.has_group(group) || self.has_real_members(group) {
             for (member, partition) in self.cluster.assignments(group) {
                 if let Some(index) = find(views, partition, &mut hint) {
                     views[index].owner = Some(member);

@@ -28,6 +28,10 @@ impl Coverage {
         Self(vec![SortedMap::new(); groups])
     }
 
+    pub(crate) fn add_group(&mut self) {
+        self.0.push(SortedMap::new());
+    }
+
     pub(crate) fn of(&self, group: GroupIndex) -> &SortedMap<TopicPartition, Covered> {
         &self.0[group.index()]
     }

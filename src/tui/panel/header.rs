@@ -113,9 +113,11 @@ fn alterations(scene: &Scene<'_>) -> Option<Line<'static>> {
     let (session, styles) = (scene.session, scene.theme().styles);
     let focus = session.focus_names().filter(|_| !scene.is_secret());
     let focus = focus.map(|it| format!("focus {}", it.join(", ")));
-    let labels: Vec<_> = session
-        .what_if_label(None)
-        .into_iter()
+    let serving = session
+        .real_clients()
+        .and_then(|it| it.bootstrap.split(',').next());
+    let labels: Vec<_> = (serving.map(|it| format!("serving {it}")).into_iter())
+        .chain(session.what_if_label(None))
         .chain(focus)
         .collect();
     if labels.is_empty() {

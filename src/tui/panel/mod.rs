@@ -27,6 +27,7 @@ pub mod partitions;
 pub mod playbook;
 pub(super) mod producers;
 pub mod queue;
+mod real_clients;
 mod rollup;
 pub mod room;
 mod runbook;
@@ -85,6 +86,9 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 /// [`read`], with the rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
     if let Some(panel) = board::read(scene, pane, area) {
+        return without_rows(panel);
+    }
+    if let Some(panel) = real_clients::RealBuffer::read(scene, pane) {
         return without_rows(panel);
     }
     if let Some(panel) = background::NotSimulated::read(scene, pane) {

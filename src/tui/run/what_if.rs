@@ -27,6 +27,12 @@ pub(super) enum Base {
 
 /// Why this run cannot have a what-if now, if it cannot.
 pub(super) fn obstacle(run: &Run) -> Option<Trouble> {
+    if run.session.is_live() {
+        return Some(Trouble::new(format!(
+            "no what-if: {}",
+            crate::session::live::TIME_IS_REAL
+        )));
+    }
     if matches!(
         run.model.rehearsing,
         Rehearsing::Briefing | Rehearsing::UnderWay

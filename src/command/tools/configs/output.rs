@@ -94,7 +94,7 @@ pub(crate) fn describe_brokers(
 }
 
 /// A source of a value, the key that it has there, and the value.
-pub(super) type Synonym<'a> = (&'static str, &'a str, &'a str);
+pub(crate) type Synonym<'a> = (&'static str, &'a str, &'a str);
 
 pub(super) fn entry(text: &mut String, key: &str, value: &str, synonyms: &[Synonym<'_>]) {
     let written = |(source, key, value): &Synonym<'_>| format!("{source}:{key}={value}");
@@ -109,7 +109,7 @@ pub(super) fn entry(text: &mut String, key: &str, value: &str, synonyms: &[Synon
 }
 
 /// Everything that gives a key of a topic a value; what counts comes first.
-pub(super) fn topic_synonyms<'a>(
+pub(crate) fn topic_synonyms<'a>(
     key: &'a str,
     topic: TopicIndex,
     simulation: &'a Simulation,
@@ -123,7 +123,7 @@ pub(super) fn topic_synonyms<'a>(
 }
 
 /// Everything that gives a key of a broker a value; what counts comes first.
-pub(super) fn synonyms<'a>(
+pub(crate) fn synonyms<'a>(
     key: &'a str,
     at: BrokerIndex,
     simulation: &'a Simulation,

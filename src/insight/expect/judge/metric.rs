@@ -108,6 +108,21 @@ impl MetricState {
         })
     }
 
+    /// Ends a window that has begun and has no end. `now` has been sampled.
+    pub(super) fn close_if_open(&mut self, sampler: &Sampler, now: SimTime) -> Option<Decision> {
+        match &mut self.window {
+            Window::At(end @ SimTime::NEVER) => {
+                *end = now;
+                self.sample(sampler, now)
+            }
+            Window::Reduced { from, to, .. } if *to == SimTime::NEVER && *from <= now => {
+                (*to, self.is_closed) = (now, true);
+                Some(self.outcome().with(self.observed(Some(now))))
+            }
+            _ => None,
+        }
+    }
+
     /// Takes the sample of `now`. Returns a decision if there is one and it may have changed.
     pub(super) fn sample(&mut self, sampler: &Sampler, now: SimTime) -> Option<Decision> {
         if self.is_closed {

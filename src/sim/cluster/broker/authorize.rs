@@ -96,6 +96,24 @@ impl Check<'_, '_> {
         Err(ErrorCode::ClusterAuthorizationFailed)
     }
 
+    fn external_call(&mut self, request: &ConsumerRequest) -> Result<(), ErrorCode> {
+        match request {
+            ConsumerRequest::Fetch(fetch) => {
+                let mut topics = fetch.parts.iter().map(|it| it.partition.name().topic);
+                topics.try_for_each(|it| self.require(Read, Resource::Topic(it)))
+            }
+            ConsumerRequest::Committed(group, _) => self.require(Describe, Resource::Group(*group)),
+            ConsumerRequest::Join(join) => self.require(Read, Resource::Group(join.group)),
+            ConsumerRequest::Sync(identity, _)
+            | ConsumerRequest::Heartbeat(identity)
+            | ConsumerRequest::Leave(identity, _)
+            | ConsumerRequest::Commit(identity, _) => {
+                self.require(Read, Resource::Group(identity.group))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn transactional(&mut self, ask: &TxnAsk) -> Result<(), ErrorCode> {
         let id = match ask {
             TxnAsk::FindCoordinator(CoordinatorKey::Transaction(id)) => {
@@ -140,7 +158,11 @@ pub(super) fn request(ctx: &mut Context<'_>, id: RequestId) -> Result<(), ErrorC
         .transaction
         .map_or(Ok(()), |it| check.transactional(&it.ask));
     match request.api {
-        ApiKey::ApiVersions => {}
+        ApiKey::ApiVersions => {
+            if let Some((_, call)) = request.external.and_then(|it| it.call) {
+                check.external_call(&call)?;
+            }
+        }
         ApiKey::Transactional => transactional?,
         ApiKey::InitProducerId => check.idempotence()?,
         ApiKey::Metadata => {

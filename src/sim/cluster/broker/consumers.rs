@@ -220,9 +220,12 @@ impl Cluster {
         answer: ConsumerResponse,
         bytes: u32,
     ) {
-        let Some(wire) = ctx.calls.get(id).map(|call| call.wire) else {
+        let Some((wire, origin)) = ctx.calls.get(id).map(|call| (call.wire, call.origin)) else {
             return;
         };
+        if let Some(origin) = origin {
+            return self.respond_to_external(ctx, (id, origin), answer, bytes);
+        }
         let sockets = &mut self.brokers[wire.broker().index()].consumers;
         let round_trip = ctx
             .network

@@ -27,7 +27,7 @@ impl Cluster {
     /// A fetch gets its response at once if it finds enough or must not wait.
     pub(super) fn on_consumer_fetch(&mut self, ctx: &mut Context<'_>, id: CallId) {
         self.sweep_fetch_sessions(ctx.calls);
-        let Some((wire, fetch)) = fetch_of(ctx.calls, id) else {
+        let Some((wire, _)) = fetch_of(ctx.calls, id) else {
             return;
         };
         let Some(socket) = self.brokers[wire.broker().index()].consumers.get_mut(wire) else {
@@ -37,6 +37,13 @@ impl Cluster {
         let session = *socket
             .session
             .get_or_insert_with(|| self.fetch_sessions.open(wire, limits()));
+        self.start_fetch(ctx, id, session);
+    }
+
+    pub(super) fn start_fetch(&mut self, ctx: &mut Context<'_>, id: CallId, session: u32) {
+        let Some((wire, fetch)) = fetch_of(ctx.calls, id) else {
+            return;
+        };
         fetch.session = Some(session);
         self.fetch_sessions.update(session, fetch);
         let wait_ms = self.fetch_sessions.limits(session).max_wait_ms;
@@ -130,7 +137,7 @@ impl Cluster {
     }
 
     /// Now and then, frees the sessions of closed connections.
-    fn sweep_fetch_sessions(&mut self, calls: &Calls) {
+    pub(super) fn sweep_fetch_sessions(&mut self, calls: &Calls) {
         self.fetch_sessions.sweep(|wire, parked| {
             let sockets = &mut self.brokers[wire.broker().index()].consumers;
             sockets.get_mut(wire).is_some() || parked.is_some_and(|id| calls.get(id).is_some())

@@ -98,6 +98,10 @@ impl FetchSessions {
         self.wakeable > 0
     }
 
+    pub(super) fn has_any(&self) -> bool {
+        self.sessions.in_use() > 0
+    }
+
     pub(super) fn prefetch(&self, session: u32) {
         prefetch_from(&self.sessions[session].wire, size_of::<Session>());
     }

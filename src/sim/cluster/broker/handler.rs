@@ -63,7 +63,8 @@ impl Cluster {
         };
         let next = socket.receive(id);
         broker.requests += 1;
-        if broker.producers.is_replaced(channel) {
+        // A real application has many connections to one broker.
+        if broker.producers.is_replaced(channel) && request.external.is_none() {
             let api = ctx.requests.get(id).protocol_api();
             let client = ClientIndex::Producer(channel.producer);
             ctx.symptom((client, at), Detail::LateRequest(api));
@@ -124,6 +125,9 @@ impl Cluster {
             .then(|| authorize::request(ctx, id).err())
             .flatten();
         match ctx.requests.get(id).api {
+            ApiKey::ApiVersions if ctx.requests.get(id).consumer_request().is_some() => {
+                self.on_external_call(ctx, (at, id), denied);
+            }
             ApiKey::ApiVersions => self.answer(ctx, at, id, API_VERSIONS_RESPONSE_BYTES),
             ApiKey::Metadata => self.respond_to_metadata(ctx, at, id),
             ApiKey::InitProducerId => {
@@ -319,7 +323,7 @@ impl Cluster {
             socket.unreported = socket.unreported.saturating_add(bytes);
             socket.unreported >= window / 2 && std::mem::take(&mut socket.unreported) > 0
         });
-        if reopens_window {
+        if reopens_window || ctx.requests.get(id).external.is_some() {
             // Only TCP's window update tells the client how far the broker has read.
             send(ctx, at, Message::Response(id), SEGMENT_BYTES);
         } else {

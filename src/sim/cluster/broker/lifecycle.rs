@@ -204,7 +204,8 @@ impl Cluster {
         let partition = &mut self.partitions[index.index()];
         let oldest = partition.log.oldest_remembered();
         let end = partition.replica_end(at);
-        partition.cut_replica(at, end.saturating_sub(records).max(oldest.min(end)));
+        let cut = end.saturating_sub(records).max(oldest.min(end));
+        partition.cut_replica(at, partition.log.cut_before(cut));
         let kept = partition.longest_shared_end();
         self.cut_log(ctx, index, kept);
     }

@@ -74,7 +74,7 @@ impl Cluster {
                 .push_latest(id.timer(), (deadline, Rank::broker(at)), event);
         }
         self.kick_followers(ctx, at, id);
-        if !ctx.config.consumers.is_empty() {
+        if !ctx.config.consumers.is_empty() || self.fetch_sessions.has_any() {
             self.wake_fetches_of(ctx, id);
         }
     }

@@ -32,6 +32,7 @@ impl Cluster {
                     owned: Vec::new(),
                     session: SimSpan::ZERO,
                     rebalance: SimSpan::ZERO,
+                    protocols: None,
                 },
                 last_seen: SimTime::ZERO,
                 joining: None,

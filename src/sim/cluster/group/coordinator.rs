@@ -10,6 +10,7 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::hash::coordinator_partition;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Fencing;
+use crate::sim::cluster::group::external::requires_stable_offsets;
 use crate::sim::cluster::group::{Came, FirstJoin, Member};
 use crate::sim::config::Config;
 use crate::sim::fact::{Fact, MemberLoss};
@@ -148,7 +149,9 @@ impl Cluster {
             return self.refuse(ctx, id, error);
         };
         known.last_seen = ctx.now;
-        let is_changed = known.join.owned != join.owned || known.join.topics != join.topics;
+        let is_changed = known.join.owned != join.owned
+            || known.join.topics != join.topics
+            || known.join.protocols != join.protocols;
         known.join = join;
         let is_news = match state {
             GroupState::Stable => is_changed || is_leader,
@@ -167,7 +170,7 @@ impl Cluster {
         };
         self.log_reason(ctx, index, who, reason);
         if let Some(earlier) = earlier {
-            ctx.calls.take(earlier);
+            self.drop_call(ctx, earlier, ErrorCode::RebalanceInProgress);
         }
         self.prepare_rebalance(ctx, at, index);
     }
@@ -461,7 +464,7 @@ impl Cluster {
         identity: Identity,
         offsets: &[(PartitionIndex, u64)],
     ) {
-        if let Some(error) = self.groups[identity.group.index()].validate(identity) {
+        if let Some(error) = self.groups[identity.group.index()].validate_commit(identity) {
             return self.refuse(ctx, id, error);
         }
         let group = &mut self.groups[identity.group.index()];
@@ -488,11 +491,7 @@ impl Cluster {
         partitions: &[PartitionIndex],
     ) {
         let group = &self.groups[group.index()];
-        // Consumers ask for stable offsets from 2.5 (KIP-447).
-        let requires_stable = ctx.calls.get(id).is_some_and(|call| {
-            let consumer = &ctx.config.consumers[call.wire.consumer.index()];
-            consumer.settings.version.at_least(2, 5)
-        });
+        let requires_stable = requires_stable_offsets(ctx, id);
         let is_unstable = |partition: &PartitionIndex| {
             let mut pending = group.pending_offsets.values();
             pending.any(|pending| pending.offsets.iter().any(|(known, _)| known == partition))
@@ -579,7 +578,7 @@ impl Cluster {
         };
         let member = group.members.remove(place);
         for id in member.joining.into_iter().chain(member.syncing) {
-            ctx.calls.take(id);
+            self.drop_call(ctx, id, ErrorCode::UnknownMemberId);
         }
         let consumer = member.consumer;
         self.log_reason(ctx, index, (consumer, member.id), Reason::Left(why));

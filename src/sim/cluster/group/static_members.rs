@@ -110,6 +110,9 @@ impl Cluster {
             assignment: group.members[place].assignment.clone(),
         };
         let old = std::mem::replace(&mut group.members[place], new);
+        if let Some(assignment) = group.opaque_assignments.remove(&old.id) {
+            group.opaque_assignments.insert(member, assignment);
+        }
         if group.leader == Some(old.id) {
             group.leader = Some(member);
         }

@@ -9,6 +9,7 @@
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::config::ClientConfig;
+use crate::sim::protocol::external::{Details, KnownErrors};
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::TxnAsk;
 use crate::sim::runtime::context::Context;
@@ -18,9 +19,16 @@ pub(super) fn downgraded(ctx: &Context<'_>, id: RequestId, error: ErrorCode) -> 
     let request = ctx.requests.get(id);
     let client = &ctx.config.producers[request.channel.producer.index()].client;
     let ask = request.transaction.as_ref().map(|it| &it.ask);
-    let (knows_fenced, knows_abortable) = match client {
-        ClientConfig::Java(java) => (java.version.at_least(2, 7), java.version.at_least(3, 8)),
-        ClientConfig::Rdkafka(_) => (matches!(ask, Some(TxnAsk::InitProducerId { .. })), false),
+    let (knows_fenced, knows_abortable) = match (request.details(), client) {
+        (Some(&Details::Errors(known)), _) => (
+            known >= KnownErrors::ProducerFenced,
+            known >= KnownErrors::TransactionAbortable,
+        ),
+        (Some(_), _) => (false, false),
+        (None, ClientConfig::Java(it)) => (it.version.at_least(2, 7), it.version.at_least(3, 8)),
+        (None, ClientConfig::Rdkafka(_)) => {
+            (matches!(ask, Some(TxnAsk::InitProducerId { .. })), false)
+        }
     };
     let is_abortable = knows_abortable && ctx.config.kafka.reports_transaction_abortable();
     match error {

@@ -12,6 +12,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::transaction::metadata::Participant;
 use crate::sim::cluster::transaction::peers::AddPartitionsRequest;
 use crate::sim::ids::{BrokerIndex, GroupIndex};
+use crate::sim::protocol::external::Details;
 use crate::sim::protocol::request::RequestId;
 use crate::sim::protocol::transaction::{TxnAnswer, TxnAsk};
 use crate::sim::runtime::context::Context;
@@ -78,9 +79,14 @@ impl Cluster {
         {
             // Before 2.5 the request has no member id and generation (KIP-447).
             let java = ctx.config.producers[producer.index()].client.java();
-            if java.is_none_or(|it| it.version.at_least(2, 5))
-                && let Some(error) = self.groups[group.index()].validate_source(producer)
-            {
+            let error = match ctx.requests.get(id).details() {
+                Some(&Details::Source(member)) => self.validate_member(member),
+                None if java.is_none_or(|it| it.version.at_least(2, 5)) => {
+                    self.groups[group.index()].validate_source(producer)
+                }
+                _ => None,
+            };
+            if let Some(error) = error {
                 return self.reply(ctx, (at, id), TxnAnswer::Error(error));
             }
             let offsets = offsets.iter();

@@ -82,7 +82,11 @@ impl Partition {
             at,
             ..marker
         };
-        self.transactions_mut().append_marker(marker, version);
+        let states = self.transactions_mut();
+        states.append_marker(marker, version);
+        if let Some(first) = states.aborted_from(marker.producer.0, offset) {
+            self.log.count_aborted(marker.producer.0, first);
+        }
         offset
     }
 

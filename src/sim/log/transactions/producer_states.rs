@@ -405,6 +405,11 @@ impl ProducerStates {
         self.index.spans(offset..offset.saturating_add(1)).next()
     }
 
+    /// The first offset of the aborted transaction that has this offset, if there is one.
+    pub(crate) fn aborted_from(&self, producer_id: i64, offset: u64) -> Option<u64> {
+        self.index.aborted_from(producer_id, offset)
+    }
+
     /// Stretches of offsets that a consumer is not given: markers, and with `aborted` the records
     /// of aborted transactions, too. In order.
     pub fn hidden(&self, from: u64, to: u64, aborted: Hide) -> Vec<(u64, u64)> {

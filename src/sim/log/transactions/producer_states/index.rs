@@ -59,10 +59,14 @@ impl TransactionIndex {
     }
 
     pub(super) fn is_aborted(&self, producer_id: i64, offset: u64) -> bool {
+        self.aborted_from(producer_id, offset).is_some()
+    }
+
+    pub(super) fn aborted_from(&self, producer_id: i64, offset: u64) -> Option<u64> {
         let mut later = self
             .aborted
             .range((producer_id, offset)..=(producer_id, u64::MAX));
-        later.next().is_some_and(|(_, first)| *first <= offset)
+        later.next().map(|it| *it.1).filter(|it| *it <= offset)
     }
 
     /// The spans that overlap `offsets`, in order.

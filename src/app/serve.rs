@@ -1,0 +1,205 @@
+//! `kdrill serve`: real clients in a scenario, and the report of such a run.
+
+use std::ffi::OsString;
+use std::io;
+use std::net::{IpAddr, Ipv4Addr};
+use std::path::Path;
+use std::process::{Child, Command, ExitStatus};
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use clap::Args;
+
+use super::{refuse, unwritten};
+use crate::command::units;
+use crate::os::progress::termination_flag;
+use crate::os::{Exit, open_output, print_error};
+use crate::report::serve::Exporter;
+use crate::report::{Details, Expected, Format, Outcome, Report, render_detailed};
+use crate::scenario::served::ADDED_PRODUCER;
+use crate::scenario::{Overrides, select};
+use crate::session::{Memory, Session};
+use crate::text::strings::escaped;
+use crate::wire::{Listen, Server};
+
+/// Real time between two looks at the command and at signals.
+const STEP: Duration = Duration::from_millis(20);
+/// Steps that an interrupted command gets to end by itself.
+const GRACE_STEPS: u32 = 100;
+
+#[derive(Clone, Debug, Args)]
+pub(crate) struct ServerOptions {
+    /// Put the real clients in the place of this producer; by default they join as real-app.
+    #[arg(long = "as", value_name = "PRODUCER")]
+    producer: Option<String>,
+    /// Port of the first broker, which the others follow; by default free ports.
+    #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    port: Option<u16>,
+    /// Listen on this IP address. Any but loopback needs --advertise, and has no authentication.
+    #[arg(long, value_name = "IP", default_value_t = Ipv4Addr::LOCALHOST.into())]
+    listen: IpAddr,
+    /// Host name or IP address at which clients reach the brokers.
+    #[arg(long, value_name = "HOST", value_parser = host)]
+    advertise: Option<String>,
+    /// Memory for the records of real clients; beyond it the oldest can no longer be fetched.
+    #[arg(long, value_name = "SIZE", default_value = "1GiB", value_parser = units::size)]
+    max_stored: u64,
+}
+
+fn host(text: &str) -> Result<String, &'static str> {
+    let is_name = |c: char| c.is_ascii_alphanumeric() || "-._".contains(c);
+    let is_valid = (1..=253).contains(&text.len()) && text.chars().all(is_name);
+    (is_valid || text.parse::<IpAddr>().is_ok())
+        .then(|| text.to_owned())
+        .ok_or("expected a host name or IP address, without a port")
+}
+
+impl ServerOptions {
+    fn listen(&self) -> Result<Listen, Exit> {
+        let address = self.listen;
+        if !address.is_loopback() {
+            if self.advertise.is_none() {
+                return Err(refuse(format!(
+                    "error: --listen {address} needs --advertise HOST, the name by which clients \
+                     reach this machine"
+                )));
+            }
+            print_error(&format!(
+                "warning: there is no authentication; anyone who reaches {address} can read and \
+                 write all records"
+            ));
+        }
+        Ok(Listen {
+            address,
+            port: self.port,
+            advertised: (self.advertise.clone()).unwrap_or_else(|| address.to_string()),
+        })
+    }
+
+    /// Loads the scenario and opens the brokers' ports.
+    pub(crate) fn open(
+        &self,
+        scenario: &Path,
+        mut overrides: Overrides,
+        is_open_ended: bool,
+    ) -> Result<(Session, Server), Exit> {
+        let listen = self.listen()?;
+        if self.producer.is_none() {
+            overrides
+                .set
+                .insert(0, format!("producer.{ADDED_PRODUCER}={{}}"));
+        }
+        let loaded = select::open_one(scenario, &overrides).map_err(refuse)?;
+        let served = loaded.served(
+            self.producer.as_deref().unwrap_or(ADDED_PRODUCER),
+            is_open_ended,
+        );
+        let served = served.map_err(|problem| refuse(format!("error: {problem}")))?;
+        let mut session = Session::open(served, Memory::ForwardsOnly);
+        let server = Server::bind(&mut session, &listen, self.max_stored)
+            .map_err(|error| refuse(format!("error: cannot listen on {error}")))?;
+        Ok((session, server))
+    }
+}
+
+/// A run without the dashboard.
+pub(crate) struct Headless<'a> {
+    /// The program and its arguments; empty if the user starts the clients.
+    pub(crate) command: &'a [OsString],
+    pub(crate) format: Format,
+    pub(crate) output: Option<&'a Path>,
+    pub(crate) exporter: Option<Exporter>,
+}
+
+impl Headless<'_> {
+    /// Serves until the command exits, or else until the scenario ends or a signal comes.
+    pub(crate) fn run(self, mut session: Session, mut server: Server) -> Result<Exit, Exit> {
+        let interrupted = termination_flag();
+        let destination = open_output(self.output, session.files())?;
+        for note in &session.scenario().notes {
+            print_error(&note.rendered);
+        }
+        let bootstrap = server.bootstrap();
+        print_error(&format!("serving Kafka at {bootstrap}"));
+        let mut child = self.start(&bootstrap)?;
+        let (mut status, mut grace) = (None, 0..GRACE_STEPS * u32::from(child.is_some()));
+        while status.is_none() && !session.is_over() {
+            if interrupted.load(Ordering::Relaxed) && grace.next().is_none() {
+                break;
+            }
+            server.serve_for(&mut session, STEP);
+            for problem in server.take_problems() {
+                print_error(&format!("note: {problem}"));
+            }
+            if let Some(exporter) = &self.exporter {
+                exporter.publish(&session);
+            }
+            status = child.as_mut().and_then(|it| it.try_wait().ok()?);
+        }
+        if let Some(mut child) = child.filter(|_| status.is_none()) {
+            status = child.kill().and_then(|()| child.wait()).ok();
+        }
+        // Requests with `acks=0` may still be in the sockets.
+        server.serve_for(&mut session, STEP);
+        session.end_live();
+        let mut report = match self.format {
+            Format::Csv => Report::with_series(&session),
+            _ => Report::of(&session),
+        };
+        report.expectations.extend(status.map(command_succeeds));
+        report.expectations.extend(timeline_is_played(&session));
+        let exit = match status {
+            Some(_) if interrupted.load(Ordering::Relaxed) => Exit::Interrupted,
+            _ => Exit::of(&report),
+        };
+        let outcomes = [Outcome::Ran(Box::new(report))];
+        let text = render_detailed(&outcomes, &[Details::of(&session)], self.format);
+        let written = destination.write(&text);
+        written
+            .map(|()| exit)
+            .map_err(|it| exit.merge(unwritten(it)))
+    }
+
+    fn start(&self, bootstrap: &str) -> Result<Option<Child>, Exit> {
+        let Some((program, arguments)) = self.command.split_first() else {
+            return Ok(None);
+        };
+        let mut command = Command::new(program);
+        command
+            .args(arguments)
+            .env("KAFKA_BOOTSTRAP_SERVERS", bootstrap);
+        if self.output.is_none() && self.format != Format::Text {
+            // Standard output is for a report that a program reads.
+            command.stdout(io::stderr());
+        }
+        command.spawn().map(Some).map_err(|error| {
+            let program = escaped(&program.to_string_lossy());
+            refuse(format!("error: cannot start `{program}`: {error}"))
+        })
+    }
+}
+
+fn command_succeeds(status: ExitStatus) -> Expected {
+    Expected {
+        name: "the command succeeds".to_owned(),
+        held: Some(status.success()),
+        observed: status.to_string(),
+    }
+}
+
+/// A test that ends before its fault has proved nothing.
+fn timeline_is_played(session: &Session) -> Option<Expected> {
+    let next = session.timeline_ahead().next()?;
+    let observed = match session.simulation().timeline_start() {
+        None => "no record was produced, so it never started".to_owned(),
+        Some(start) => format!(
+            "the run ended {:.1} s after the first record, before the command at {next}",
+            session.now().since(start).as_seconds()
+        ),
+    };
+    Some(Expected {
+        name: "the whole timeline is played".to_owned(),
+        held: None,
+        observed,
+    })
+}

@@ -1,0 +1,115 @@
+//! `kdrill serve`: in the dashboard, or headless.
+
+use std::ffi::OsString;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, ValueEnum};
+
+use super::dashboard::{self, Extras, has_terminal};
+use super::{LooksArgs, ScreenArgs};
+use crate::app::focus_options::FocusOptions;
+use crate::app::headless::options::address;
+use crate::app::monitor_options::MonitorOptions;
+use crate::app::serve::{Headless, ServerOptions};
+use crate::os::Exit;
+use crate::report::Format;
+use crate::scenario::Overrides;
+use crate::tui::Start;
+
+/// Let real Kafka clients connect to a scenario's cluster.
+///
+/// The timeline starts at the first produced record. With a COMMAND, kdrill runs it with
+/// `KAFKA_BOOTSTRAP_SERVERS` set, ends when it exits, and fails if it or an expectation fails.
+#[derive(Args)]
+pub(super) struct Serve {
+    /// Scenario file or library name.
+    #[arg(value_name = "SCENARIO")]
+    scenario: PathBuf,
+    #[command(flatten)]
+    server: ServerOptions,
+    /// Run without the dashboard and print a report.
+    #[arg(long)]
+    headless: bool,
+    /// Override the random seed.
+    #[arg(long, value_name = "N")]
+    seed: Option<u64>,
+    /// Override a scenario value, such as scenario.duration=10m.
+    #[arg(long, value_name = "PATH=VALUE")]
+    set: Vec<String>,
+    /// Report format; implies --headless.
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    format: Option<FormatName>,
+    /// Write the report to FILE atomically; implies --headless.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Serve Prometheus metrics at ADDRESS/metrics, such as 127.0.0.1:9464.
+    #[arg(long, value_name = "ADDRESS", value_parser = address)]
+    serve_metrics: Option<SocketAddr>,
+    #[command(flatten)]
+    monitor: MonitorOptions,
+    #[command(flatten)]
+    focus: FocusOptions,
+    #[command(flatten)]
+    looks: LooksArgs,
+    /// The application or test to run; implies --headless.
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum FormatName {
+    /// Human-readable text.
+    Text,
+    /// Machine-readable JSON.
+    Json,
+    /// XML test results for CI.
+    Junit,
+    /// Metric samples as rows.
+    Csv,
+}
+
+impl Serve {
+    pub(super) fn run(self) -> Result<ExitCode, Exit> {
+        let screen = ScreenArgs {
+            speed: None,
+            plain: false,
+            mouse: false,
+            leave_last_frame: false,
+            looks: self.looks,
+        };
+        let wants_report = self.headless || self.format.is_some() || self.output.is_some();
+        let has_command = !self.command.is_empty();
+        let is_shown = has_terminal() && !screen.is_plain() && !wants_report && !has_command;
+        let overrides = Overrides {
+            seed: self.seed,
+            set: [self.set, self.monitor.overrides(), self.focus.overrides()].concat(),
+            ..Overrides::default()
+        };
+        let (session, server) =
+            (self.server).open(&self.scenario, overrides, is_shown || has_command)?;
+        let exporter = dashboard::serve(self.serve_metrics)?;
+        if is_shown {
+            let extras = Extras {
+                exporter,
+                server: Some(server),
+                ..Extras::default()
+            };
+            let outcome = dashboard::show(Start::Run(Box::new(session)), &screen, extras)?;
+            return Ok(outcome.exit.code().into());
+        }
+        let headless = Headless {
+            command: &self.command,
+            format: match self.format {
+                None | Some(FormatName::Text) => Format::Text,
+                Some(FormatName::Json) => Format::Json,
+                Some(FormatName::Junit) => Format::Junit,
+                Some(FormatName::Csv) => Format::Csv,
+            },
+            output: self.output.as_deref(),
+            exporter,
+        };
+        headless.run(session, server).map(Into::into)
+    }
+}

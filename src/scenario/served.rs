@@ -1,0 +1,178 @@
+//! A scenario in which real clients take the place of one producer.
+
+use std::sync::Arc;
+
+use super::Loaded;
+use crate::insight::events::kind::FactKind;
+use crate::insight::expect::expectation::{Check, EventKind, Harm, Window};
+use crate::insight::expect::spec::Spec;
+use crate::insight::ledger::LedgerField;
+use crate::insight::metrics::metric::Metric;
+use crate::insight::metrics::subject::Subject;
+use crate::insight::metrics::{MetricId, pattern};
+use crate::kafka::config::java;
+use crate::kafka::version::KafkaVersion;
+use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
+use crate::sim::ids::ProducerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::text::{
+    self,
+    strings::{escaped, listed},
+};
+
+/// The producer that real clients are without `--as`.
+pub(crate) const ADDED_PRODUCER: &str = "real-app";
+
+#[derive(Clone, Debug)]
+pub(crate) struct Served {
+    /// The expectations that apply, with times counted from the first real record.
+    specs: Vec<Spec>,
+    /// The names of those that need a simulated client.
+    pub(crate) not_applicable: Vec<String>,
+    /// Whether the run goes on after the scenario's duration.
+    pub(crate) is_open_ended: bool,
+}
+
+impl Served {
+    /// The expectations for a timeline that starts at `start`. Those about the scenario's end wait
+    /// for the run's.
+    pub(crate) fn specs(&self, start: SimTime, duration: SimSpan) -> Arc<[Spec]> {
+        let shift = |at: &mut SimTime| *at += start.since(SimTime::ZERO);
+        let shifted = |mut spec: Spec| {
+            match &mut spec.expectation.check {
+                Check::Metric(check) => {
+                    if let Window::Reduced { from, .. } = &mut check.window {
+                        shift(from);
+                    }
+                    let (Window::At(end) | Window::Reduced { to: end, .. }) = &mut check.window;
+                    if *end < SimTime::ZERO + duration {
+                        shift(end);
+                    } else {
+                        *end = SimTime::NEVER;
+                    }
+                }
+                Check::Event(check) => check.first_at.iter_mut().for_each(|it| shift(&mut it.0)),
+                Check::Log { .. } | Check::No(_) => {}
+            }
+            spec
+        };
+        self.specs.iter().cloned().map(shifted).collect()
+    }
+}
+
+impl Loaded {
+    /// Gives this producer's place to real clients. A service stands for its first instance.
+    pub(crate) fn served(mut self, name: &str, is_open_ended: bool) -> Result<Self, String> {
+        let producer = self.find_producer(name)?;
+        if self
+            .setup
+            .groups
+            .sources
+            .iter()
+            .any(|it| it.producer == producer)
+        {
+            let name = escaped(name);
+            return Err(format!(
+                "--as cannot replace `{name}`, because it has a `source`"
+            ));
+        }
+        if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
+            self = wider;
+        }
+        let (specs, others): (Vec<_>, Vec<_>) =
+            (self.specs.iter().cloned()).partition(|it| applies(it, producer, &self.config));
+        let served = Served {
+            specs,
+            not_applicable: others.into_iter().map(|it| it.expectation.name).collect(),
+            is_open_ended,
+        };
+        // Until the timeline starts, every time is out of reach.
+        self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
+        self.served = Some(Arc::new(served));
+        self.setup.external = Some(producer);
+        give_way(Arc::make_mut(&mut self.setup.config), producer);
+        let scenario = Arc::make_mut(&mut self.scenario);
+        (scenario.config, scenario.plan) = (Arc::clone(&self.setup.config), None);
+        // A rehearsal, captions and a challenge are written for the simulated producer.
+        (self.playbook, self.narration, self.challenge) = Default::default();
+        Ok(self)
+    }
+
+    fn find_producer(&self, name: &str) -> Result<ProducerIndex, String> {
+        let (all, services) = (self.config.first_producers(), self.setup.focus.services());
+        let own = all.iter().position(|it| it.name == name);
+        let service = services.iter().find(|it| it.name == name);
+        let found = own.map(|it| ProducerIndex(it as u16));
+        found.or(service.map(|it| it.first())).ok_or_else(|| {
+            let names: Vec<_> = services.iter().map(|it| it.name.as_str()).collect();
+            let names = escaped(&listed(&names, "and"));
+            format!(
+                "--as names no producer: `{}`\n\nthe scenario has {names}",
+                escaped(name)
+            )
+        })
+    }
+}
+
+/// Nothing of the producer's own settings holds for real clients. They may use transactions, for
+/// which the cluster needs a producer with a transactional id.
+fn give_way(config: &mut Config, producer: ProducerIndex) {
+    let own = &mut config.producers[producer.index()];
+    let id = own
+        .client
+        .transactional_id()
+        .unwrap_or(&own.name)
+        .to_owned();
+    let settings = java::validate(
+        KafkaVersion::DEFAULT,
+        &[("transactional.id".to_owned(), id)],
+    );
+    let (settings, _) = settings.expect("a name is a valid transactional id");
+    own.client = ClientConfig::Java(Arc::new(settings));
+    (own.given, own.loads, own.script, own.trace, own.monitor) = Default::default();
+}
+
+fn is_known_to_brokers(metric: MetricId) -> bool {
+    use LedgerField::{Acked, AckedPresent, Duplicated, LostAcknowledged, Reordered};
+    let Some(Metric::Ledger(field) | Metric::LedgerOf(_, field)) = metric.released() else {
+        return false;
+    };
+    matches!(
+        field,
+        Acked | AckedPresent | LostAcknowledged | Duplicated | Reordered
+    )
+}
+
+/// Whether brokers can see all that the expectation is about.
+fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
+    match &spec.expectation.check {
+        Check::Metric(check) => pattern::expand(&check.path, config).is_ok_and(|metrics| {
+            metrics.iter().all(|it| match it.subject {
+                Subject::Ledger => is_known_to_brokers(*it),
+                Subject::ProducerLedger(own) => own != real || is_known_to_brokers(*it),
+                subject => subject.client(config) != Some(Peer::Producer(real)),
+            })
+        }),
+        Check::Event(check) => match (check.producer, &spec.options.producers, &check.event) {
+            (Some(producer), ..) => producer != real,
+            (_, Some(names), _) => {
+                !text::pattern::matches(names, &config.producers[real.index()].name)
+            }
+            (.., EventKind::Exception(_)) => false,
+            (.., EventKind::Fact(name)) => {
+                !FactKind::from_name(name).is_some_and(FactKind::is_about_producers)
+            }
+        },
+        Check::Log { partition, .. } => {
+            let own = &config.producers[real.index()];
+            let topic = partition.rsplit_once('-').map(|it| it.0);
+            let mut topics = own
+                .loads
+                .iter()
+                .map(|it| &*config.topics[it.topic.index()].name);
+            own.script.is_empty() && topics.all(|it| Some(it) != topic)
+        }
+        Check::No(harms) => (harms.iter())
+            .all(|it| matches!(it, Harm::AcknowledgedLoss | Harm::Duplicate | Harm::Reorder)),
+    }
+}

@@ -1,0 +1,101 @@
+//! A run with real clients, which follows the wall clock and never goes back.
+
+use std::path::PathBuf;
+
+use super::Session;
+use crate::insight::real_clients::{Gauge, RealClients};
+use crate::sim::command::Command;
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::{Advance, Simulation};
+
+/// How far the end of an open-ended run stays ahead.
+const LEAD: SimSpan = SimSpan::from_seconds(5);
+
+/// Why time cannot be paused, scaled or turned back.
+pub(crate) const TIME_IS_REAL: &str = "real clients are connected, so time is real";
+
+impl Session {
+    pub(crate) fn is_live(&self) -> bool {
+        self.scenario.served.is_some()
+    }
+
+    /// The engine, for the requests of real clients. They are not in the journal.
+    pub(crate) const fn live(&mut self) -> &mut Simulation {
+        &mut self.simulation
+    }
+
+    /// Notes where the brokers listen.
+    pub(crate) fn listen_at(&mut self, bootstrap: String) {
+        let sample = self.scenario.config.sample;
+        self.real_clients = Some(RealClients::new(bootstrap, self.next_sample, sample));
+    }
+
+    pub(crate) const fn real_clients(&self) -> Option<&RealClients> {
+        self.real_clients.as_ref()
+    }
+
+    /// Notes a value that came on a connection.
+    pub(crate) fn record_gauge(&mut self, gauge: Gauge, connection: u64, value: f64) {
+        if let Some(real) = &mut self.real_clients {
+            real.record(gauge, connection, self.simulation.now(), value);
+        }
+    }
+
+    /// The scenario file and every file that it refers to.
+    pub(crate) fn files(&self) -> &[PathBuf] {
+        self.scenario.files()
+    }
+
+    /// The names of the expectations that need a simulated client.
+    pub(crate) fn not_applicable(&self) -> &[String] {
+        let served = self.scenario.served.as_ref();
+        served.map_or(&[], |it| &it.not_applicable)
+    }
+
+    /// [`Session::advance_to`]. The scenario's duration counts from the first real record.
+    pub(crate) fn advance_live(&mut self, target: SimTime, events_max: u64) -> Advance {
+        if let Some(served) = self.scenario.served.as_ref().filter(|_| !self.is_finished) {
+            let start = self.simulation.timeline_start().unwrap_or(target);
+            let end = start + self.scenario.config.duration;
+            let least = if served.is_open_ended {
+                target + LEAD
+            } else {
+                end
+            };
+            self.simulation.set_end(end.max(least));
+        }
+        self.advance_to(target, events_max)
+    }
+
+    /// Starts the timeline and the expectations now, unless they have started.
+    pub(crate) fn start_timeline(&mut self) {
+        let is_waiting = self.simulation.timeline_start().is_none();
+        if let Some(served) = self.scenario.served.as_ref().filter(|_| is_waiting) {
+            let specs = served.specs(self.simulation.now(), self.scenario.config.duration);
+            self.insight.expect(&specs);
+            self.simulation.start_timeline();
+        }
+    }
+
+    /// The times of the timeline's commands that have not come yet, counted from its start.
+    pub(crate) fn timeline_ahead(&self) -> impl Iterator<Item = SimTime> {
+        let start = self.simulation.timeline_start();
+        let elapsed = start.map(|it| SimTime::ZERO + self.now().since(it));
+        let times = self.scenario.setup.timeline.iter().map(|it| it.0);
+        times.filter(move |at| elapsed.is_none_or(|it| it < *at))
+    }
+
+    /// Applies the command of a real admin client now.
+    pub(crate) fn apply_live(&mut self, command: Command) {
+        self.simulation.submit(self.now(), command.into());
+        let _reached = self.advance_to(self.now(), u64::MAX);
+    }
+
+    /// Ends the run at its next sample, so that expectations see its last state.
+    pub(crate) fn end_live(&mut self) {
+        if !self.is_finished {
+            self.simulation.set_end(self.next_sample);
+            let _ended = self.advance_to(self.next_sample, u64::MAX);
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! The requests of real clients, as brokers see them.
+//!
+//! A real connection carries every API, so all of them travel as a producer's [`Request`], and meet
+//! that producer's link faults. A consumer API becomes a call only inside the broker.
+
+use std::sync::Arc;
+
+use crate::kafka::settings::FetchSettings;
+use crate::sim::ids::{ConsumerIndex, TopicIndex};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Identity, MemberId};
+use crate::sim::protocol::request::{Part, Request, RequestId};
+use crate::sim::protocol::transaction::TxnAsk;
+use crate::sim::runtime::event::Channel;
+
+/// Bytes that only the members of a group interpret.
+pub(crate) type Opaque = Arc<[u8]>;
+
+#[derive(Clone, Debug)]
+pub(crate) enum ExternalRequest {
+    /// It passes the network and the broker's queue. The caller builds the response afterwards.
+    Other,
+    /// These topics are authorized, and created if the brokers allow that.
+    Metadata(Vec<TopicIndex>),
+    /// Without a transactional id.
+    InitProducerId,
+    Produce {
+        acks: i8,
+        timeout_ms: u32,
+        parts: Vec<Part>,
+        transaction: Option<TxnAsk>,
+    },
+    Transactional(TxnAsk, Details),
+    /// A Fetch or a request to a group coordinator.
+    Consumer(ConsumerRequest, Details),
+}
+
+/// What a broker takes from the configuration of a simulated client, and from the request of a real
+/// one.
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Details {
+    #[default]
+    None,
+    /// The newest error code that the version of a transactional request knows.
+    Errors(KnownErrors),
+    /// The member that commits offsets in a transaction (KIP-447).
+    Source(Identity),
+    Fetch(FetchSettings),
+    /// From `JoinGroup` v4, a new member joins twice (KIP-394).
+    Join {
+        needs_member_id: bool,
+        client_id: Arc<str>,
+    },
+    /// The leader's assignments.
+    Sync(Vec<(MemberId, Opaque)>),
+    OffsetFetch {
+        requires_stable: bool,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum KnownErrors {
+    InvalidProducerEpoch,
+    ProducerFenced,
+    TransactionAbortable,
+}
+
+/// The part of a [`Request`] that only a real client's has.
+#[derive(Clone, Debug)]
+pub(crate) struct Exchange {
+    pub(crate) details: Details,
+    /// With the slot of the member that it is for. A Fetch has its parts replaced by the response.
+    pub(crate) call: Option<(ConsumerIndex, ConsumerRequest)>,
+    /// The broker process that took the call.
+    pub(crate) incarnation: u32,
+    pub(crate) response: ConsumerResponse,
+    /// Set with [`ConsumerResponse::Joined`].
+    pub(crate) generation: Option<Generation>,
+    /// Set with [`ConsumerResponse::Assigned`].
+    pub(crate) assignment: Opaque,
+}
+
+/// The protocols that a real member offers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Protocols {
+    /// `consumer`, or that of another kind of client.
+    pub(crate) kind: Arc<str>,
+    /// Names and metadata, in order of preference.
+    pub(crate) offers: Vec<(Arc<str>, Opaque)>,
+}
+
+impl Protocols {
+    pub(crate) fn metadata(&self, protocol: &str) -> Option<&Opaque> {
+        let offer = self.offers.iter().find(|it| &*it.0 == protocol);
+        offer.map(|it| &it.1)
+    }
+}
+
+/// What a real member learns from `JoinGroup`.
+#[derive(Clone, Debug)]
+pub(crate) struct Generation {
+    pub(crate) protocol: Arc<str>,
+    pub(crate) leader: MemberId,
+    /// For the leader: each member's instance id and metadata.
+    pub(crate) members: Vec<(MemberId, Option<Arc<str>>, Opaque)>,
+}
+
+/// What reaches a real client's end of a connection.
+#[derive(Clone, Debug)]
+pub(crate) enum ExternalEvent {
+    /// For `acks=0` it says that the broker has read the request.
+    Response(RequestId, Box<Request>),
+    /// The connection was refused or reset.
+    Closed(Channel),
+}

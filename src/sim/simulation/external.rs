@@ -1,0 +1,390 @@
+//! Real clients in the place of one producer: their connections, requests, topics and groups.
+//!
+//! Such a run follows the wall clock. Its timeline waits for the first record, and whoever drives
+//! it decides when it ends.
+
+use std::sync::Arc;
+
+use super::group_views::Roster;
+use crate::kafka::config::consumer;
+use crate::kafka::version::KafkaVersion;
+use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, TOPICS_MAX, TopicConfig};
+use crate::sim::environment::ClientIndex;
+use crate::sim::fact::{Acknowledged, BrokerState, Flow};
+use crate::sim::ids::{
+    BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
+};
+use crate::sim::log::partition::Partition;
+use crate::sim::operation::{Address, Operation};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Join, MemberId};
+use crate::sim::protocol::external::{Details, Exchange, ExternalEvent, ExternalRequest};
+use crate::sim::protocol::metadata::Image;
+use crate::sim::protocol::request::{ApiKey, Request, RequestId};
+use crate::sim::protocol::transaction::Transact;
+use crate::sim::runtime::event::{Channel, Event, Message};
+use crate::sim::runtime::network::{Socket, Way};
+use crate::sim::runtime::queue::Rank;
+use crate::sim::simulation::Simulation;
+use crate::sim::time::SimTime;
+
+/// Bytes of a TCP segment without payload.
+const SEGMENT_BYTES: u32 = 40;
+/// Groups, and members of one group, that real clients can add.
+const GROUPS_MAX: usize = 1_000;
+const MEMBERS_MAX: usize = 1_000;
+
+#[derive(Clone, Debug)]
+pub(super) struct External {
+    producer: ProducerIndex,
+    pub(super) end: SimTime,
+    timeline: Vec<(SimTime, Operation)>,
+    timeline_start: Option<SimTime>,
+    connections: u32,
+    /// The `JoinGroup` requests that may still be on their way, with their slots.
+    joining: Vec<(RequestId, ConsumerIndex)>,
+    events: Vec<ExternalEvent>,
+}
+
+impl Simulation {
+    pub(super) fn admit_real_clients(
+        &mut self,
+        producer: ProducerIndex,
+        timeline: &[(SimTime, Operation)],
+    ) {
+        self.producers[producer.index()].give_way();
+        self.external = Some(Box::new(External {
+            producer,
+            end: self.end(),
+            timeline: timeline.to_vec(),
+            timeline_start: None,
+            connections: 0,
+            joining: Vec::new(),
+            events: Vec::new(),
+        }));
+    }
+
+    /// The producer that stands for all real clients.
+    #[inline]
+    pub(crate) fn external_producer(&self) -> Option<ProducerIndex> {
+        self.external.as_ref().map(|it| it.producer)
+    }
+
+    pub(super) fn check_simulated(&self, producer: ProducerIndex) -> Result<(), &'static str> {
+        if self.external_producer() == Some(producer) {
+            return Err("kdrill does not control a real application");
+        }
+        Ok(())
+    }
+
+    /// When the first real record came.
+    pub(crate) fn timeline_start(&self) -> Option<SimTime> {
+        self.external.as_ref()?.timeline_start
+    }
+
+    /// Starts the timeline now, unless it has started.
+    pub(crate) fn start_timeline(&mut self) {
+        let Some(external) = self
+            .external
+            .as_mut()
+            .filter(|it| it.timeline_start.is_none())
+        else {
+            return;
+        };
+        external.timeline_start = Some(self.now);
+        let timeline = std::mem::take(&mut external.timeline);
+        self.submit_timeline(&timeline, self.now.since(SimTime::ZERO));
+    }
+
+    /// Moves the end of a run with real clients, but not into the past.
+    pub(crate) fn set_end(&mut self, end: SimTime) {
+        if let Some(external) = &mut self.external {
+            external.end = end.max(self.now);
+        }
+    }
+
+    /// Whether a connection attempt would get past the broker's port.
+    pub(crate) fn is_listening(&self, broker: BrokerIndex) -> bool {
+        let link = (self.external_producer()).map(|it| self.network.client(it, broker));
+        let fencing = self.cluster.controller().fencing(broker);
+        let state = self.cluster.broker(broker).state(fencing);
+        !matches!(state, BrokerState::Dead | BrokerState::Starting)
+            && !link.is_some_and(|it| self.network.is_refusing(it))
+    }
+
+    /// A real client has connected. `None` if a fault keeps it from the broker's address.
+    pub(crate) fn open_connection(&mut self, broker: BrokerIndex) -> Option<Channel> {
+        let external = self.external.as_mut()?;
+        external.connections += 1;
+        let channel = Channel {
+            producer: external.producer,
+            slot: self.config.brokers.len() as u16 + broker.0,
+            generation: external.connections,
+        };
+        let (mut ctx, ..) = self.split(self.now);
+        let ends = (ClientIndex::Producer(channel.producer), broker);
+        if ctx.try_address(ends, Address::Advertised(broker)).is_some() {
+            return None;
+        }
+        self.transmit(channel, Message::Connect(channel), SEGMENT_BYTES);
+        Some(channel)
+    }
+
+    pub(crate) fn close_connection(&mut self, channel: Channel) {
+        self.transmit(channel, Message::Closed(channel), SEGMENT_BYTES);
+    }
+
+    /// A link orders only its newest connection, so all real ones send as one.
+    fn transmit(&mut self, channel: Channel, message: Message, bytes: u32) {
+        let socket = Socket {
+            generation: 0,
+            ..self.network.producer_socket(channel)
+        };
+        let broker = channel.broker(self.config.brokers.len());
+        let window = Some(self.receive_window(broker));
+        let transit = (self.network).transmit_within(window, (socket, Way::Forth), self.now, bytes);
+        let rank = Rank::producer(&self.config, channel.producer);
+        self.queue
+            .push(transit.arrives, rank, Event::Deliver(message));
+    }
+
+    /// The bytes that a broker's socket buffer takes from a connection.
+    pub(crate) fn receive_window(&self, broker: BrokerIndex) -> u32 {
+        self.network.transport(broker).listener.receive_window
+    }
+
+    /// Sends a request of so many bytes. It may never get an [`ExternalEvent::Response`].
+    pub(crate) fn send_request(
+        &mut self,
+        channel: Channel,
+        external: ExternalRequest,
+        bytes: u32,
+    ) -> RequestId {
+        let broker = channel.broker(self.config.brokers.len());
+        let id = (self.requests).open(channel, broker, ApiKey::ApiVersions, self.now);
+        // Only the network and the broker hold it.
+        self.requests.release(id);
+        let (mut details, mut call) = (Details::None, None);
+        let request = self.requests.get_mut(id);
+        (request.bytes, request.response_bytes, request.acks) = (bytes, SEGMENT_BYTES, 1);
+        match external {
+            ExternalRequest::Other => {}
+            ExternalRequest::Metadata(topics) => {
+                (request.api, request.topics) = (ApiKey::Metadata, topics);
+            }
+            ExternalRequest::InitProducerId => request.api = ApiKey::InitProducerId,
+            ExternalRequest::Produce {
+                acks,
+                timeout_ms,
+                parts,
+                transaction,
+            } => {
+                (request.api, request.acks, request.timeout_ms) =
+                    (ApiKey::Produce, acks, timeout_ms);
+                request.transaction = transaction.map(|it| Box::new(Transact::asking(it)));
+                for part in &parts {
+                    self.cluster.keep_batches(part.partition, channel.producer);
+                }
+                request.parts = parts;
+            }
+            ExternalRequest::Transactional(ask, given) => {
+                (request.api, details) = (ApiKey::Transactional, given);
+                request.transaction = Some(Box::new(Transact::asking(ask)));
+            }
+            ExternalRequest::Consumer(ask, given) => {
+                let slot = match (&ask, &given) {
+                    (ConsumerRequest::Join(join), Details::Join { client_id, .. }) => {
+                        self.reserve_slot(id, join, client_id)
+                    }
+                    _ => ConsumerIndex(u16::MAX),
+                };
+                (call, details) = (Some((slot, ask)), given);
+            }
+        }
+        self.requests.get_mut(id).external = Some(Box::new(Exchange {
+            details,
+            call,
+            incarnation: 0,
+            response: ConsumerResponse::Nothing,
+            generation: None,
+            assignment: Arc::default(),
+        }));
+        self.transmit(channel, Message::Request(id), bytes);
+        id
+    }
+
+    pub(super) fn deliver_to_real_client(&mut self, message: Message) {
+        let event = match message {
+            Message::Response(id) => {
+                let request = Box::new(self.requests.get(id).clone());
+                self.requests.release(id);
+                ExternalEvent::Response(id, request)
+            }
+            Message::Refused(channel) | Message::Reset(channel) => ExternalEvent::Closed(channel),
+            _ => return,
+        };
+        if let Some(external) = &mut self.external {
+            external.events.push(event);
+        }
+    }
+
+    /// What has reached real clients since the last call, in order.
+    pub(crate) fn take_external_events(&mut self) -> Vec<ExternalEvent> {
+        let events = self.external.as_mut().map(|it| &mut it.events);
+        events.map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Counts records that a real client sends for the first time, under this `client.id`.
+    pub(crate) fn count_sent(&mut self, client_id: &str, records: u64) {
+        if let Some(producer) = self.external_producer() {
+            self.cluster.name_client(producer, client_id);
+            self.producers[producer.index()].count_external(records, 0);
+        }
+    }
+
+    /// The response to a Produce request was written to a socket that is open.
+    pub(crate) fn acknowledge(&mut self, request: &Request) {
+        let producer = request.channel.producer;
+        for part in request.parts.iter().filter(|it| it.error.is_none()) {
+            self.producers[producer.index()].count_external(0, part.records.into());
+            let acknowledged = Acknowledged {
+                producer,
+                partition: part.partition,
+                first_ordinal: part.first_ordinal,
+                records: part.records,
+                bytes: part.bytes,
+                created: request.sent,
+                drained: request.sent,
+                arrived: request.arrived,
+                appended: request.appended,
+                answered: request.answered,
+                at: self.now,
+            };
+            let rank = Rank::producer(&self.config, producer);
+            self.outbox.flow(rank, Flow::Acknowledged(acknowledged));
+        }
+    }
+
+    /// A partition's log and leadership.
+    pub(crate) fn partition_log(&self, index: PartitionIndex) -> &Partition {
+        self.cluster.partition(index)
+    }
+
+    /// The metadata that the active controller has.
+    pub(crate) fn metadata(&self) -> &Image {
+        self.cluster.controller().image()
+    }
+
+    /// Reserves an index for a topic that does not exist. `None` at the limit.
+    pub(crate) fn add_topic_name(&mut self, name: &str) -> Option<TopicIndex> {
+        let index = Some(self.config.topics.len()).filter(|it| *it < TOPICS_MAX)?;
+        let config = Arc::make_mut(&mut self.config);
+        config.topics.push(TopicConfig {
+            name: name.to_owned(),
+            existing: None,
+        });
+        config.added.topics += 1;
+        self.cluster.make_room(&self.config);
+        self.reconfigurations += 1;
+        Some(TopicIndex(index as u16))
+    }
+
+    /// The group of this name, which is added if it is new. `None` at the limit.
+    pub(crate) fn group_named(&mut self, name: &str) -> Option<GroupIndex> {
+        let groups = &self.config.groups;
+        if let Some(index) = groups.iter().position(|it| it.name == name) {
+            return Some(GroupIndex(index as u16));
+        }
+        let index = Some(groups.len()).filter(|it| *it < GROUPS_MAX)?;
+        let name = name.to_owned();
+        (Arc::make_mut(&mut self.config).groups).push(GroupConfig { name });
+        let rosters = self.rosters.iter().cloned();
+        self.rosters = rosters.chain([Roster::default()]).collect();
+        self.cluster.add_group();
+        self.coverage.add_group();
+        self.reconfigurations += 1;
+        Some(GroupIndex(index as u16))
+    }
+
+    /// Only a group without simulated members takes real ones.
+    pub(crate) fn has_real_members(&self, group: GroupIndex) -> bool {
+        self.external.is_some() && self.members_of(group).next().is_none()
+    }
+
+    /// Whether the group can take this member at all.
+    pub(crate) fn can_join(&self, join: &Join) -> bool {
+        self.has_real_members(join.group) && self.cluster.supports(join)
+    }
+
+    /// Whether the group has reached a limit on members.
+    pub(crate) fn is_full(&self, group: GroupIndex) -> bool {
+        self.cluster.member_slots(group).count() >= MEMBERS_MAX
+            || self.config.consumers.len() >= CONSUMERS_MAX
+    }
+
+    /// The member id that a `group.instance.id` has now.
+    pub(crate) fn static_member(&self, group: GroupIndex, instance: &str) -> Option<MemberId> {
+        let mut members = self.cluster.member_slots(group);
+        members.find(|it| it.2 == Some(instance)).map(|it| it.0)
+    }
+
+    /// The partitions for which a group has committed an offset.
+    pub(crate) fn committed_partitions(&self, group: GroupIndex) -> Vec<PartitionIndex> {
+        self.cluster.committed(group).map(|it| it.0).collect()
+    }
+
+    /// The consumer that stands for a real member in events and views. It never starts.
+    fn reserve_slot(&mut self, id: RequestId, join: &Join, client_id: &str) -> ConsumerIndex {
+        let external = self.external.as_mut();
+        let mut joining = external.map_or_else(Vec::new, |it| std::mem::take(&mut it.joining));
+        joining.retain(|it| self.requests.is_live(it.0));
+        let slot = self.slot_for(join, client_id, &joining);
+        joining.push((id, slot));
+        if let Some(external) = &mut self.external {
+            external.joining = joining;
+        }
+        slot
+    }
+
+    fn slot_for(
+        &mut self,
+        join: &Join,
+        client_id: &str,
+        joining: &[(RequestId, ConsumerIndex)],
+    ) -> ConsumerIndex {
+        let group = join.group;
+        let topics = &mut Arc::make_mut(&mut self.rosters)[group.index()].topics;
+        topics.extend(join.topics.iter().copied());
+        let members = self.cluster.member_slots(group);
+        if let Some((_, slot, _)) = members.clone().find(|it| it.0 == join.member) {
+            return slot;
+        }
+        let slots = (0..).map(ConsumerIndex).zip(&self.config.consumers);
+        let slots: Vec<_> = slots.filter(|it| it.1.group == group).collect();
+        let is_free = |(slot, config): &&(ConsumerIndex, &ConsumerConfig)| {
+            config.settings.client_id.as_deref() == Some(client_id)
+                && members.clone().all(|it| it.1 != *slot)
+                && joining.iter().all(|it| it.1 != *slot)
+        };
+        if let Some((slot, _)) = slots.iter().find(is_free) {
+            return *slot;
+        }
+        let number = slots.len() as u16 + 1;
+        drop(members);
+        let config = Arc::make_mut(&mut self.config);
+        let defaults = consumer::validate(KafkaVersion::DEFAULT, &[]);
+        let (mut settings, _) = defaults.expect("the defaults are valid");
+        settings.client_id = Some(client_id.to_owned());
+        config.consumers.push(ConsumerConfig {
+            group,
+            number,
+            name: format!("{}-{number}", config.groups[group.index()].name),
+            settings,
+            topics: join.topics.clone(),
+            micro_records_per_second: None,
+            start: SimTime::NEVER,
+        });
+        self.add_consumer_slots();
+        self.reconfigurations += 1;
+        ConsumerIndex(self.consumers.len() as u16 - 1)
+    }
+}

@@ -1,0 +1,155 @@
+//! What the buffer panes show of real clients: their telemetry, or else an estimate.
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Widget;
+
+use super::{Extent, Panel, wait, whole};
+use crate::insight::real_clients::{Gauge, RealClients};
+use crate::text::number;
+use crate::tui::layout::below;
+use crate::tui::listing::Listing;
+use crate::tui::pane::Pane;
+use crate::tui::scene::Scene;
+use crate::tui::text;
+use crate::tui::view::View;
+use crate::tui::widget::chart::{Chart, Layer, Shape, nice_top, peak, plot_columns};
+
+/// The shortest time that the axis of a queue time shows, in seconds.
+const QUEUE_TOP_MIN: f64 = 0.1;
+
+#[derive(Debug)]
+pub(super) struct RealBuffer<'a> {
+    scene: &'a Scene<'a>,
+    real: &'a RealClients,
+    /// `None` while nothing is known.
+    gauge: Option<Gauge>,
+    pane: Pane,
+}
+
+impl<'a> RealBuffer<'a> {
+    /// `None` unless the pane is about the producer that real clients replace.
+    pub(super) fn read(scene: &'a Scene<'a>, pane: Pane) -> Option<Self> {
+        let real = scene.session.real_clients()?;
+        let gauges: &[Gauge] = match pane {
+            Pane::Fill => &[Gauge::BufferFill, Gauge::QueueTime],
+            Pane::Wait => &[Gauge::WaitRatio, Gauge::EstimatedQueueTime],
+            _ => return None,
+        };
+        let is_real = scene.producer() == scene.session.simulation().external_producer()
+            && matches!(scene.pane_view(pane), View::Standard | View::Flow);
+        let reported = gauges
+            .iter()
+            .copied()
+            .find(|it| real.last_at(*it).is_some());
+        is_real.then_some(Self {
+            scene,
+            real,
+            gauge: reported,
+            pane,
+        })
+    }
+
+    fn current(&self, gauge: Gauge) -> String {
+        self.real
+            .value(gauge)
+            .map_or_else(|| "unknown".to_owned(), label(gauge))
+    }
+
+    fn explanation(&self) -> String {
+        let bootstrap = self.real.bootstrap.split(',').next().unwrap_or_default();
+        match (self.pane, self.scene.session.simulation().timeline_start()) {
+            (Pane::Fill, None) => format!(
+                "Connect with bootstrap.servers={bootstrap}. The timeline starts at the first \
+                 record."
+            ),
+            (Pane::Fill, Some(_)) => {
+                "The client has pushed no metrics (KIP-714), so its buffer is unknown.".to_owned()
+            }
+            _ => "No client has sent metrics, or a record with a current timestamp.".to_owned(),
+        }
+    }
+
+    fn heading(&self, gauge: Gauge) -> Line<'static> {
+        let styles = self.scene.theme().styles;
+        let (name, source) = match gauge {
+            Gauge::BufferFill => ("used", "pushed"),
+            Gauge::WaitRatio => ("reported", "pushed"),
+            Gauge::QueueTime => ("queue time", "pushed"),
+            Gauge::EstimatedQueueTime => ("estimated queue time", "batch"),
+        };
+        let now = self.scene.now();
+        let age = now
+            .since(self.real.last_at(gauge).unwrap_or(now))
+            .as_seconds();
+        let style = self
+            .real
+            .value(gauge)
+            .map_or(styles.tone.warn, |_| styles.text.dim);
+        Line::from(vec![
+            Span::styled(format!("{name} "), styles.text.dim),
+            Span::styled(self.current(gauge), styles.text.strong),
+            Span::styled(format!(", {source} {age:.0} s ago"), style),
+        ])
+    }
+}
+
+fn label(gauge: Gauge) -> fn(f64) -> String {
+    match gauge {
+        Gauge::BufferFill => number::percent,
+        Gauge::WaitRatio => wait::axis_label,
+        Gauge::QueueTime | Gauge::EstimatedQueueTime => number::seconds,
+    }
+}
+
+impl Panel for RealBuffer<'_> {
+    fn value(&self, _room: u16) -> Line<'static> {
+        let theme = self.scene.theme();
+        match self.gauge {
+            Some(gauge @ (Gauge::BufferFill | Gauge::WaitRatio)) => {
+                Line::styled(self.current(gauge), theme.styles.frame.value)
+            }
+            _ => theme.dim("unknown").into(),
+        }
+    }
+
+    fn extent(&self, area: Rect) -> Extent {
+        whole(area)
+    }
+
+    fn listing(&self) -> Listing {
+        Listing::None
+    }
+
+    fn draw(&self, area: Rect, buffer: &mut Buffer) {
+        let theme = self.scene.theme();
+        let Some(gauge) = self.gauge else {
+            let lines = text::wrap(&self.explanation(), area.width);
+            return text::put_lines(buffer, area, &text::styled(lines, theme.styles.text.dim));
+        };
+        text::put_line_cut(buffer, area, 0, &self.heading(gauge), theme.glyphs.ellipsis);
+        let (series, area) = (self.real.series(gauge), below(area, 1));
+        let samples = |cells| self.scene.samples_of(series, cells);
+        let top = match gauge {
+            Gauge::BufferFill => 1.0,
+            Gauge::WaitRatio => wait::axis_top([&samples(area.width), &[]]),
+            _ => nice_top(peak(&samples(area.width)).max(QUEUE_TOP_MIN)),
+        };
+        let layer = Layer {
+            samples: samples(plot_columns(area, Chart::label_width(top, label(gauge)))),
+            shape: Shape::Line,
+            style: theme.styles.chart.reading,
+        };
+        let chart = Chart {
+            theme,
+            window: self.scene.window(),
+            top,
+            label: label(gauge),
+            layers: &[layer],
+            thresholds: &[],
+            marks: &self.scene.marks,
+        };
+        chart.render(area, buffer);
+    }
+}

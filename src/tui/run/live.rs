@@ -1,0 +1,42 @@
+//! The dashboard of a run with real clients.
+
+use std::time::Duration;
+
+use super::{Run, moved, rehearsing};
+use crate::session::live::TIME_IS_REAL;
+use crate::sim::time::SimTime;
+use crate::tui::model::Notice;
+use crate::tui::msg::{Advanced, Msg, Trouble};
+use crate::tui::update::update;
+use crate::wire::Server;
+
+impl Run {
+    /// Serves real clients for one frame.
+    pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
+        let way = moved(self, |session| server.serve_for(session, elapsed));
+        self.model.run = self.session.end().since(SimTime::ZERO);
+        let _none = update(&mut self.model, Msg::Advanced(Advanced { elapsed, ..way }));
+        if let Some(problem) = server.take_problems().last() {
+            self.model.notice = Some(Notice::Failed(Trouble::new(problem.clone())));
+        }
+    }
+
+    /// The refusal of an action, if real clients take part.
+    pub(super) fn refuse_if_live(&self, action: &str) -> Option<Msg> {
+        let refusal = || rehearsing::failed(&format!("no {action}: {TIME_IS_REAL}"));
+        self.session.is_live().then(refusal)
+    }
+
+    /// Replaces a message that would change the pace or the past.
+    pub(super) fn unless_live(&self, msg: Msg) -> Msg {
+        let action = match msg {
+            Msg::TogglePause | Msg::Step => "pause",
+            Msg::Slower | Msg::Faster => "other speed",
+            Msg::StepBack | Msg::Seek(_) => "rewind or skip",
+            Msg::Fork => "fork",
+            Msg::Restart => "restart",
+            _ => return msg,
+        };
+        self.refuse_if_live(action).unwrap_or(msg)
+    }
+}

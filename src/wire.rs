@@ -1,0 +1,245 @@
+//! Kafka's wire protocol in front of the simulated brokers.
+//!
+//! A thread reads and writes the sockets. The owner of the [`Session`] calls [`Server::serve_for`],
+//! which lets the run follow the wall clock, turns each frame into a request to the engine, and
+//! writes the response once the engine has delivered it.
+
+#![expect(clippy::disallowed_methods, reason = "real clients live in real time")]
+
+mod admin;
+mod apis;
+mod batch;
+mod context;
+mod decode;
+mod fetch;
+mod groups;
+mod metadata;
+mod offsets;
+mod produce;
+mod sockets;
+mod store;
+mod telemetry;
+#[cfg(test)]
+mod tests;
+mod transactions;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::time::{Duration, Instant};
+
+use crate::session::Session;
+use crate::sim::external::{Channel, ExternalEvent, Request, RequestId};
+use crate::sim::ids::BrokerIndex;
+use crate::sim::time::{SimSpan, SimTime};
+
+use apis::Accepted;
+use context::{Context, Shared};
+use sockets::{Frame, Inbound, Sockets, Writer};
+
+#[cfg(any(test, fuzzing))]
+pub(crate) use apis::check_frame;
+pub(crate) use sockets::Listen;
+
+/// The engine's events between two looks at the sockets, at most.
+const EVENTS_PER_STEP: u64 = 20_000;
+/// Frames between two steps of the engine, at most.
+const FRAMES_PER_STEP: usize = 64;
+/// The shortest sleep, so that busy simulated clients do not keep a core spinning.
+const SLEEP_MIN: Duration = Duration::from_micros(50);
+/// Problems that are kept for the user, at most.
+const PROBLEMS_MAX: usize = 20;
+
+/// The brokers' listeners and the connections of real clients.
+pub(crate) struct Server {
+    sockets: Sockets,
+    shared: Shared,
+    /// By the number that [`Sockets`] gave them.
+    connections: BTreeMap<u64, Connection>,
+    /// Those numbers, by the generation of their channel.
+    numbers: BTreeMap<u32, u64>,
+    /// The wall-clock time of a simulated time.
+    clock: (Instant, SimTime),
+    /// Why connections were closed, each reason once, and how many of them were taken.
+    problems: (Vec<String>, usize),
+}
+
+struct Connection {
+    channel: Channel,
+    broker: BrokerIndex,
+    writer: Writer,
+    /// In the order of their requests, which is also that of the responses.
+    pending: VecDeque<Pending>,
+}
+
+struct Pending {
+    id: RequestId,
+    accepted: Accepted,
+    /// Holds its share of the socket buffer.
+    frame: Frame,
+    response: Option<Box<Request>>,
+}
+
+impl Server {
+    /// Opens one port for each broker of a session that has real clients.
+    pub(crate) fn bind(
+        session: &mut Session,
+        listen: &Listen,
+        stored_max: u64,
+    ) -> io::Result<Self> {
+        let simulation = session.simulation();
+        let brokers = simulation.config().broker_indices();
+        let windows: Vec<_> = brokers.map(|it| simulation.receive_window(it)).collect();
+        let sockets = Sockets::bind(listen, &windows)?;
+        let shared = Shared::new(&listen.advertised, sockets.ports(), stored_max);
+        session.listen_at(shared.bootstrap());
+        Ok(Self {
+            shared,
+            sockets,
+            connections: BTreeMap::new(),
+            numbers: BTreeMap::new(),
+            clock: (Instant::now(), session.now()),
+            problems: (Vec::new(), 0),
+        })
+    }
+
+    /// The value of `bootstrap.servers`.
+    pub(crate) fn bootstrap(&self) -> String {
+        self.shared.bootstrap()
+    }
+
+    /// Why kdrill has closed connections since the last call, without repetitions.
+    pub(crate) fn take_problems(&mut self) -> &[String] {
+        let (all, taken) = &mut self.problems;
+        &all[std::mem::replace(taken, all.len())..]
+    }
+
+    /// Serves requests for this much real time, or until the run ends.
+    pub(crate) fn serve_for(&mut self, session: &mut Session, span: Duration) {
+        let until = Instant::now() + span;
+        loop {
+            self.catch_up(session);
+            let left = until.saturating_duration_since(Instant::now());
+            if left.is_zero() || session.is_over() {
+                return;
+            }
+            let is_awaited = self.connections.values().any(|it| !it.pending.is_empty());
+            let next = session.next_at().since(self.now()).as_nanos();
+            let next = Duration::from_nanos(next).max(SLEEP_MIN);
+            let wait = if is_awaited { next.min(left) } else { left };
+            let Some(first) = self.sockets.next(wait) else {
+                continue;
+            };
+            self.catch_up(session);
+            self.receive(session, first);
+            for _ in 1..FRAMES_PER_STEP {
+                let Some(inbound) = self.sockets.next(Duration::ZERO) else {
+                    break;
+                };
+                self.receive(session, inbound);
+            }
+        }
+    }
+
+    /// The simulated time that the wall clock has reached.
+    fn now(&self) -> SimTime {
+        self.clock.1 + SimSpan::from_nanos(self.clock.0.elapsed().as_nanos() as u64)
+    }
+
+    fn catch_up(&mut self, session: &mut Session) {
+        // A tool at the prompt can take the run ahead of the clock.
+        if self.now() < session.now() {
+            self.clock = (Instant::now(), session.now());
+        }
+        let _reached = session.advance_live(self.now(), EVENTS_PER_STEP);
+        for event in session.live().take_external_events() {
+            match event {
+                ExternalEvent::Response(id, request) => self.on_response(session, id, request),
+                ExternalEvent::Closed(channel) => {
+                    let number = self.numbers.remove(&channel.generation);
+                    number.and_then(|it| self.connections.remove(&it));
+                }
+            }
+        }
+        for broker in session.simulation().config().broker_indices() {
+            let is_listening = session.simulation().is_listening(broker);
+            self.sockets.set_listening(broker, is_listening);
+        }
+    }
+
+    fn receive(&mut self, session: &mut Session, inbound: Inbound) {
+        match inbound {
+            Inbound::Opened(number, broker, writer) => {
+                if let Some(channel) = session.live().open_connection(broker) {
+                    let connection = Connection {
+                        channel,
+                        broker,
+                        writer,
+                        pending: VecDeque::new(),
+                    };
+                    self.numbers.insert(channel.generation, number);
+                    self.connections.insert(number, connection);
+                }
+            }
+            Inbound::Frame(number, frame) => {
+                if let Err(problem) = self.on_frame(session, number, frame) {
+                    self.close(session, number, Some(problem));
+                }
+            }
+            Inbound::Closed(number, problem) => self.close(session, number, problem),
+        }
+    }
+
+    fn on_frame(
+        &mut self,
+        session: &mut Session,
+        number: u64,
+        mut frame: Frame,
+    ) -> Result<(), String> {
+        let Some(connection) = self.connections.get_mut(&number) else {
+            return Ok(());
+        };
+        let (channel, bytes) = (connection.channel, std::mem::take(&mut frame.bytes));
+        let size = bytes.len() as u32 + 4;
+        let mut context = Context::new(session, &mut self.shared, connection.broker, number);
+        let (request, accepted) = apis::accept(&mut context, bytes)?;
+        connection.pending.push_back(Pending {
+            id: session.live().send_request(channel, request, size),
+            accepted,
+            frame,
+            response: None,
+        });
+        Ok(())
+    }
+
+    fn on_response(&mut self, session: &mut Session, id: RequestId, request: Box<Request>) {
+        let Some(&number) = self.numbers.get(&request.channel.generation) else {
+            return;
+        };
+        let Some(connection) = self.connections.get_mut(&number) else {
+            return;
+        };
+        if let Some(pending) = connection.pending.iter_mut().find(|it| it.id == id) {
+            pending.response = Some(request);
+        }
+        while let Some(request) = (connection.pending.front_mut()).and_then(|it| it.response.take())
+            && let Some(pending) = connection.pending.pop_front()
+        {
+            let mut context = Context::new(session, &mut self.shared, connection.broker, number);
+            match pending.accepted.respond(&mut context, *request) {
+                Ok(Some(bytes)) => connection.writer.write(pending.frame.with(bytes)),
+                Ok(None) => {}
+                Err(problem) => return self.close(session, number, Some(problem)),
+            }
+        }
+    }
+
+    fn close(&mut self, session: &mut Session, number: u64, problem: Option<String>) {
+        if let Some(connection) = self.connections.remove(&number) {
+            self.numbers.remove(&connection.channel.generation);
+            session.live().close_connection(connection.channel);
+        }
+        let known = &mut self.problems.0;
+        let problem = problem.map(|it| format!("closed a connection: {it}"));
+        known.extend(problem.filter(|it| known.len() < PROBLEMS_MAX && !known.contains(it)));
+    }
+}

@@ -1,0 +1,276 @@
+//! Creating, growing, deleting and describing topics. Changes are the commands of the prompt.
+
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
+use kafka_protocol::messages::create_partitions_response::CreatePartitionsTopicResult;
+use kafka_protocol::messages::create_topics_request::CreatableTopic;
+use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
+use kafka_protocol::messages::delete_topics_response::DeletableTopicResult;
+use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kafka_protocol::messages::describe_configs_response::{
+    DescribeConfigsResourceResult, DescribeConfigsResult,
+};
+use kafka_protocol::messages::{
+    CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
+    DeleteTopicsRequest, DeleteTopicsResponse, DescribeConfigsRequest, DescribeConfigsResponse,
+};
+use kafka_protocol::protocol::StrBytes;
+
+use super::context::{Code, Context, Plan, text};
+use crate::command::tools::configs::output::{synonyms, topic_synonyms};
+use crate::kafka::config::{self, DefaultValue};
+use crate::kafka::error::ErrorCode;
+use crate::sim::command::{Command, IfNeedless, Layout, NewTopic};
+use crate::sim::ids::BrokerIndex;
+
+/// The resource types of `DescribeConfigs`.
+const TOPIC: i8 = 2;
+const BROKER: i8 = 4;
+/// `ConfigSource`, from 1.
+const SOURCES: [&str; 5] = [
+    "DYNAMIC_TOPIC_CONFIG",
+    "DYNAMIC_BROKER_CONFIG",
+    "DYNAMIC_DEFAULT_BROKER_CONFIG",
+    "STATIC_BROKER_CONFIG",
+    "DEFAULT_CONFIG",
+];
+
+/// An error, with the controller's message if it has one.
+struct Refusal(Code, Option<String>);
+
+impl From<Code> for Refusal {
+    fn from(code: Code) -> Self {
+        Self(code, None)
+    }
+}
+
+fn refusal(error: impl Into<Code>, message: impl Into<String>) -> Refusal {
+    Refusal(error.into(), Some(message.into()))
+}
+
+/// The error code and message of a response.
+fn status<T>(result: &Result<T, Refusal>) -> (i16, Option<StrBytes>) {
+    match result {
+        Ok(_) => (0, None),
+        Err(Refusal(code, message)) => (code.0, message.as_deref().map(text)),
+    }
+}
+
+fn check_controller(context: &Context<'_>) -> Result<(), Refusal> {
+    let quorum = context.simulation().quorum();
+    quorum
+        .map(drop)
+        .map_err(|why| refusal(ErrorCode::RequestTimedOut, why))
+}
+
+fn layout(context: &Context<'_>, topic: &CreatableTopic) -> Result<Layout, Refusal> {
+    if topic.assignments.is_empty() {
+        let (partitions, factor) = (topic.num_partitions, topic.replication_factor);
+        if partitions == 0 || partitions < -1 {
+            let why = "The number of partitions must be positive, or -1 for the default.";
+            return Err(refusal(ResponseError::InvalidPartitions, why));
+        }
+        if factor == 0 || factor < -1 {
+            let why = "The replication factor must be positive, or -1 for the default.";
+            return Err(refusal(ResponseError::InvalidReplicationFactor, why));
+        }
+        return Ok(Layout::Counted {
+            partitions: u32::try_from(partitions).ok(),
+            factor: u16::try_from(factor).ok(),
+        });
+    }
+    let placed = (0..topic.assignments.len() as i32).map(|number| {
+        let own = topic
+            .assignments
+            .iter()
+            .find(|it| it.partition_index == number)?;
+        let replicas = own.broker_ids.iter().map(|it| context.broker_index(it.0));
+        let replicas: Vec<BrokerIndex> = replicas.collect::<Option<_>>()?;
+        let is_distinct = (0..replicas.len()).all(|it| !replicas[..it].contains(&replicas[it]));
+        let is_even = replicas.len() == topic.assignments[0].broker_ids.len();
+        (is_distinct && is_even && !replicas.is_empty()).then_some(replicas)
+    });
+    placed
+        .collect::<Option<_>>()
+        .map(Layout::Placed)
+        .ok_or_else(|| {
+            let why = "Each partition from 0 on needs the same number of distinct, known brokers.";
+            refusal(ResponseError::InvalidReplicaAssignment, why)
+        })
+}
+
+fn creation(context: &mut Context<'_>, topic: &CreatableTopic) -> Result<NewTopic, Refusal> {
+    check_controller(context)?;
+    let name = topic.name.to_string();
+    if context.existing_topic(&name).is_ok() {
+        let why = format!("Topic '{name}' already exists.");
+        return Err(refusal(ErrorCode::TopicAlreadyExists, why));
+    }
+    let given = topic.configs.iter();
+    let given = given.filter_map(|it| Some((it.name.to_string(), it.value.as_ref()?.to_string())));
+    let (given, config) = (given.collect::<Vec<_>>(), context.simulation().config());
+    let defaults = &config.brokers[0].settings;
+    config::topic::validate(config.kafka, &defaults.topic_defaults, &given)
+        .map_err(|problems| refusal(ResponseError::InvalidConfig, problems[0].text.clone()))?;
+    let layout = layout(context, topic)?;
+    let error = match layout {
+        Layout::Counted { factor, .. }
+            if usize::from(factor.unwrap_or(defaults.default_replication_factor))
+                > config.brokers.len() =>
+        {
+            ResponseError::InvalidReplicationFactor
+        }
+        _ => ResponseError::InvalidRequest,
+    };
+    let new = NewTopic {
+        topic: context.reserve_topic(&name)?,
+        name,
+        layout,
+        given,
+        if_needless: IfNeedless::Fail,
+    };
+    let checked = context
+        .simulation()
+        .check_admin(&Command::CreateTopic(new.clone()));
+    checked.map(|()| new).map_err(|why| refusal(error, why))
+}
+
+pub(super) fn create_topics(
+    _: &mut Context<'_>,
+    request: CreateTopicsRequest,
+) -> Plan<CreateTopicsResponse> {
+    Plan::read(move |context| {
+        let topics = request.topics.into_iter().map(|topic| {
+            let (new, mut result) = (creation(context, &topic), CreatableTopicResult::default());
+            (result.error_code, result.error_message) = status(&new);
+            if let (Ok(new), false) = (new, request.validate_only) {
+                let index = new.topic;
+                context.session.apply_live(Command::CreateTopic(new));
+                let simulation = context.simulation();
+                let first = simulation.metadata().partitions_of(index).next();
+                let replicas = first.map_or(0, |it| simulation.partition_log(it).replicas.len());
+                result.topic_id = context.topic_id(index);
+                result.num_partitions = simulation.partitions_of(index) as i32;
+                result.replication_factor = replicas as i16;
+            }
+            result.with_name(topic.name)
+        });
+        CreateTopicsResponse::default().with_topics(topics.collect())
+    })
+}
+
+fn growth(context: &mut Context<'_>, wanted: &CreatePartitionsTopic) -> Result<Command, Refusal> {
+    check_controller(context)?;
+    let (topic, partitions) = (
+        context.existing_topic(&wanted.name)?,
+        wanted.count.max(0) as u32,
+    );
+    if wanted.assignments.as_ref().is_some_and(|it| !it.is_empty()) {
+        let why = "kdrill places new partitions itself.";
+        return Err(refusal(ResponseError::InvalidReplicaAssignment, why));
+    }
+    let checked = context.simulation().check_growth(topic, partitions);
+    checked.map_err(|why| refusal(ResponseError::InvalidPartitions, why))?;
+    Ok(Command::AddPartitions { topic, partitions })
+}
+
+pub(super) fn create_partitions(
+    _: &mut Context<'_>,
+    request: CreatePartitionsRequest,
+) -> Plan<CreatePartitionsResponse> {
+    Plan::read(move |context| {
+        let results = request.topics.into_iter().map(|topic| {
+            let command = growth(context, &topic);
+            let mut result = CreatePartitionsTopicResult::default().with_name(topic.name);
+            (result.error_code, result.error_message) = status(&command);
+            if let (Ok(command), false) = (command, request.validate_only) {
+                context.session.apply_live(command);
+            }
+            result
+        });
+        CreatePartitionsResponse::default().with_results(results.collect())
+    })
+}
+
+fn delete(context: &mut Context<'_>, name: &str) -> Result<(), Refusal> {
+    check_controller(context)?;
+    context.existing_topic(name)?;
+    let command = Command::DeleteTopic(name.to_owned(), IfNeedless::Fail);
+    let checked = context.simulation().check_admin(&command);
+    checked.map_err(|why| refusal(ResponseError::TopicDeletionDisabled, why))?;
+    context.session.apply_live(command);
+    Ok(())
+}
+
+pub(super) fn delete_topics(
+    _: &mut Context<'_>,
+    request: DeleteTopicsRequest,
+) -> Plan<DeleteTopicsResponse> {
+    Plan::read(move |context| {
+        let results = request.topic_names.into_iter().map(|name| {
+            let mut result = DeletableTopicResult::default();
+            (result.error_code, result.error_message) = status(&delete(context, &name));
+            result.with_name(Some(name))
+        });
+        DeleteTopicsResponse::default().with_responses(results.collect())
+    })
+}
+
+/// Every key of a topic, or the broker keys that give topics their defaults. Those hold no secrets.
+fn configs(
+    context: &mut Context<'_>,
+    resource: &DescribeConfigsResource,
+) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
+    let name = &resource.resource_name;
+    let topic = match resource.resource_type {
+        TOPIC => Some(context.existing_topic(name)?),
+        BROKER if name.parse() == Ok(context.broker_id(context.broker).0) => None,
+        _ => {
+            let why = "kdrill describes topics, and each broker itself.";
+            return Err(refusal(ResponseError::InvalidRequest, why));
+        }
+    };
+    let (simulation, wanted) = (context.simulation(), &resource.configuration_keys);
+    let entries = config::topic::table().filter_map(|key| {
+        let (name, mut values) = match topic {
+            Some(topic) => (key.name, topic_synonyms(key.name, topic, simulation)),
+            None => {
+                let name = config::broker::dynamic::synonym(key.name)?.name;
+                (name, synonyms(name, context.broker, simulation))
+            }
+        };
+        // A broker key with another name can have another unit, so the topic's default stands.
+        values.retain(|it| it.0 != SOURCES[4] || topic.is_none());
+        if let DefaultValue::Text(default) = key.default(simulation.config().kafka) {
+            values.push((SOURCES[4], name, default));
+        }
+        let (source, _, value) = values.first()?;
+        let entry = DescribeConfigsResourceResult::default()
+            .with_name(text(name))
+            .with_value(Some(text(value)))
+            .with_config_source(SOURCES.iter().position(|it| it == source)? as i8 + 1);
+        let is_wanted = |keys: &Vec<StrBytes>| keys.is_empty() || keys.contains(&entry.name);
+        wanted.as_ref().is_none_or(is_wanted).then_some(entry)
+    });
+    Ok(entries.collect())
+}
+
+pub(super) fn describe_configs(
+    _: &mut Context<'_>,
+    request: DescribeConfigsRequest,
+) -> Plan<DescribeConfigsResponse> {
+    Plan::read(move |context| {
+        let results = request.resources.into_iter().map(|resource| {
+            let (configs, mut result) = (
+                configs(context, &resource),
+                DescribeConfigsResult::default(),
+            );
+            (result.error_code, result.error_message) = status(&configs);
+            result
+                .with_resource_type(resource.resource_type)
+                .with_resource_name(resource.resource_name)
+                .with_configs(configs.unwrap_or_default())
+        });
+        DescribeConfigsResponse::default().with_results(results.collect())
+    })
+}

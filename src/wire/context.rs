@@ -1,0 +1,224 @@
+//! What a request handler works with, and the translation between names and indexes.
+
+use std::collections::BTreeMap;
+
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::{BrokerId, TopicName};
+use kafka_protocol::protocol::StrBytes;
+use uuid::Uuid;
+
+use super::store::Store;
+use crate::command::tools::topics::create::flaw;
+use crate::kafka::error::ErrorCode;
+use crate::session::Session;
+use crate::sim::Simulation;
+use crate::sim::external::{ExternalRequest, Request};
+use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, TopicIndex, TopicPartition};
+
+/// The upper half of every topic id: "kdrill" and two zero bytes.
+const TOPIC_ID_PREFIX: u64 = 0x6b64_7269_6c6c_0000;
+
+/// An error code on the wire.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Code(pub(super) i16);
+
+impl From<ErrorCode> for Code {
+    fn from(error: ErrorCode) -> Self {
+        Self(error as i16)
+    }
+}
+
+impl From<ResponseError> for Code {
+    fn from(error: ResponseError) -> Self {
+        Self(error.code())
+    }
+}
+
+/// 0 for success.
+pub(super) fn code<T>(result: &Result<T, Code>) -> i16 {
+    result.as_ref().map_or_else(|error| error.0, |_| 0)
+}
+
+pub(super) fn text(text: &str) -> StrBytes {
+    StrBytes::from_string(text.to_owned())
+}
+
+/// A negative number of milliseconds or bytes counts as 0.
+pub(super) fn unsigned(value: i32) -> u32 {
+    value.max(0) as u32
+}
+
+/// Builds a response from the request that the engine has completed.
+pub(super) type Finish<R> = Box<dyn FnOnce(&mut Context<'_>, Request) -> R>;
+
+/// What a handler makes of a request: the engine's work, and the response to it.
+pub(super) struct Plan<R> {
+    pub(super) request: ExternalRequest,
+    pub(super) finish: Finish<R>,
+}
+
+impl<R> Plan<R> {
+    pub(super) fn new(
+        request: ExternalRequest,
+        finish: impl FnOnce(&mut Context<'_>, Request) -> R + 'static,
+    ) -> Self {
+        Self {
+            request,
+            finish: Box::new(finish),
+        }
+    }
+
+    /// A request that only waits for its turn at the broker.
+    pub(super) fn read(finish: impl FnOnce(&mut Context<'_>) -> R + 'static) -> Self {
+        Self::new(ExternalRequest::Other, |context, _| finish(context))
+    }
+
+    /// A request that may be refused before the engine sees it.
+    pub(super) fn unless_refused(
+        request: Result<ExternalRequest, Code>,
+        finish: impl FnOnce(&mut Context<'_>, Result<Request, Code>) -> R + 'static,
+    ) -> Self {
+        match request {
+            Ok(request) => Self::new(request, |context, done| finish(context, Ok(done))),
+            Err(error) => Self::read(move |context| finish(context, Err(error))),
+        }
+    }
+}
+
+/// What all connections share.
+pub(super) struct Shared {
+    host: String,
+    /// By broker.
+    ports: Vec<u16>,
+    topics: BTreeMap<String, TopicIndex>,
+    pub(super) store: Store,
+}
+
+impl Shared {
+    pub(super) fn new(host: &str, ports: Vec<u16>, stored_max: u64) -> Self {
+        Self {
+            host: host.to_owned(),
+            ports,
+            topics: BTreeMap::new(),
+            store: Store::new(stored_max),
+        }
+    }
+
+    pub(super) fn bootstrap(&self) -> String {
+        let host = &self.host;
+        let address = |port| match host.find(':') {
+            Some(_) => format!("[{host}]:{port}"),
+            None => format!("{host}:{port}"),
+        };
+        self.ports.iter().map(address).collect::<Vec<_>>().join(",")
+    }
+}
+
+/// One request at one broker.
+pub(super) struct Context<'a> {
+    pub(super) session: &'a mut Session,
+    pub(super) shared: &'a mut Shared,
+    pub(super) broker: BrokerIndex,
+    pub(super) connection: u64,
+    pub(super) version: i16,
+    pub(super) client_id: StrBytes,
+}
+
+impl<'a> Context<'a> {
+    pub(super) fn new(
+        session: &'a mut Session,
+        shared: &'a mut Shared,
+        broker: BrokerIndex,
+        connection: u64,
+    ) -> Self {
+        Self {
+            session,
+            shared,
+            broker,
+            connection,
+            version: 0,
+            client_id: StrBytes::default(),
+        }
+    }
+
+    pub(super) fn simulation(&self) -> &Simulation {
+        self.session.simulation()
+    }
+
+    pub(super) fn broker_id(&self, broker: BrokerIndex) -> BrokerId {
+        BrokerId(self.simulation().config().brokers[broker.index()].id as i32)
+    }
+
+    pub(super) fn broker_index(&self, id: i32) -> Option<BrokerIndex> {
+        let mut all = self.simulation().config().broker_indices();
+        all.find(|it| self.broker_id(*it).0 == id)
+    }
+
+    /// A broker's advertised host and port.
+    pub(super) fn address(&self, broker: BrokerIndex) -> (StrBytes, i32) {
+        let port = self.shared.ports[broker.index()];
+        (text(&self.shared.host), port.into())
+    }
+
+    pub(super) fn rack(&self, broker: BrokerIndex) -> Option<StrBytes> {
+        let rack = &self.simulation().config().brokers[broker.index()].rack;
+        rack.as_deref().map(text)
+    }
+
+    /// The index of a name that the run knows. The topic need not exist.
+    pub(super) fn topic(&mut self, name: &str) -> Option<TopicIndex> {
+        let (config, known) = (self.session.simulation().config(), &mut self.shared.topics);
+        let added = config.topic_indices().zip(&config.topics).skip(known.len());
+        known.extend(added.map(|(index, topic)| (topic.name.clone(), index)));
+        known.get(name).copied()
+    }
+
+    /// The index for a topic that is to be created.
+    pub(super) fn reserve_topic(&mut self, name: &str) -> Result<TopicIndex, Code> {
+        match self.topic(name) {
+            Some(topic) => Ok(topic),
+            None if flaw(name).is_some() => Err(ErrorCode::InvalidTopicException.into()),
+            None => (self.session.live().add_topic_name(name))
+                .ok_or(ResponseError::PolicyViolation.into()),
+        }
+    }
+
+    pub(super) fn existing_topic(&mut self, name: &str) -> Result<TopicIndex, Code> {
+        let topic = self.topic(name);
+        let topic = topic.filter(|it| self.simulation().partitions_of(*it) > 0);
+        topic.ok_or(ErrorCode::UnknownTopicOrPartition.into())
+    }
+
+    pub(super) fn topic_name(&self, topic: TopicIndex) -> TopicName {
+        TopicName(text(&self.simulation().config().topics[topic.index()].name))
+    }
+
+    /// A recreated topic has another id.
+    pub(super) fn topic_id(&self, topic: TopicIndex) -> Uuid {
+        let deletions = u64::from(self.simulation().deletions_of(topic));
+        Uuid::from_u64_pair(TOPIC_ID_PREFIX, deletions << 16 | u64::from(topic.0))
+    }
+
+    pub(super) fn topic_with_id(&self, id: Uuid) -> Option<TopicIndex> {
+        let topic = TopicIndex(id.as_u64_pair().1 as u16);
+        let is_known = topic.index() < self.simulation().config().topics.len();
+        (is_known && self.topic_id(topic) == id).then_some(topic)
+    }
+
+    pub(super) fn partition(&mut self, topic: &str, number: i32) -> Result<PartitionIndex, Code> {
+        let name = TopicPartition {
+            topic: self.existing_topic(topic)?,
+            number: number as u32,
+        };
+        let partition = self.simulation().find_partition(name);
+        partition.ok_or(ErrorCode::UnknownTopicOrPartition.into())
+    }
+
+    pub(super) fn group(&mut self, name: &str) -> Result<GroupIndex, Code> {
+        if name.is_empty() {
+            return Err(ResponseError::InvalidGroupId.into());
+        }
+        let group = self.session.live().group_named(name);
+        group.ok_or(ResponseError::PolicyViolation.into())
+    }
+}

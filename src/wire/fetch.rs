@@ -1,0 +1,327 @@
+//! Fetch, `ListOffsets` and `OffsetForLeaderEpoch`.
+//!
+//! The engine decides which offsets a fetch gets, and when. Their bytes come from the store, by the
+//! batches that the log has now, so truncated records are never served.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+
+use bytes::BytesMut;
+use kafka_protocol::ResponseError;
+use kafka_protocol::messages::fetch_request::FetchPartition;
+use kafka_protocol::messages::fetch_response::{
+    AbortedTransaction, FetchableTopicResponse, PartitionData,
+};
+use kafka_protocol::messages::list_offsets_request::ListOffsetsPartition;
+use kafka_protocol::messages::list_offsets_response::{
+    ListOffsetsPartitionResponse, ListOffsetsTopicResponse,
+};
+use kafka_protocol::messages::offset_for_leader_epoch_response::{
+    EpochEndOffset, OffsetForLeaderTopicResult,
+};
+use kafka_protocol::messages::{
+    FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse,
+    OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, ProducerId,
+};
+
+use super::batch::{write_gap, write_marker};
+use super::context::{Code, Context, Plan, code, unsigned};
+use super::groups::exchange;
+use crate::kafka::error::ErrorCode;
+use crate::kafka::settings::{FetchSettings, IsolationLevel};
+use crate::sim::external::{ConsumerRequest, Details, ExternalRequest, Fetch, FetchPart};
+use crate::sim::ids::PartitionIndex;
+use crate::sim::log::batches::{Content, LogBatch};
+use crate::sim::log::partition::Partition;
+
+/// Below the default `fetch.max.bytes`, to limit the memory of responses that nobody reads.
+const RESPONSE_BYTES_MAX: u32 = 8 << 20;
+/// The timestamps of `ListOffsets` that stand for the ends of a log.
+const LATEST: i64 = -1;
+const EARLIEST: i64 = -2;
+
+const fn isolation(level: i8) -> IsolationLevel {
+    match level {
+        0 => IsolationLevel::ReadUncommitted,
+        _ => IsolationLevel::ReadCommitted,
+    }
+}
+
+/// A partition that this broker leads, in the epoch that the client believes.
+struct Led<'a> {
+    context: &'a Context<'a>,
+    index: PartitionIndex,
+    partition: &'a Partition,
+    epoch: u32,
+}
+
+impl<'a> Led<'a> {
+    /// A negative `known_epoch` is not checked.
+    fn new(
+        context: &'a Context<'a>,
+        index: PartitionIndex,
+        known_epoch: i32,
+    ) -> Result<Self, Code> {
+        let partition = context.simulation().partition_log(index);
+        let epoch = partition.leadership_of(context.broker);
+        let epoch = epoch.ok_or(ErrorCode::NotLeaderOrFollower)?;
+        match u32::try_from(known_epoch).map(|it| it.cmp(&epoch)) {
+            Ok(Ordering::Less) => Err(ResponseError::FencedLeaderEpoch.into()),
+            Ok(Ordering::Greater) => Err(ResponseError::UnknownLeaderEpoch.into()),
+            _ => Ok(Self {
+                context,
+                index,
+                partition,
+                epoch,
+            }),
+        }
+    }
+
+    fn is_real(&self, batch: &LogBatch) -> bool {
+        Some(batch.producer) == self.context.simulation().external_producer()
+    }
+
+    /// The log start offset, as if retention had deleted what is no longer stored.
+    fn start_offset(&self) -> u64 {
+        let (log, store) = (&self.partition.log, &self.context.shared.store);
+        let real = log.batches().take_while(|_| store.has_dropped(self.index));
+        let dropped = (real.filter(|it| self.is_real(it)))
+            .take_while(|it| store.get(self.index, it.first_ordinal).is_none());
+        dropped
+            .last()
+            .map_or(log.first_fetchable(), |it| it.end_offset())
+    }
+
+    fn end_offset(&self, isolation: IsolationLevel) -> u64 {
+        let end = self.partition.readable_by(self.context.broker, isolation);
+        end.unwrap_or(0)
+    }
+
+    /// The batches from the one with `from` up to `to`. Simulated records have no bytes, so they
+    /// become gaps.
+    fn read(&self, from: u64, to: u64, isolation: IsolationLevel) -> Result<PartitionData, Code> {
+        let (log, to) = (&self.partition.log, to.min(self.end_offset(isolation)));
+        if from < log.first_fetchable() {
+            return Err(ErrorCode::OffsetOutOfRange.into());
+        }
+        let (mut out, mut aborted, mut next) = (BytesMut::new(), BTreeMap::new(), from);
+        for batch in log
+            .batches_from(from)
+            .take_while(|it| from < to && it.base_offset < to)
+        {
+            let is_marker = matches!(batch.stamp.content, Content::Marker(..));
+            if !is_marker && !self.is_real(&batch) {
+                continue;
+            }
+            if next < batch.base_offset {
+                write_gap(next, batch.base_offset, batch.leader_epoch, &mut out);
+            }
+            next = batch.end_offset();
+            if let Content::Marker(result, epoch) = batch.stamp.content {
+                let timestamp = self.context.simulation().epoch_ms(batch.appended);
+                write_marker(&batch, (result, epoch), timestamp, &mut out);
+                continue;
+            }
+            let stored = self
+                .context
+                .shared
+                .store
+                .get(self.index, batch.first_ordinal);
+            stored
+                .ok_or(ErrorCode::OffsetOutOfRange)?
+                .write(&batch, &mut out);
+            let (id, states) = (batch.stamp.producer_id, self.partition.transactions());
+            let first = states.and_then(|it| it.aborted_from(id, batch.base_offset));
+            aborted.extend(first.map(|offset| (offset, id)));
+        }
+        if next < to {
+            let epoch = self.partition.epochs.before(to).last();
+            write_gap(next, to, epoch.map_or(self.epoch, |it| it.epoch), &mut out);
+        }
+        let aborted = aborted.into_iter().map(|(offset, id)| {
+            let transaction = AbortedTransaction::default().with_producer_id(ProducerId(id));
+            transaction.with_first_offset(offset as i64)
+        });
+        let lists_aborted = isolation == IsolationLevel::ReadCommitted;
+        Ok(PartitionData::default()
+            .with_high_watermark(self.end_offset(IsolationLevel::ReadUncommitted) as i64)
+            .with_last_stable_offset(self.end_offset(IsolationLevel::ReadCommitted) as i64)
+            .with_log_start_offset(log.first_fetchable() as i64)
+            .with_aborted_transactions(lists_aborted.then(|| aborted.collect()))
+            .with_records(Some(out.freeze())))
+    }
+
+    /// The offset and timestamp for a `ListOffsets` request. A time finds the start of a batch.
+    fn offset_at(&self, timestamp: i64, isolation: IsolationLevel) -> Option<(u64, i64)> {
+        let end = self.end_offset(isolation);
+        match timestamp {
+            LATEST => Some((end, -1)),
+            EARLIEST => Some((self.start_offset().min(end), -1)),
+            _ => {
+                let batches = self
+                    .partition
+                    .log
+                    .batches()
+                    .take_while(|it| it.base_offset < end);
+                batches.filter(|it| self.is_real(it)).find_map(|it| {
+                    let batch = self
+                        .context
+                        .shared
+                        .store
+                        .get(self.index, it.first_ordinal)?;
+                    (batch.max_timestamp >= timestamp)
+                        .then_some((it.base_offset, batch.first_timestamp))
+                })
+            }
+        }
+    }
+}
+
+/// The partition of a fetch, unless the broker can refuse it at once.
+fn check(
+    context: &mut Context<'_>,
+    topic: &str,
+    wanted: &FetchPartition,
+) -> Result<PartitionIndex, Code> {
+    let index = context.partition(topic, wanted.partition)?;
+    Led::new(context, index, wanted.current_leader_epoch)?;
+    if wanted.fetch_offset < 0 {
+        return Err(ErrorCode::OffsetOutOfRange.into());
+    }
+    Ok(index)
+}
+
+pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<FetchResponse> {
+    let (mut fetch, mut slots, mut partition_bytes) = (Fetch::without_session(), Vec::new(), 0);
+    for topic in &request.topics {
+        for wanted in &topic.partitions {
+            let slot = fetch.parts.len() as u32;
+            slots.push(check(context, &topic.topic, wanted).map(|index| {
+                let from = wanted.fetch_offset as u64;
+                fetch
+                    .parts
+                    .push(FetchPart::new(index, (slot, (0, slot)), from));
+                (slot, index)
+            }));
+            partition_bytes = partition_bytes.max(wanted.partition_max_bytes);
+        }
+    }
+    let isolation = isolation(request.isolation_level);
+    let may_wait = slots.iter().all(Result::is_ok) && !slots.is_empty();
+    let limits = FetchSettings {
+        min_bytes: unsigned(request.min_bytes),
+        max_bytes: unsigned(request.max_bytes).clamp(1, RESPONSE_BYTES_MAX),
+        max_wait_ms: u64::from(unsigned(request.max_wait_ms)) * u64::from(may_wait),
+        max_partition_bytes: unsigned(partition_bytes),
+        isolation,
+    };
+    let ask = ExternalRequest::Consumer(ConsumerRequest::Fetch(fetch), Details::Fetch(limits));
+    Plan::new(ask, move |context, done| {
+        let parts = exchange(Ok(done)).map(|it| match it.call {
+            Some((_, ConsumerRequest::Fetch(fetch))) => {
+                fetch.parts.into_iter().map(|it| (it.slot, it)).collect()
+            }
+            _ => BTreeMap::new(),
+        });
+        let mut slots = slots.into_iter();
+        let topics = request.topics.into_iter().map(|topic| {
+            let partitions = topic
+                .partitions
+                .iter()
+                .zip(&mut slots)
+                .map(|(wanted, slot)| {
+                    let data = slot.and_then(|(slot, index)| {
+                        let part = parts.as_ref().map_err(|error| *error)?.get(&slot);
+                        part.and_then(|it| it.error).map_or(Ok(()), Err)?;
+                        let (from, to) = (wanted.fetch_offset as u64, part.map_or(0, |it| it.to));
+                        Led::new(context, index, wanted.current_leader_epoch)?
+                            .read(from, to, isolation)
+                    });
+                    let error = code(&data);
+                    (data.unwrap_or_else(|_| PartitionData::default().with_high_watermark(-1)))
+                        .with_partition_index(wanted.partition)
+                        .with_error_code(error)
+                });
+            let response = FetchableTopicResponse::default();
+            response
+                .with_partitions(partitions.collect())
+                .with_topic(topic.topic)
+        });
+        FetchResponse::default().with_responses(topics.collect())
+    })
+}
+
+fn list_offset(
+    context: &mut Context<'_>,
+    topic: &str,
+    wanted: &ListOffsetsPartition,
+    isolation: IsolationLevel,
+) -> Result<ListOffsetsPartitionResponse, Code> {
+    let index = context.partition(topic, wanted.partition_index)?;
+    let led = Led::new(context, index, wanted.current_leader_epoch)?;
+    let mut response = ListOffsetsPartitionResponse::default();
+    if let Some((offset, timestamp)) = led.offset_at(wanted.timestamp, isolation) {
+        (response.offset, response.timestamp) = (offset as i64, timestamp);
+        if context.version >= 4 {
+            let epoch = led.partition.epochs.before(offset + 1).last();
+            response.leader_epoch = epoch.map_or(-1, |it| it.epoch as i32);
+        }
+    }
+    Ok(response)
+}
+
+pub(super) fn list_offsets(
+    _: &mut Context<'_>,
+    request: ListOffsetsRequest,
+) -> Plan<ListOffsetsResponse> {
+    Plan::read(move |context| {
+        let isolation = isolation(request.isolation_level);
+        let topics = request.topics.into_iter().map(|topic| {
+            let partitions = topic.partitions.iter().map(|wanted| {
+                let found = list_offset(context, &topic.name, wanted, isolation);
+                let error = code(&found);
+                let response = found.unwrap_or_default().with_error_code(error);
+                response.with_partition_index(wanted.partition_index)
+            });
+            let response = ListOffsetsTopicResponse::default();
+            response
+                .with_partitions(partitions.collect())
+                .with_name(topic.name)
+        });
+        ListOffsetsResponse::default().with_topics(topics.collect())
+    })
+}
+
+/// `OffsetForLeaderEpoch`, from which a consumer learns that the log was truncated (KIP-320).
+pub(super) fn end_of_epoch(
+    _: &mut Context<'_>,
+    request: OffsetForLeaderEpochRequest,
+) -> Plan<OffsetForLeaderEpochResponse> {
+    Plan::read(move |context| {
+        let topics = request.topics.into_iter().map(|topic| {
+            let partitions = topic.partitions.iter().map(|wanted| {
+                let end = context
+                    .partition(&topic.topic, wanted.partition)
+                    .and_then(|index| {
+                        let led = Led::new(context, index, wanted.current_leader_epoch)?;
+                        let epoch = u32::try_from(wanted.leader_epoch).ok();
+                        let (epochs, end) = (&led.partition.epochs, led.partition.log.end_offset());
+                        Ok(epoch
+                            .filter(|it| *it <= led.epoch)
+                            .and_then(|it| epochs.end_of(it, end)))
+                    });
+                let mut response = EpochEndOffset::default().with_error_code(code(&end));
+                if let Ok(Some(end)) = end {
+                    response.leader_epoch = end.epoch as i32;
+                    response.end_offset = end.end_offset as i64;
+                }
+                response.with_partition(wanted.partition)
+            });
+            let response = OffsetForLeaderTopicResult::default();
+            response
+                .with_partitions(partitions.collect())
+                .with_topic(topic.topic)
+        });
+        OffsetForLeaderEpochResponse::default().with_topics(topics.collect())
+    })
+}

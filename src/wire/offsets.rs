@@ -1,0 +1,124 @@
+//! `OffsetCommit` and `OffsetFetch`.
+
+use std::collections::BTreeMap;
+
+use kafka_protocol::messages::offset_commit_response::{
+    OffsetCommitResponsePartition, OffsetCommitResponseTopic,
+};
+use kafka_protocol::messages::offset_fetch_response::{
+    OffsetFetchResponsePartition, OffsetFetchResponseTopic,
+};
+use kafka_protocol::messages::{
+    OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, TopicName,
+};
+
+use super::context::{Code, Context, Plan, code};
+use super::groups::{exchange, identity};
+use crate::sim::external::{ConsumerRequest, ConsumerResponse, Details, ExternalRequest};
+use crate::sim::ids::{GroupIndex, PartitionIndex};
+
+pub(super) fn commit(
+    context: &mut Context<'_>,
+    request: OffsetCommitRequest,
+) -> Plan<OffsetCommitResponse> {
+    let (mut offsets, mut found) = (Vec::new(), Vec::new());
+    for topic in &request.topics {
+        for partition in &topic.partitions {
+            let index = context.partition(&topic.name, partition.partition_index);
+            offsets.extend(
+                index
+                    .ok()
+                    .zip(u64::try_from(partition.committed_offset).ok()),
+            );
+            found.push(index);
+        }
+    }
+    let ask = context.group(&request.group_id).map(|group| {
+        let member = identity(
+            group,
+            &request.member_id,
+            request.generation_id_or_member_epoch,
+        );
+        ExternalRequest::Consumer(ConsumerRequest::Commit(member, offsets), Details::None)
+    });
+    Plan::unless_refused(ask, move |_, done| {
+        let outcome = exchange(done).map(drop);
+        let mut errors = found.into_iter().map(|it| code(&it.and(outcome)));
+        let topics = request.topics.into_iter().map(|topic| {
+            let partitions = topic.partitions.iter().zip(&mut errors).map(|(it, error)| {
+                let result = OffsetCommitResponsePartition::default();
+                result
+                    .with_partition_index(it.partition_index)
+                    .with_error_code(error)
+            });
+            let result = OffsetCommitResponseTopic::default();
+            result
+                .with_partitions(partitions.collect())
+                .with_name(topic.name)
+        });
+        OffsetCommitResponse::default().with_topics(topics.collect())
+    })
+}
+
+/// The requested partitions by topic and number; `None` for one that does not exist.
+type Wanted = BTreeMap<TopicName, Vec<(i32, Option<PartitionIndex>)>>;
+
+fn wanted(
+    context: &mut Context<'_>,
+    request: &OffsetFetchRequest,
+    group: Option<GroupIndex>,
+) -> Wanted {
+    let mut wanted = Wanted::new();
+    for topic in request.topics.iter().flatten() {
+        let found = |it: &i32| (*it, context.partition(&topic.name, *it).ok());
+        let partitions = topic.partition_indexes.iter().map(found);
+        wanted
+            .entry(topic.name.clone())
+            .or_default()
+            .extend(partitions);
+    }
+    let all = group.filter(|_| request.topics.is_none());
+    for index in all.map_or_else(Vec::new, |it| context.simulation().committed_partitions(it)) {
+        let topic = wanted.entry(context.topic_name(index.name().topic));
+        topic
+            .or_default()
+            .push((index.name().number as i32, Some(index)));
+    }
+    wanted
+}
+
+pub(super) fn fetch(
+    context: &mut Context<'_>,
+    request: OffsetFetchRequest,
+) -> Plan<OffsetFetchResponse> {
+    let group = context.group(&request.group_id);
+    let wanted = wanted(context, &request, group.ok());
+    let partitions = wanted.values().flatten().filter_map(|it| it.1).collect();
+    let details = Details::OffsetFetch {
+        requires_stable: request.require_stable,
+    };
+    let ask = group.map(|it| ConsumerRequest::Committed(it, partitions));
+    let ask = ask.map(|it| ExternalRequest::Consumer(it, details));
+    Plan::unless_refused(ask, move |_, done| {
+        let offsets = exchange(done).map(|it| match it.response {
+            ConsumerResponse::Offsets(offsets) => offsets.into_iter().collect(),
+            _ => BTreeMap::new(),
+        });
+        let partition = |(number, index): (i32, Option<PartitionIndex>)| {
+            let offset = offsets.as_ref().map_err(|error| *error).and_then(|all| {
+                let known = index.and_then(|it| all.get(&it));
+                known.map_or(Ok(None), |it| it.map_err(Code::from))
+            });
+            OffsetFetchResponsePartition::default()
+                .with_partition_index(number)
+                .with_error_code(code(&offset))
+                .with_committed_offset(offset.ok().flatten().map_or(-1, |it| it as i64))
+        };
+        let topics = wanted.into_iter().map(|(name, partitions)| {
+            let topic = OffsetFetchResponseTopic::default().with_name(name);
+            topic.with_partitions(partitions.into_iter().map(partition).collect())
+        });
+        let response = OffsetFetchResponse::default().with_topics(topics.collect());
+        response.with_error_code(code(&offsets))
+    })
+}

@@ -1,0 +1,107 @@
+//! Faults reach the socket.
+
+use std::io::Write;
+
+use kafka_protocol::messages::InitProducerIdRequest;
+
+use super::client::{Cluster, PLAIN, frame, produce_request, records};
+use crate::sim::time::SimSpan;
+
+/// Longer than a broker's session of 9 s.
+const ELECTION: SimSpan = SimSpan::from_seconds(12);
+
+#[test]
+fn a_dead_broker_closes_its_connections_and_its_port_until_it_is_back() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    cluster.produce(&mut stream, &produce_request(1, &["a"], PLAIN, None));
+    cluster.command("broker kill 1");
+    assert_eq!(cluster.read(&mut stream, 1), None);
+    cluster.until(|it| it.try_connect(1).is_err());
+    cluster.command("broker start 1");
+    cluster.skip(ELECTION);
+    cluster.until(|it| it.try_connect(1).is_ok());
+}
+
+#[test]
+fn a_paused_or_cut_broker_stops_reading() {
+    for fault in ["broker pause 1", "link cut app 1"] {
+        let mut cluster = Cluster::new();
+        let mut stream = cluster.connect(1);
+        cluster.command(fault);
+        let request = frame(9, &produce_request(1, &[&"x".repeat(500_000)], PLAIN, None));
+        let mut written = 0;
+        for _ in 0..200 {
+            written += stream
+                .write(&request[written % request.len()..])
+                .unwrap_or(0);
+            cluster.step();
+        }
+        // A reading broker takes up to 100 MB here. A kernel's send buffer holds about 4 MB.
+        assert!(written < 10_000_000, "{fault}: {written}");
+        assert_eq!(cluster.tally().acknowledged(), 0);
+    }
+}
+
+#[test]
+fn a_truncated_record_is_lost_and_never_fetched() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    cluster.produce(&mut stream, &produce_request(-1, &["kept"], PLAIN, None));
+    cluster.command("link cut 1 2");
+    cluster.command("link cut 1 3");
+    assert_eq!(
+        cluster.produce(&mut stream, &produce_request(1, &["lost"], PLAIN, None)),
+        (0, 1)
+    );
+    cluster.command("broker kill 1");
+    cluster.skip(ELECTION);
+    let request = produce_request(1, &["new"], PLAIN, None);
+    assert_eq!(cluster.produce(&mut cluster.connect(3), &request).0, 6);
+    assert_eq!(cluster.produce(&mut cluster.connect(2), &request), (0, 1));
+    cluster.skip(SimSpan::from_seconds(1));
+    assert_eq!(records(&cluster.fetch(2, 0, 0)), ["0 kept", "1 new"]);
+    assert_eq!(cluster.tally().acknowledged_lost, 1);
+}
+
+#[test]
+fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
+    for (is_idempotent, duplicates) in [(false, 1), (true, 0)] {
+        let mut cluster = Cluster::new();
+        let mut stream = cluster.connect(1);
+        let init = InitProducerIdRequest::default().with_transactional_id(None);
+        let id = cluster.call(&mut stream, 4, &init).producer_id.0;
+        let producer = if is_idempotent { (id, 0, 0) } else { PLAIN };
+        let request = produce_request(-1, &["a"], producer, None);
+        cluster.command("responses swallow 1 1");
+        cluster.write(&mut stream, &frame(9, &request));
+        cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 1);
+        assert_eq!(
+            cluster.produce(&mut cluster.connect(1), &request),
+            (0, duplicates)
+        );
+        let tally = cluster.tally();
+        assert_eq!(
+            (tally.acknowledged(), tally.duplicated as i64),
+            (1, duplicates)
+        );
+    }
+}
+
+#[test]
+fn the_timeline_starts_at_the_first_record() {
+    let timeline = "[[timeline]]\nat = \"20s\"\ndo = \"broker kill 3\"\n";
+    let mut cluster = Cluster::with(timeline, 1 << 30);
+    cluster.skip(SimSpan::from_seconds(100));
+    cluster.produce(
+        &mut cluster.connect(1),
+        &produce_request(1, &["a"], PLAIN, None),
+    );
+    let start = cluster.session.simulation().timeline_start().unwrap();
+    assert!(start.as_seconds() >= 100.0);
+    cluster.step();
+    assert!(cluster.try_connect(3).is_ok());
+    cluster.skip(SimSpan::from_seconds(20));
+    cluster.until(|it| it.try_connect(3).is_err());
+    assert_eq!(cluster.session.timeline_ahead().count(), 0);
+}
