@@ -128,7 +128,7 @@ pub struct Session {
     /// The runs of a rehearsal's comparison, if they were played before in this mode.
     trials: Option<Trials>,
     /// Set once a server listens for them.
-    real_clients: Option<RealClients>,
+    real_clients: Option<Box<RealClients>>,
     /// Reused for what the engine says.
     output: EventBatch,
 }

@@ -5,6 +5,10 @@
 //! writes the response once the engine has delivered it.
 
 #![expect(clippy::disallowed_methods, reason = "real clients live in real time")]
+#![expect(
+    clippy::needless_pass_by_value,
+    reason = "all handlers own their request"
+)]
 
 mod admin;
 mod apis;

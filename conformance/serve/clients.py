@@ -22,7 +22,7 @@ def value(number: int) -> bytes:
 
 
 def read_with_librdkafka() -> list[int]:
-    from confluent_kafka import Consumer
+    from confluent_kafka import Consumer  # type: ignore[import-not-found]
 
     config = {"group.id": "readers", "auto.offset.reset": "earliest"}
     consumer = Consumer({"bootstrap.servers": SERVERS, **config})
@@ -78,7 +78,7 @@ def librdkafka_transactions(codec: str) -> tuple[list[int], list[int]]:
 
 
 def kafka_python(codec: str) -> tuple[list[int], list[int]]:
-    from kafka import KafkaConsumer, KafkaProducer
+    from kafka import KafkaConsumer, KafkaProducer  # type: ignore[import-untyped]
 
     producer = KafkaProducer(
         bootstrap_servers=SERVERS,

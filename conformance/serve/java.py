@@ -36,7 +36,9 @@ def produce(topic: str, acks: str, records: str, rate: str, codec: str) -> list[
     return [int(it["value"]) for it in acked]
 
 
-def verifiable(acks: str, records: str, rate: str, codec: str = "none") -> dict[str, Any]:
+def verifiable(
+    acks: str, records: str, rate: str, codec: str = "none"
+) -> dict[str, Any]:
     """The consumer runs from the start, and for five seconds after the producer."""
     command = tool("VerifiableConsumer", *SERVERS, "--topic", "events", "--verbose")
     command += ["--group-id", "readers", "--reset-policy", "earliest"]

@@ -31,7 +31,11 @@ TIMEOUT_SECONDS = 180
 def java() -> list[str]:
     jars = WORK / f"kafka-{KAFKA}"
     if not jars.exists():
-        project = ["-f", str(HERE.parent / "java/broker.xml"), f"-Dkafka.version={KAFKA}"]
+        project = [
+            "-f",
+            str(HERE.parent / "java/broker.xml"),
+            f"-Dkafka.version={KAFKA}",
+        ]
         goal = ["dependency:copy-dependencies", f"-DoutputDirectory={jars}.part"]
         subprocess.check_call(["mvn", "-q", "-B", *project, *goal])
         Path(f"{jars}.part").rename(jars)

@@ -26,6 +26,7 @@ use crate::wire::{Listen, Server};
 const STEP: Duration = Duration::from_millis(20);
 /// Steps that an interrupted command gets to end by itself.
 const GRACE_STEPS: u32 = 100;
+const NO_RECORD: &str = "no record was produced, so the timeline never started";
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ServerOptions {
@@ -146,6 +147,11 @@ impl Headless<'_> {
             Format::Csv => Report::with_series(&session),
             _ => Report::of(&session),
         };
+        if session.simulation().timeline_start().is_none() {
+            for expected in &mut report.expectations {
+                (expected.held, expected.observed) = (None, NO_RECORD.to_owned());
+            }
+        }
         report.expectations.extend(status.map(command_succeeds));
         report.expectations.extend(timeline_is_played(&session));
         let exit = match status {
@@ -191,7 +197,7 @@ fn command_succeeds(status: ExitStatus) -> Expected {
 fn timeline_is_played(session: &Session) -> Option<Expected> {
     let next = session.timeline_ahead().next()?;
     let observed = match session.simulation().timeline_start() {
-        None => "no record was produced, so it never started".to_owned(),
+        None => NO_RECORD.to_owned(),
         Some(start) => format!(
             "the run ended {:.1} s after the first record, before the command at {next}",
             session.now().since(start).as_seconds()

@@ -45,8 +45,8 @@ pub(super) struct Serve {
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
     /// Serve Prometheus metrics at ADDRESS/metrics, such as 127.0.0.1:9464.
-    #[arg(long, value_name = "ADDRESS", value_parser = address)]
-    serve_metrics: Option<SocketAddr>,
+    #[arg(long = "serve-metrics", value_name = "ADDRESS", value_parser = address)]
+    metrics_address: Option<SocketAddr>,
     #[command(flatten)]
     monitor: MonitorOptions,
     #[command(flatten)]
@@ -89,7 +89,7 @@ impl Serve {
         };
         let (session, server) =
             (self.server).open(&self.scenario, overrides, is_shown || has_command)?;
-        let exporter = dashboard::serve(self.serve_metrics)?;
+        let exporter = dashboard::serve(self.metrics_address)?;
         if is_shown {
             let extras = Extras {
                 exporter,

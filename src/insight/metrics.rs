@@ -10,6 +10,7 @@ pub mod metric;
 pub mod path;
 pub(crate) mod pattern;
 pub mod reading;
+mod real;
 pub(crate) mod registry;
 pub mod sampler;
 pub mod series;

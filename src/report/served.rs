@@ -3,6 +3,7 @@
 use serde::Serialize;
 
 use crate::session::Session;
+use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug, Serialize)]
 pub(crate) struct RealClients {
@@ -37,7 +38,7 @@ impl RealClients {
         let logs: Vec<_> = logs.filter_map(|it| it.real_records()).collect();
         Some(Self {
             producer: simulation.config().producers[producer.index()].name.clone(),
-            timeline_start_seconds: simulation.timeline_start().map(|it| it.as_seconds()),
+            timeline_start_seconds: simulation.timeline_start().map(SimTime::as_seconds),
             records_received: simulation.producer_totals(producer).records_sent,
             records_appended: logs.iter().map(|it| it.appended).sum(),
             records_acked: tally.acknowledged(),

@@ -6,13 +6,11 @@ use super::Loaded;
 use crate::insight::events::kind::FactKind;
 use crate::insight::expect::expectation::{Check, EventKind, Harm, Window};
 use crate::insight::expect::spec::Spec;
-use crate::insight::ledger::LedgerField;
-use crate::insight::metrics::metric::Metric;
-use crate::insight::metrics::subject::Subject;
-use crate::insight::metrics::{MetricId, pattern};
+use crate::insight::metrics::pattern;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
+use crate::sim::focus::Service;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::{
@@ -103,7 +101,7 @@ impl Loaded {
         let own = all.iter().position(|it| it.name == name);
         let service = services.iter().find(|it| it.name == name);
         let found = own.map(|it| ProducerIndex(it as u16));
-        found.or(service.map(|it| it.first())).ok_or_else(|| {
+        found.or(service.map(Service::first)).ok_or_else(|| {
             let names: Vec<_> = services.iter().map(|it| it.name.as_str()).collect();
             let names = escaped(&listed(&names, "and"));
             format!(
@@ -132,27 +130,11 @@ fn give_way(config: &mut Config, producer: ProducerIndex) {
     (own.given, own.loads, own.script, own.trace, own.monitor) = Default::default();
 }
 
-fn is_known_to_brokers(metric: MetricId) -> bool {
-    use LedgerField::{Acked, AckedPresent, Duplicated, LostAcknowledged, Reordered};
-    let Some(Metric::Ledger(field) | Metric::LedgerOf(_, field)) = metric.released() else {
-        return false;
-    };
-    matches!(
-        field,
-        Acked | AckedPresent | LostAcknowledged | Duplicated | Reordered
-    )
-}
-
 /// Whether brokers can see all that the expectation is about.
 fn applies(spec: &Spec, real: ProducerIndex, config: &Config) -> bool {
     match &spec.expectation.check {
-        Check::Metric(check) => pattern::expand(&check.path, config).is_ok_and(|metrics| {
-            metrics.iter().all(|it| match it.subject {
-                Subject::Ledger => is_known_to_brokers(*it),
-                Subject::ProducerLedger(own) => own != real || is_known_to_brokers(*it),
-                subject => subject.client(config) != Some(Peer::Producer(real)),
-            })
-        }),
+        Check::Metric(check) => pattern::expand(&check.path, config)
+            .is_ok_and(|metrics| !metrics.iter().any(|it| it.needs_client(real, config))),
         Check::Event(check) => match (check.producer, &spec.options.producers, &check.event) {
             (Some(producer), ..) => producer != real,
             (_, Some(names), _) => {

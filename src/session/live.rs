@@ -8,7 +8,7 @@ use crate::sim::command::Command;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::{Advance, Simulation};
 
-/// How far the end of an open-ended run stays ahead.
+/// How far the end of an open-ended run stays ahead, and the steps in which it moves.
 const LEAD: SimSpan = SimSpan::from_seconds(5);
 
 /// Why time cannot be paused, scaled or turned back.
@@ -27,11 +27,15 @@ impl Session {
     /// Notes where the brokers listen.
     pub(crate) fn listen_at(&mut self, bootstrap: String) {
         let sample = self.scenario.config.sample;
-        self.real_clients = Some(RealClients::new(bootstrap, self.next_sample, sample));
+        self.real_clients = Some(Box::new(RealClients::new(
+            bootstrap,
+            self.next_sample,
+            sample,
+        )));
     }
 
-    pub(crate) const fn real_clients(&self) -> Option<&RealClients> {
-        self.real_clients.as_ref()
+    pub(crate) fn real_clients(&self) -> Option<&RealClients> {
+        self.real_clients.as_deref()
     }
 
     /// Notes a value that came on a connection.
@@ -57,12 +61,12 @@ impl Session {
         if let Some(served) = self.scenario.served.as_ref().filter(|_| !self.is_finished) {
             let start = self.simulation.timeline_start().unwrap_or(target);
             let end = start + self.scenario.config.duration;
-            let least = if served.is_open_ended {
-                target + LEAD
-            } else {
-                end
-            };
-            self.simulation.set_end(end.max(least));
+            let later = end
+                .max(target + LEAD)
+                .as_nanos()
+                .next_multiple_of(LEAD.as_nanos());
+            let open_end = served.is_open_ended.then(|| SimTime::from_nanos(later));
+            self.simulation.set_end(open_end.unwrap_or(end));
         }
         self.advance_to(target, events_max)
     }

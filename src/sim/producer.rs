@@ -148,8 +148,8 @@ impl Producer {
     }
 
     /// Real clients take its place: it runs, but has no application or client.
-    pub(crate) fn give_way(&mut self) {
-        self.state = ProcessState::Running;
+    pub(crate) fn give_way(&mut self, settings: ClientConfig) {
+        (self.state, self.settings) = (ProcessState::Running, settings);
     }
 
     /// Counts the records of real clients.

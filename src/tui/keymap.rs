@@ -2,12 +2,14 @@
 
 use crossterm::event::{KeyCode, KeyEvent};
 
+use crate::session::live::TIME_IS_REAL;
 use crate::tui::key::Key;
 use crate::tui::line_edit::Edit;
 use crate::tui::model::{Detail, Layer, Model, Origin, Rehearsing, Sheet};
 use crate::tui::msg::{Life, Msg, Trouble};
 use crate::tui::pace::{Motion, Speed};
 use crate::tui::preset::Preset;
+use crate::tui::view::TimeSource;
 use crate::tui::view::action::Action;
 
 pub use crate::tui::bindings::{ACTIONS, Binding, Context, KEYMAP, Keymap, When, binding_of};
@@ -103,6 +105,11 @@ pub fn lookup(context: Context, model: Option<&Model>, event: &KeyEvent) -> Opti
         if model.is_some_and(|it| is_disabled_on_call(&binding.msg, it)) {
             return Some(Msg::Refused(Trouble::new("hidden until the debrief")));
         }
+        if let Some(action) = model.and_then(|it| needs_own_time(&binding.msg, it)) {
+            return Some(Msg::Refused(Trouble::new(format!(
+                "no {action}: {TIME_IS_REAL}"
+            ))));
+        }
         return Some(binding.msg.clone());
     }
     match (context.types(), pressed.code) {
@@ -123,11 +130,26 @@ pub fn offered(context: Context, model: Option<&Model>) -> impl Iterator<Item = 
             && !binding.footer.is_empty()
             && !model.is_some_and(|it| is_disabled_on_call(&binding.msg, it))
             && !waits
+            && model.is_none_or(|it| needs_own_time(&binding.msg, it).is_none())
             && Action::of(&binding.msg)
                 .zip(model)
                 .is_none_or(|(action, model)| action.is_offered(model))
             && !keys(binding, model).is_empty()
             && is_so(binding.when, model)
+    })
+}
+
+/// What a key does that real clients rule out, if any take part.
+fn needs_own_time(msg: &Msg, model: &Model) -> Option<&'static str> {
+    Some(match msg {
+        _ if model.view().time == TimeSource::Pace => return None,
+        Msg::TogglePause | Msg::Step => "pause",
+        Msg::Slower | Msg::Faster => "other speed",
+        Msg::StepBack | Msg::Seek(_) => "rewind or skip",
+        Msg::Fork => "fork",
+        Msg::Restart => "restart",
+        _ if Action::of(msg) == Some(Action::Controls) => "what-if",
+        _ => return None,
     })
 }
 

@@ -194,7 +194,6 @@ impl Run {
     fn on_dashboard(&mut self, msg: Msg) -> Vec<Effect> {
         let is_look = rehearsing::is_look(&msg);
         let msg = Action::of(&msg).map_or(Some(msg), |action| self.act(action));
-        let msg = msg.map(|it| self.unless_live(it));
         let effects = msg.map_or_else(Vec::new, |msg| update(&mut self.model, msg));
         if is_look {
             self.session
@@ -548,6 +547,9 @@ fn life(session: &Session) -> Life {
 }
 
 fn restart(run: &mut Run, load: &Loader<'_>) -> Msg {
+    if let Some(refusal) = run.refuse_if_live("restart") {
+        return refusal;
+    }
     let name = run.session.scenario().name.clone();
     let loaded = match run.model.lesson() {
         Some(lesson) => lesson.entry().open(Paint::Plain).map(|it| it.0),

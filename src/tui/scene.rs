@@ -188,6 +188,11 @@ impl<'a> Scene<'a> {
         overview::shown(slot.panes, self.model.focus, self.model.shared)
     }
 
+    /// Whether the shown producer stands for real clients.
+    pub(crate) fn is_real_producer(&self) -> bool {
+        self.session.is_live() && self.producer() == self.session.simulation().external_producer()
+    }
+
     /// A pane is idle while it has had nothing to show, and the scenario does not point at it.
     pub(crate) fn usage(&self) -> Usage {
         let insight = self.session.insight();
@@ -203,6 +208,7 @@ impl<'a> Scene<'a> {
             shared: self.model.shared,
             warnings: u16::try_from(insight.warnings().all().len()).unwrap_or(u16::MAX),
             are_buffers_idle: !is_watched
+                && !self.session.is_live()
                 && !insight.sampler().pressure().was_seen
                 && self.model.view().charted.is_empty()
                 && !focused.any(|pane| pane == "fill" || pane == "wait"),

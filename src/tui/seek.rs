@@ -62,14 +62,13 @@ pub fn marks(session: &Session, told: Told) -> Vec<Mark> {
         );
     }
     if told == Told::All {
+        let simulation = session.simulation();
+        let waiting = session.is_live().then(|| session.now());
+        let start = (simulation.timeline_start().or(waiting)).unwrap_or(SimTime::ZERO);
+        let times = simulation.config().timeline.iter();
         add(
             MarkKind::Fault,
-            &mut session
-                .simulation()
-                .config()
-                .timeline
-                .iter()
-                .map(|(at, _)| *at),
+            &mut times.map(|(at, _)| start + at.since(SimTime::ZERO)),
         );
     }
     add(MarkKind::Fault, &mut session.change_times().into_iter());

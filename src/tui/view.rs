@@ -77,6 +77,16 @@ pub(crate) struct ViewState {
     pub(crate) captions_seen: usize,
     /// The preset that the scenario chose; the next run does not inherit it.
     pub(crate) scenario_preset: Option<Preset>,
+    pub(crate) time: TimeSource,
+}
+
+/// What moves the run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum TimeSource {
+    #[default]
+    Pace,
+    /// Real clients take part.
+    WallClock,
 }
 
 /// How much the help lists without a search.

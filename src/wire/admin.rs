@@ -232,12 +232,11 @@ fn configs(
     };
     let (simulation, wanted) = (context.simulation(), &resource.configuration_keys);
     let entries = config::topic::table().filter_map(|key| {
-        let (name, mut values) = match topic {
-            Some(topic) => (key.name, topic_synonyms(key.name, topic, simulation)),
-            None => {
-                let name = config::broker::dynamic::synonym(key.name)?.name;
-                (name, synonyms(name, context.broker, simulation))
-            }
+        let (name, mut values) = if let Some(topic) = topic {
+            (key.name, topic_synonyms(key.name, topic, simulation))
+        } else {
+            let name = config::broker::dynamic::synonym(key.name)?.name;
+            (name, synonyms(name, context.broker, simulation))
         };
         // A broker key with another name can have another unit, so the topic's default stands.
         values.retain(|it| it.0 != SOURCES[4] || topic.is_none());

@@ -21,6 +21,7 @@ use crate::kafka::transaction::{TransactionResult, TransactionVersion};
 use crate::sim::external::{
     CoordinatorKey, Details, ExternalRequest, KnownErrors, Owner, Request, TxnAnswer, TxnAsk,
 };
+use crate::sim::ids::PartitionIndex;
 
 /// The first version of `EndTxn` and `TxnOffsetCommit` under transaction version 2.
 const TRANSACTIONS_V2: i16 = 5;
@@ -207,7 +208,7 @@ pub(super) fn commit_offsets(
         for partition in &topic.partitions {
             let index = context.partition(&topic.name, partition.partition_index);
             let offset = u64::try_from(partition.committed_offset).ok();
-            offsets.extend(index.ok().map(|it| it.name()).zip(offset));
+            offsets.extend(index.ok().map(PartitionIndex::name).zip(offset));
             found.push(index);
         }
     }

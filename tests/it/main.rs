@@ -52,6 +52,7 @@ mod own_cluster;
 mod plain;
 mod plays;
 mod prometheus;
+mod real_clients;
 mod rehearse;
 mod released_paths;
 mod replica_tools;

@@ -136,7 +136,11 @@ impl MetricId {
 
     /// The reader's current value, before any [`Derivation`].
     pub(crate) fn read(self, reading: &Reading<'_>) -> Option<f64> {
-        if self.subject.background(reading.simulation).is_some() {
+        let (simulation, config) = (reading.simulation, reading.simulation.config());
+        let real = simulation.external_producer();
+        if self.subject.background(simulation).is_some()
+            || real.is_some_and(|it| self.needs_client(it, config))
+        {
             return None;
         }
         (self.definition().read)(reading, self.subject)

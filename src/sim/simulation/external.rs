@@ -1,22 +1,20 @@
-//! Real clients in the place of one producer: their connections, requests, topics and groups.
+//! Real clients in the place of one producer: their connections, requests and topics.
 //!
 //! Such a run follows the wall clock. Its timeline waits for the first record, and whoever drives
 //! it decides when it ends.
 
+mod groups;
+
 use std::sync::Arc;
 
-use super::group_views::Roster;
-use crate::kafka::config::consumer;
-use crate::kafka::version::KafkaVersion;
-use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, TOPICS_MAX, TopicConfig};
+use crate::kafka::settings::{Acks, JavaProducerSettings};
+use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
-use crate::sim::ids::{
-    BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,
-};
+use crate::sim::ids::{BrokerIndex, ConsumerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::log::partition::Partition;
 use crate::sim::operation::{Address, Operation};
-use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Join, MemberId};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse};
 use crate::sim::protocol::external::{Details, Exchange, ExternalEvent, ExternalRequest};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::protocol::request::{ApiKey, Request, RequestId};
@@ -29,9 +27,6 @@ use crate::sim::time::SimTime;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
-/// Groups, and members of one group, that real clients can add.
-const GROUPS_MAX: usize = 1_000;
-const MEMBERS_MAX: usize = 1_000;
 
 #[derive(Clone, Debug)]
 pub(super) struct External {
@@ -51,7 +46,8 @@ impl Simulation {
         producer: ProducerIndex,
         timeline: &[(SimTime, Operation)],
     ) {
-        self.producers[producer.index()].give_way();
+        self.producers[producer.index()]
+            .give_way(self.config.producers[producer.index()].client.clone());
         self.external = Some(Box::new(External {
             producer,
             end: self.end(),
@@ -184,7 +180,9 @@ impl Simulation {
                 for part in &parts {
                     self.cluster.keep_batches(part.partition, channel.producer);
                 }
+                let is_idempotent = parts.iter().all(|it| it.producer_id >= 0);
                 request.parts = parts;
+                self.note_guarantees(channel.producer, acks, is_idempotent);
             }
             ExternalRequest::Transactional(ask, given) => {
                 (request.api, details) = (ApiKey::Transactional, given);
@@ -210,6 +208,29 @@ impl Simulation {
         }));
         self.transmit(channel, Message::Request(id), bytes);
         id
+    }
+
+    /// The producer's settings follow the weakest of the real clients, since diagnoses cite them.
+    fn note_guarantees(&mut self, producer: ProducerIndex, acks: i8, is_idempotent: bool) {
+        let Some(known) = self.config.producers[producer.index()].client.java() else {
+            return;
+        };
+        let acks = match (acks, known.acks) {
+            (0, _) => Acks::None,
+            (1, Acks::All) => Acks::Leader,
+            (_, known) => known,
+        };
+        let idempotence = known.idempotence && is_idempotent;
+        if (acks, idempotence) != (known.acks, known.idempotence) {
+            let client = ClientConfig::Java(Arc::new(JavaProducerSettings {
+                acks,
+                idempotence,
+                ..known.clone()
+            }));
+            self.producers[producer.index()].give_way(client.clone());
+            Arc::make_mut(&mut self.config).producers[producer.index()].client = client;
+            self.reconfigurations += 1;
+        }
     }
 
     pub(super) fn deliver_to_real_client(&mut self, message: Message) {
@@ -286,105 +307,5 @@ impl Simulation {
         self.cluster.make_room(&self.config);
         self.reconfigurations += 1;
         Some(TopicIndex(index as u16))
-    }
-
-    /// The group of this name, which is added if it is new. `None` at the limit.
-    pub(crate) fn group_named(&mut self, name: &str) -> Option<GroupIndex> {
-        let groups = &self.config.groups;
-        if let Some(index) = groups.iter().position(|it| it.name == name) {
-            return Some(GroupIndex(index as u16));
-        }
-        let index = Some(groups.len()).filter(|it| *it < GROUPS_MAX)?;
-        let name = name.to_owned();
-        (Arc::make_mut(&mut self.config).groups).push(GroupConfig { name });
-        let rosters = self.rosters.iter().cloned();
-        self.rosters = rosters.chain([Roster::default()]).collect();
-        self.cluster.add_group();
-        self.coverage.add_group();
-        self.reconfigurations += 1;
-        Some(GroupIndex(index as u16))
-    }
-
-    /// Only a group without simulated members takes real ones.
-    pub(crate) fn has_real_members(&self, group: GroupIndex) -> bool {
-        self.external.is_some() && self.members_of(group).next().is_none()
-    }
-
-    /// Whether the group can take this member at all.
-    pub(crate) fn can_join(&self, join: &Join) -> bool {
-        self.has_real_members(join.group) && self.cluster.supports(join)
-    }
-
-    /// Whether the group has reached a limit on members.
-    pub(crate) fn is_full(&self, group: GroupIndex) -> bool {
-        self.cluster.member_slots(group).count() >= MEMBERS_MAX
-            || self.config.consumers.len() >= CONSUMERS_MAX
-    }
-
-    /// The member id that a `group.instance.id` has now.
-    pub(crate) fn static_member(&self, group: GroupIndex, instance: &str) -> Option<MemberId> {
-        let mut members = self.cluster.member_slots(group);
-        members.find(|it| it.2 == Some(instance)).map(|it| it.0)
-    }
-
-    /// The partitions for which a group has committed an offset.
-    pub(crate) fn committed_partitions(&self, group: GroupIndex) -> Vec<PartitionIndex> {
-        self.cluster.committed(group).map(|it| it.0).collect()
-    }
-
-    /// The consumer that stands for a real member in events and views. It never starts.
-    fn reserve_slot(&mut self, id: RequestId, join: &Join, client_id: &str) -> ConsumerIndex {
-        let external = self.external.as_mut();
-        let mut joining = external.map_or_else(Vec::new, |it| std::mem::take(&mut it.joining));
-        joining.retain(|it| self.requests.is_live(it.0));
-        let slot = self.slot_for(join, client_id, &joining);
-        joining.push((id, slot));
-        if let Some(external) = &mut self.external {
-            external.joining = joining;
-        }
-        slot
-    }
-
-    fn slot_for(
-        &mut self,
-        join: &Join,
-        client_id: &str,
-        joining: &[(RequestId, ConsumerIndex)],
-    ) -> ConsumerIndex {
-        let group = join.group;
-        let topics = &mut Arc::make_mut(&mut self.rosters)[group.index()].topics;
-        topics.extend(join.topics.iter().copied());
-        let members = self.cluster.member_slots(group);
-        if let Some((_, slot, _)) = members.clone().find(|it| it.0 == join.member) {
-            return slot;
-        }
-        let slots = (0..).map(ConsumerIndex).zip(&self.config.consumers);
-        let slots: Vec<_> = slots.filter(|it| it.1.group == group).collect();
-        let is_free = |(slot, config): &&(ConsumerIndex, &ConsumerConfig)| {
-            config.settings.client_id.as_deref() == Some(client_id)
-                && members.clone().all(|it| it.1 != *slot)
-                && joining.iter().all(|it| it.1 != *slot)
-        };
-        if let Some((slot, _)) = slots.iter().find(is_free) {
-            return *slot;
-        }
-        let number = slots.len() as u16 + 1;
-        drop(members);
-        let config = Arc::make_mut(&mut self.config);
-        let defaults = consumer::validate(KafkaVersion::DEFAULT, &[]);
-        let (mut settings, _) = defaults.expect("the defaults are valid");
-        settings.client_id = Some(client_id.to_owned());
-        config.consumers.push(ConsumerConfig {
-            group,
-            number,
-            name: format!("{}-{number}", config.groups[group.index()].name),
-            settings,
-            topics: join.topics.clone(),
-            micro_records_per_second: None,
-            start: SimTime::NEVER,
-        });
-        self.add_consumer_slots();
-        self.reconfigurations += 1;
-        ConsumerIndex(self.consumers.len() as u16 - 1)
     }
 }

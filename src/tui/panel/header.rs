@@ -10,7 +10,6 @@ use crate::rehearsal::Mode;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::layout::right_of;
-use crate::tui::model::Model;
 use crate::tui::msg::Life;
 use crate::tui::pace::{Motion, Pace, Speed};
 use crate::tui::panel::expectations::verdict;
@@ -72,7 +71,7 @@ impl<'a> Header<'a> {
             end: scene.session.end(),
             marks: &scene.marks,
             state: state(scene),
-            speed: speed(scene.model),
+            speed: speed(scene),
         }
     }
 }
@@ -199,8 +198,11 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
 }
 
 /// Speed asked and reached; nothing once the run is over.
-fn speed(model: &Model) -> Line<'static> {
-    let styles = model.theme.styles;
+fn speed(scene: &Scene<'_>) -> Line<'static> {
+    let (model, styles) = (scene.model, scene.theme().styles);
+    if scene.session.is_live() {
+        return scene.theme().dim("real time").into();
+    }
     if model.life == Life::Over || model.seek.is_some() {
         return Line::default();
     }

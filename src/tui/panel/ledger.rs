@@ -35,6 +35,8 @@ pub struct Ledger<'a> {
     /// The places of those that are shown, in order.
     places: Vec<usize>,
     first: u16,
+    /// The name of the producer that stands for real clients.
+    real: Option<&'a str>,
 }
 
 const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
@@ -54,11 +56,18 @@ struct Item {
     style: Style,
     /// Whether a flat pane shows it even when it is zero.
     shows_zero: bool,
+    /// Whether brokers cannot count it for real clients.
+    needs_client: bool,
 }
 
 impl Item {
     const fn unless_zero(mut self) -> Self {
         self.shows_zero = false;
+        self
+    }
+
+    const fn of_client(mut self) -> Self {
+        self.needs_client = true;
         self
     }
 
@@ -116,6 +125,7 @@ impl<'a> Ledger<'a> {
             producers,
             places,
             first,
+            real: (simulation.external_producer()).map(|it| names::producer(scene.config(), it)),
         }
     }
 
@@ -129,11 +139,12 @@ impl<'a> Ledger<'a> {
             value,
             style,
             shows_zero: true,
+            needs_client: false,
         };
         [
             item("acknowledged", "=", tally.acknowledged(), styles.text.plain),
             item("pending", "+", self.total.under_way, styles.text.plain).unless_zero(),
-            item("failed", "+", tally.failed(), styles.tone.warn),
+            item("failed", "+", tally.failed(), styles.tone.warn).of_client(),
             item(
                 "abandoned on exit",
                 "+",
@@ -154,10 +165,11 @@ impl<'a> Ledger<'a> {
             value,
             style,
             shows_zero: true,
+            needs_client: false,
         };
         [
-            item("refused", tally.refused, styles.tone.warn),
-            item("app backlog", self.outside, styles.text.plain),
+            item("refused", tally.refused, styles.tone.warn).of_client(),
+            item("app backlog", self.outside, styles.text.plain).of_client(),
             item(
                 "acknowledged but lost",
                 tally.acknowledged_lost,
@@ -175,9 +187,26 @@ impl<'a> Ledger<'a> {
         Span::styled(number::count(value), if value == 0 { dim } else { style })
     }
 
+    /// A count that only a client knows. Real ones may add to it.
+    fn client_figure(&self, value: u64, style: Style, includes_real: bool) -> Span<'static> {
+        match value {
+            _ if !includes_real => self.figure(value, style),
+            0 => self.theme.dim("unknown"),
+            _ => Span::styled(format!("{} or more", number::count(value)), style),
+        }
+    }
+
+    fn value_of(&self, item: &Item) -> Span<'static> {
+        self.client_figure(
+            item.value,
+            item.style,
+            item.needs_client && self.real.is_some(),
+        )
+    }
+
     fn spans(&self, item: &Item, lead: &str) -> [Span<'static>; 2] {
         let name = self.theme.dim(format!("{lead}{} ", item.name));
-        [name, self.figure(item.value, item.style)]
+        [name, self.value_of(item)]
     }
 
     /// Everything on as few lines as it takes, for a flat pane.
@@ -201,7 +230,7 @@ impl<'a> Ledger<'a> {
         }
         let mut harm = self.harm();
         // Where one line is all, it must not be full of zeros while records stand twice.
-        harm.stable_sort_by_key(|item| item.value == 0);
+        harm.stable_sort_by_key(|item| (item.value == 0, item.needs_client && self.real.is_some()));
         let harm = harm.iter().filter(|item| item.is_shown_flat());
         for (place, item) in harm.enumerate() {
             add(item, if place == 0 { "   " } else { "  " });
@@ -226,7 +255,7 @@ impl<'a> Ledger<'a> {
         );
         for (row, item) in (1..).zip(self.sum().iter().chain(&self.harm())) {
             let row = if item.sign.is_empty() { row + 1 } else { row };
-            let figure = self.figure(item.value, item.style);
+            let figure = self.value_of(item);
             text::put(buffer, room, (0, row), item.sign, styles.text.dim);
             text::put(buffer, room, (2, row), item.name, styles.text.dim);
             text::put_right(buffer, room, row, &figure.content, figure.style);
@@ -284,15 +313,15 @@ impl<'a> Ledger<'a> {
             .skip(usize::from(self.first))
             .take(usize::from(area.height))
             .map(|(name, account)| {
-                let tally = &account.tally;
+                let (tally, is_real) = (&account.tally, self.real == Some(name));
                 vec![
                     Span::styled(text::visible(name).into_owned(), styles.text.plain),
                     figure(account.sent, styles.text.strong),
                     figure(tally.acknowledged(), styles.text.plain),
                     figure(account.under_way, styles.text.plain),
-                    figure(tally.failed(), styles.tone.warn),
-                    figure(tally.failed_present, styles.tone.warn),
-                    figure(tally.refused, styles.tone.warn),
+                    self.client_figure(tally.failed(), styles.tone.warn, is_real),
+                    self.client_figure(tally.failed_present, styles.tone.warn, is_real),
+                    self.client_figure(tally.refused, styles.tone.warn, is_real),
                     figure(tally.acknowledged_lost, styles.tone.bad),
                     figure(tally.duplicated, styles.tone.bad),
                     figure(tally.reordered, styles.tone.bad),

@@ -107,6 +107,8 @@ pub struct Partitions<'a> {
     /// The places of the rows that are shown, in order.
     places: Vec<usize>,
     first: u16,
+    /// Real clients may have batches that wait.
+    has_unknown_queues: bool,
 }
 
 /// A key and how often it was sent.
@@ -273,6 +275,7 @@ impl Partitions<'_> {
             styles.text.dim
         };
         let queued = row.queued_bytes as f64;
+        let is_known = !self.has_unknown_queues;
         // A few batches are daily business, however few the others have.
         let few = row.queued_batches < QUEUE_BATCHES_MIN || row.queued_bytes < QUEUE_BYTES_MIN;
         let queued_mean = if few { f64::INFINITY } else { means.queued };
@@ -282,7 +285,7 @@ impl Partitions<'_> {
             Span::styled(format!("{}/{}", row.isr, row.replicas), isr_style),
             self.figure(number::short, row.records, means.records),
             self.figure(number::bytes_f64, row.bytes, means.bytes),
-            self.figure(number::bytes_f64, Some(queued), queued_mean),
+            self.figure(number::bytes_f64, is_known.then_some(queued), queued_mean),
         ];
         let counted = |value, style| Span::styled(number::count(value), style);
         cells.extend([
@@ -290,7 +293,11 @@ impl Partitions<'_> {
             counted(row.records_total, styles.text.plain),
             counted(row.end_offset, styles.text.dim),
             counted(row.high_watermark, styles.text.dim),
-            Span::styled(row.queued_batches.to_string(), styles.text.dim),
+            if is_known {
+                Span::styled(row.queued_batches.to_string(), styles.text.dim)
+            } else {
+                super::rollup::no_value(self.theme)
+            },
         ]);
         cells
     }

@@ -16,6 +16,7 @@ use crate::tui::text;
 use crate::tui::view::View;
 use crate::tui::widget::chart::{Chart, Layer, Shape, nice_top, peak, plot_columns};
 
+const ADDRESSES_SHOWN: usize = 3;
 /// The shortest time that the axis of a queue time shows, in seconds.
 const QUEUE_TOP_MIN: f64 = 0.1;
 
@@ -37,7 +38,7 @@ impl<'a> RealBuffer<'a> {
             Pane::Wait => &[Gauge::WaitRatio, Gauge::EstimatedQueueTime],
             _ => return None,
         };
-        let is_real = scene.producer() == scene.session.simulation().external_producer()
+        let is_real = scene.is_real_producer()
             && matches!(scene.pane_view(pane), View::Standard | View::Flow);
         let reported = gauges
             .iter()
@@ -58,11 +59,17 @@ impl<'a> RealBuffer<'a> {
     }
 
     fn explanation(&self) -> String {
-        let bootstrap = self.real.bootstrap.split(',').next().unwrap_or_default();
+        let addresses: Vec<_> = self
+            .real
+            .bootstrap
+            .split(',')
+            .take(ADDRESSES_SHOWN)
+            .collect();
+        let bootstrap = addresses.join(",");
         match (self.pane, self.scene.session.simulation().timeline_start()) {
             (Pane::Fill, None) => format!(
-                "Connect with bootstrap.servers={bootstrap}. The timeline starts at the first \
-                 record."
+                "Waiting for the first record, which starts the timeline. bootstrap.servers: \
+                 {bootstrap}"
             ),
             (Pane::Fill, Some(_)) => {
                 "The client has pushed no metrics (KIP-714), so its buffer is unknown.".to_owned()

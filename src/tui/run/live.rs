@@ -8,11 +8,13 @@ use crate::sim::time::SimTime;
 use crate::tui::model::Notice;
 use crate::tui::msg::{Advanced, Msg, Trouble};
 use crate::tui::update::update;
+use crate::tui::view::TimeSource;
 use crate::wire::Server;
 
 impl Run {
     /// Serves real clients for one frame.
     pub(crate) fn serve(&mut self, server: &mut Server, elapsed: Duration) {
+        self.model.view_mut().time = TimeSource::WallClock;
         let way = moved(self, |session| server.serve_for(session, elapsed));
         self.model.run = self.session.end().since(SimTime::ZERO);
         let _none = update(&mut self.model, Msg::Advanced(Advanced { elapsed, ..way }));
@@ -25,18 +27,5 @@ impl Run {
     pub(super) fn refuse_if_live(&self, action: &str) -> Option<Msg> {
         let refusal = || rehearsing::failed(&format!("no {action}: {TIME_IS_REAL}"));
         self.session.is_live().then(refusal)
-    }
-
-    /// Replaces a message that would change the pace or the past.
-    pub(super) fn unless_live(&self, msg: Msg) -> Msg {
-        let action = match msg {
-            Msg::TogglePause | Msg::Step => "pause",
-            Msg::Slower | Msg::Faster => "other speed",
-            Msg::StepBack | Msg::Seek(_) => "rewind or skip",
-            Msg::Fork => "fork",
-            Msg::Restart => "restart",
-            _ => return msg,
-        };
-        self.refuse_if_live(action).unwrap_or(msg)
     }
 }

@@ -73,7 +73,7 @@ fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
         let id = cluster.call(&mut stream, 4, &init).producer_id.0;
         let producer = if is_idempotent { (id, 0, 0) } else { PLAIN };
         let request = produce_request(-1, &["a"], producer, None);
-        cluster.command("responses swallow 1 1");
+        cluster.command("responses swallow 1 --count 1");
         cluster.write(&mut stream, &frame(9, &request));
         cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 1);
         assert_eq!(

@@ -17,7 +17,15 @@ pub(super) const CELLS: u16 = 49;
 pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
     let latency = scene.session.insight().latency();
     let of = |stage: Stage| Some((stage, latency.percentiles(scene.producer()?, stage)?));
-    Stage::ALL.into_iter().filter_map(of).collect()
+    // Both include the time in the client.
+    let is_known = |stage: &Stage| {
+        !scene.is_real_producer() || !matches!(stage, Stage::Accumulator | Stage::Total)
+    };
+    Stage::ALL
+        .into_iter()
+        .filter(is_known)
+        .filter_map(of)
+        .collect()
 }
 
 impl Cluster<'_> {

@@ -123,7 +123,11 @@ impl Row<'_> {
             Span::styled(self.name(scene), theme.styles.text.plain),
             Span::styled(format!("{in_sync}/{all}"), tone),
             cell(theme, self.rate(|it| it.records), number::short, false),
-            cell(theme, self.queued(), number::bytes_f64, false),
+            if scene.session.is_live() {
+                no_value(theme)
+            } else {
+                cell(theme, self.queued(), number::bytes_f64, false)
+            },
             cell(theme, offline as f64, number::short, offline > 0),
             self.lag()
                 .map_or(no_value(theme), |it| cell(theme, it, number::short, false)),

@@ -51,6 +51,7 @@ impl<'a> Partitions<'a> {
             hottest,
             places,
             first,
+            has_unknown_queues: scene.session.is_live(),
         };
         let (height, severities) = (pane.visible(area.height), severity::of_all(views, &lags));
         scene.worst_first(Pane::Partitions, &mut pane.places, height, |it| {

@@ -149,6 +149,9 @@ impl Row<'_> {
     fn producer_status(&self, scene: &Scene<'_>, producer: ProducerIndex) -> Vec<Span<'static>> {
         let (styles, lane, view) = (scene.theme().styles, self.lane, scene.view(producer));
         let (state, style) = match view.state {
+            _ if scene.session.simulation().external_producer() == Some(producer) => {
+                ("real clients", styles.text.dim)
+            }
             ProcessState::NotStarted => ("not started", styles.text.dim),
             ProcessState::Exited => ("exited", styles.text.dim),
             _ if lane.last(Activity::Fenced) > lane.last(Activity::Init) => {

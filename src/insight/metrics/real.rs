@@ -1,0 +1,23 @@
+//! Which metrics have no value when real clients replace a producer.
+
+use super::MetricId;
+use super::metric::{Metric, TopicFigure};
+use crate::insight::ledger::LedgerField;
+use crate::sim::config::{Config, Peer};
+use crate::sim::ids::ProducerIndex;
+
+impl MetricId {
+    /// Whether only the client of this producer knows the value, and no broker.
+    pub(crate) fn needs_client(self, producer: ProducerIndex, config: &Config) -> bool {
+        use LedgerField::{Acked, AckedPresent, Duplicated, LostAcknowledged, Reordered};
+        match self.released() {
+            Some(Metric::LedgerOf(other, _)) if other != producer => false,
+            Some(Metric::Ledger(field) | Metric::LedgerOf(_, field)) => !matches!(
+                field,
+                Acked | AckedPresent | LostAcknowledged | Duplicated | Reordered
+            ),
+            Some(Metric::Topic(_, TopicFigure::QueuedBytes)) => true,
+            _ => self.subject.client(config) == Some(Peer::Producer(producer)),
+        }
+    }
+}

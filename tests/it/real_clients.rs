@@ -1,0 +1,87 @@
+//! `kdrill serve` as a CI job uses it. The protocol has its tests in `src/wire`.
+
+use std::process::{Command, Output};
+
+use serde_json::Value;
+
+const KDRILL: &str = env!("CARGO_BIN_EXE_kdrill");
+const NO_PRODUCER: &str = "[scenario]\nformat = 1\ntitle = 'Brokers'\nduration = '9s'\n\
+    [cluster]\nbrokers = 2\n[[topic]]\nname = 't'\npartitions = 1\n";
+
+/// Serves a scenario without producers or timeline.
+fn serve(options: &str, command: &[&str]) -> Output {
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("brokers.toml");
+    std::fs::write(&file, NO_PRODUCER).expect("it is written");
+    let mut serve = Command::new(KDRILL);
+    serve
+        .arg("serve")
+        .arg(file)
+        .args(options.split_whitespace());
+    serve.arg("--").args(command).output().expect("it runs")
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
+}
+
+#[test]
+fn the_exit_code_follows_the_command_and_the_report_stays_readable() {
+    for (argument, code, held) in [("--version", 0, true), ("--no-such-flag", 1, false)] {
+        let output = serve("--format json", &[KDRILL, argument]);
+        assert_eq!(output.status.code(), Some(code), "{}", text(&output.stderr));
+        let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!(report["expectations"][0]["held"], held);
+        assert_eq!(report["real_clients"]["producer"], "real-app");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn the_command_gets_one_loopback_address_for_each_broker() {
+    let output = serve("", &["sh", "-c", "echo $KAFKA_BOOTSTRAP_SERVERS"]);
+    let pattern = regex::Regex::new(r"^127\.0\.0\.1:\d+,127\.0\.0\.1:\d+\n").unwrap();
+    assert!(pattern.is_match(&text(&output.stdout)));
+}
+
+#[test]
+fn a_run_without_records_is_inconclusive_and_skips_what_needs_a_simulated_client() {
+    let words = "serve acks-1-loss --as trips --format junit --".split(' ');
+    let output = Command::new(KDRILL)
+        .args(words)
+        .args([KDRILL, "--version"])
+        .output()
+        .unwrap();
+    assert_eq!(output.status.code(), Some(3));
+    let report = text(&output.stdout);
+    assert!(report.contains("the timeline never started"), "{report}");
+    let (_, skipped) = report.split_once("the producer reports no errors").unwrap();
+    assert!(skipped.contains("<skipped"), "{report}");
+    assert_eq!(report.matches("<skipped").count(), 1);
+}
+
+#[test]
+fn wrong_options_are_refused_before_anything_runs() {
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let port = format!("--port {}", taken.local_addr().unwrap().port());
+    for (options, program, error) in [
+        ("--listen 0.0.0.0", KDRILL, "needs --advertise"),
+        ("--advertise kafka:9092", KDRILL, "without a port"),
+        (&port, KDRILL, "cannot listen on 127.0.0.1"),
+        (
+            "--set producer.app={} --as ap",
+            KDRILL,
+            "--as names no producer",
+        ),
+        ("", "no-such-program", "cannot start `no-such-program`"),
+    ] {
+        let output = serve(options, &[program, "--version"]);
+        assert_eq!(output.status.code(), Some(2), "{options}");
+        assert!(
+            text(&output.stderr).contains(error),
+            "{}",
+            text(&output.stderr)
+        );
+        assert!(output.stdout.is_empty());
+    }
+}
