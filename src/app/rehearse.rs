@@ -4,6 +4,7 @@ pub mod attempts;
 mod compat;
 pub mod own_cluster;
 pub mod picker;
+mod setting;
 mod survey;
 mod trial;
 
@@ -29,7 +30,7 @@ use super::{refuse, rendered, unwritten};
 use own_cluster::OwnClusterOptions;
 
 pub use compat::{load_rehearsal, open_rehearsal, publish, run, run_in, run_with};
-pub(crate) use trial::{Arranged, Detail, Setting};
+pub(crate) use setting::{Arranged, Detail, Setting};
 
 /// What to rehearse, and where its debrief goes.
 #[derive(Clone, Debug)]

@@ -21,8 +21,7 @@ pub(super) fn ask(session: &mut Session, paths: &[String]) -> Result<(), String>
 
 fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
     let config = Arc::clone(&session.scenario().config);
-    let focus = session.simulation().focus().clone();
-    let mut ask = |metric| {
+    let ask = |session: &mut Session, metric| {
         session.track(metric).map(drop).map_err(|_too_many| {
             format!("more than {ASKED_MAX} additional metrics\n\nuse a narrower pattern")
         })
@@ -36,7 +35,7 @@ fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
         if metrics.peek().is_none() {
             return Err(format!("no metric matches this pattern\n\n{HINT}"));
         }
-        return metrics.try_for_each(ask);
+        return metrics.try_for_each(|metric| ask(session, metric));
     }
     let metric = path::resolve(path, &config).map_err(|problem| {
         let hint = problem
@@ -44,15 +43,11 @@ fn ask_one(session: &mut Session, path: &str) -> Result<(), String> {
             .map_or_else(|| HINT.to_owned(), |near| format!("did you mean `{near}`?"));
         format!("{}\n\n{hint}", escaped(&problem.message))
     })?;
-    if let Some(name) = metric
-        .subject
-        .client(&config)
-        .and_then(|it| focus.background_name(it, &config))
-    {
+    if let Some(name) = metric.subject.background(session.simulation()) {
         return Err(format!(
             "not simulated, because `{}` is outside the focus",
             escaped(name)
         ));
     }
-    ask(metric)
+    ask(session, metric)
 }

@@ -12,7 +12,8 @@ use crate::os::progress::supervise;
 use crate::scenario::Source;
 use crate::text::strings::{append, escaped};
 
-use super::trial::{Arranged, Detail, Setting, Trial};
+use super::setting::{Arranged, Detail, Setting};
+use super::trial::Trial;
 use super::{open_rehearsal_with, picker};
 
 pub use compat::{apply, open, pick};

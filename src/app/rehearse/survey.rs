@@ -15,7 +15,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 
 use super::rendered;
-use super::trial::{Detail, Setting};
+use super::setting::{Detail, Setting};
 
 /// The host's load is measured over this long, after as long a warm-up.
 const MEASURED_SECONDS: u64 = 10;

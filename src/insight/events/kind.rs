@@ -116,17 +116,35 @@ fact_kinds! {
 impl FactKind {
     /// Whether facts of this kind come from a producer, its records or its transactions.
     pub(crate) fn is_about_producers(self) -> bool {
-        (Self::PoolExhausted..=Self::ProducerIdAssigned).contains(&self)
-            || (Self::TransactionChanged..=Self::TransactionCallFailed).contains(&self)
-            || matches!(
-                self,
-                Self::PartitionsLearned
-                    | Self::SplitKey
-                    | Self::ClientFailed
-                    | Self::UnassignedFailed
-                    | Self::ProducerForgotten
-                    | Self::TransactionFailed
-            )
+        matches!(
+            self,
+            Self::PoolExhausted
+                | Self::ThreadBlocked
+                | Self::ThreadUnblocked
+                | Self::RecordRefused
+                | Self::BatchFailed
+                | Self::BatchRetried
+                | Self::BatchSplit
+                | Self::LoadThrottled
+                | Self::CallReturned
+                | Self::ApplicationExited
+                | Self::ClientStarted
+                | Self::ClientClosed
+                | Self::Connected
+                | Self::Disconnected
+                | Self::MetadataUpdated
+                | Self::Rebootstrapped
+                | Self::ProducerIdAssigned
+                | Self::PartitionsLearned
+                | Self::SplitKey
+                | Self::ClientFailed
+                | Self::UnassignedFailed
+                | Self::ProducerForgotten
+                | Self::TransactionChanged
+                | Self::MarkerWritten
+                | Self::TransactionCallFailed
+                | Self::TransactionFailed
+        )
     }
 
     /// How much `fact`, which is of this kind, matters.

@@ -5,7 +5,6 @@ use crate::insight::metrics::inventory;
 use crate::insight::names;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, ProducerConfig};
-use crate::sim::ids::ProducerIndex;
 use crate::text::strings::{escaped, nearest};
 
 /// Entities that a message lists at most.
@@ -31,12 +30,13 @@ pub fn check(entity: &str, config: &Config) -> Result<(), String> {
 /// Refuses a client in the background, whose trace would be empty.
 pub(crate) fn check_exact(entity: &str, simulation: &Simulation) -> Result<(), String> {
     let (config, focus) = (simulation.config(), simulation.focus());
-    let producers = (0..).map(ProducerIndex).zip(&config.producers);
-    let producers = producers.filter(|(index, _)| !focus.has_producer(*index));
+    let producers = config
+        .producer_indices()
+        .filter(|it| !focus.has_producer(*it));
+    let producers = producers.flat_map(|it| of_producer(&config.producers[it.index()]));
     let groups = config.group_indices().filter(|it| !focus.has_group(*it));
     let groups = groups.map(|it| format!("consumer.{}", config.groups[it.index()].name));
-    let mut background = producers.flat_map(|(_, it)| of_producer(it)).chain(groups);
-    if background.any(|it| it == entity) {
+    if producers.chain(groups).any(|it| it == entity) {
         return Err(format!(
             "`{}` is not simulated, because it is outside the focus",
             escaped(entity)

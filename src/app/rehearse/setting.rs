@@ -1,0 +1,74 @@
+//! Where an incident happens, and what results from fitting it there.
+
+use std::path::Path;
+
+use crate::app::focus_options::VICTIMS;
+use crate::scenario::Source;
+use crate::secrets;
+use crate::session::Trials;
+
+/// Where and how an incident is to happen.
+#[derive(Clone, Copy)]
+pub(crate) struct Setting<'a> {
+    /// A team's own scenario; `None` is the cluster that `variant` generates.
+    pub(crate) on: Option<&'a Path>,
+    pub(crate) variant: u64,
+    pub(crate) seed: Option<u64>,
+    /// Values of `--set`.
+    pub(crate) set: &'a [String],
+    pub(crate) detail: Detail<'a>,
+}
+
+/// Which of the host's clients are exact.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Detail<'a> {
+    /// All, unless the host has a focus; then also the victims and a few bystanders.
+    AsWritten,
+    /// The same, but with such a focus too if an exact run would be slow.
+    Quick,
+    Exact,
+    /// These, the victims and a few bystanders.
+    Focused(&'a [String]),
+}
+
+/// An incident as it happens in a [`Setting`].
+pub(crate) struct Arranged {
+    pub(crate) source: Source,
+    pub(crate) trials: Option<Trials>,
+    /// Whether [`Detail::Quick`] chose a focus.
+    pub(super) is_quickened: bool,
+}
+
+impl From<Source> for Arranged {
+    fn from(source: Source) -> Self {
+        Self {
+            source,
+            trials: None,
+            is_quickened: false,
+        }
+    }
+}
+
+impl Setting<'_> {
+    /// The arguments that select `incident` as it was `arranged`, without credentials.
+    pub(crate) fn arguments(&self, incident: &str, arranged: &Arranged) -> String {
+        let focus = match self.detail {
+            _ if self.on.is_none() && self.variant == 0 => None,
+            Detail::Focused(names) => Some(("--focus", names.join(","))),
+            Detail::Exact => Some(("--exact", String::new())),
+            Detail::AsWritten | Detail::Quick => arranged
+                .is_quickened
+                .then(|| ("--focus", VICTIMS.to_owned())),
+        };
+        let on = self.on.map(|it| ("--on", it.display().to_string()));
+        let variant = (self.variant > 0).then(|| ("--variant", self.variant.to_string()));
+        let seed = self.seed.map(|it| ("--seed", it.to_string()));
+        let set = self.set.iter().map(|it| ("--set", it.clone()));
+        let options = [on, variant, seed, focus].into_iter().flatten().chain(set);
+        let words = options.flat_map(|(flag, value)| [flag.to_owned(), value]);
+        let words = words.filter(|it| !it.is_empty());
+        secrets::masked(&shell_words::join(
+            [incident.to_owned()].into_iter().chain(words),
+        ))
+    }
+}
