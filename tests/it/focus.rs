@@ -168,6 +168,97 @@ fn a_flow_stops_for_offline_partitions_and_catches_up_within_its_buffer_and_time
 }
 
 #[test]
+fn a_flow_resumes_after_a_cut_at_the_next_retransmission() {
+    let faults = at("5s", "link cut 2 *") + &at("25s", "link heal 2 *");
+    let text = fleet(&[], &faults);
+    // TCP retransmits 0.2 s × (2⁷ − 1) after the cut, at 30.4 s. Until then the clients miss the
+    // new leaders of two partitions in six, which leaves 5 s + 25 s × 2/3 = 21.7 s of records.
+    // A visit is up to 1 s late, and the keys are not quite even.
+    for mode in ["", "--exact"] {
+        let json = report(&text, &format!("--until 30s {mode}"));
+        assert_between(
+            total(&json, "mail", "records_in"),
+            (RATE * 19.0, RATE * 24.0),
+        );
+    }
+    let after = total(&report(&text, "--until 33s"), "mail", "records_in");
+    assert_between(after, (RATE * 32.0 - 6.0, RATE * 33.0 + 2.0));
+}
+
+#[test]
+fn small_requests_queue_in_the_socket_and_each_waits_for_two_replica_fetches() {
+    let set = [
+        "producer.mail.client='librdkafka'",
+        "cluster.link.rtt='50ms'",
+    ];
+    // Six connections complete a request per 100 ms. Each has the 1 + 16.7/s × 5 ms records of one
+    // linger: 65 of 200 records/s. Bulks above a TCP window add up to half as many round trips.
+    for mode in ["", "--exact"] {
+        let records = total(&report(&fleet(&set, ""), mode), "mail", "records_in");
+        assert_between(records, (65.0 * 39.0 / 1.5, 65.0 * 40.0 * 1.1));
+    }
+}
+
+#[test]
+fn partitions_that_move_to_one_leader_share_its_connection() {
+    let set = [
+        "producer.mail.client='librdkafka'",
+        "cluster.link.rtt='50ms'",
+    ];
+    let text = fleet(&set, &at("1s", "broker stop 2"));
+    for mode in ["", "--exact"] {
+        let [before, after] =
+            ["10s", "40s"].map(|it| report(&text, &format!("--until {it} {mode}")));
+        let mut by_leader = [0.0; 4];
+        for name in (0..6).map(|it| format!("mail-events-{it}")) {
+            let records = |it: &Value| it["partitions"][&name]["records_in"].as_f64().unwrap();
+            let leader = after["partitions"][&name]["leader"].as_u64().unwrap();
+            by_leader[usize::try_from(leader).unwrap()] += records(&after) - records(&before);
+        }
+        // Each leader has two saturated connections. Those of broker 3 carry four partitions
+        // instead of two, but no more requests, because its fetches are at least as slow.
+        assert!(
+            by_leader[3] > 0.0 && by_leader[3] <= by_leader[1],
+            "{by_leader:?}"
+        );
+    }
+}
+
+#[test]
+fn a_flow_retries_the_batches_that_filled_during_an_outage_after_its_backoff() {
+    let set = [
+        "topic.mail-events.replication-factor=2",
+        "producer.mail.config.retry.backoff.ms=200",
+        "producer.mail.config.retry.backoff.max.ms=200",
+    ];
+    let mut more = at("5s", "broker kill 2");
+    for time in ["25s", "35s"] {
+        for metric in [
+            "kdrill-bytes-appended",
+            "BytesInPerSec.Count",
+            "ReplicationBytesInPerSec.Count",
+        ] {
+            let keys = format!("metric = 'broker.3.{metric}'\nat = '{time}'\nabove = 0\n");
+            more.extend(["[[expect]]\n", keys.as_str()]);
+        }
+    }
+    for mode in ["", "--exact"] {
+        let json = report(&fleet(&set, &more), mode);
+        let bytes = |number: usize| -> f64 {
+            let observed = json["expectations"][number]["observed"].as_str().unwrap();
+            observed.split(' ').next().unwrap().parse().unwrap()
+        };
+        let refused = |first: usize| bytes(first) - bytes(first + 1) - bytes(first + 2);
+        // Two partitions move to broker 3, below their minimum ISR. In 10 s, two instances repeat
+        // a batch of 15 to 16.5 kB for each of them 50 times, or 47 if every retry is a tick late.
+        assert_between(
+            refused(3) - refused(0),
+            (4.0 * 15e3 * 47.0, 4.0 * 16.5e3 * 51.0),
+        );
+    }
+}
+
+#[test]
 fn background_load_slows_the_focus_down_and_fills_disks() {
     // Each disk writes 215 kB/s per service: 500 kB/s are enough for one, but not for five.
     let slow = at("1s", "disk slow 2 500kB/s");
@@ -190,11 +281,12 @@ fn a_slow_group_lags_and_a_quota_limits_a_flow() {
     let quota = "[[quota]]\nclient-id = 'ads'\nproducer-byte-rate = '20kB/s'";
     let set = ["consumer.2.rate=25", "producer.ads.config.client.id='ads'"];
     let json = report(&fleet(&set, quota), "");
-    // Two members read 50 records/s from 3 s on, and each is up to 1 s ahead.
+    // The second member repeats the rebalance delay of 3 s. From 6 s on they read 50 records/s,
+    // and each is up to 1 s ahead.
     let group = &json["consumers"]["mail-readers"];
     assert_between(
         group["records_consumed"].as_f64().unwrap(),
-        (50.0 * 36.0, 50.0 * 38.5),
+        (50.0 * 33.0, 50.0 * 35.5),
     );
     assert_eq!(
         (&group["state"], &group["members"]),
@@ -208,7 +300,7 @@ fn a_slow_group_lags_and_a_quota_limits_a_flow() {
         .filter_map(Value::as_f64);
     assert_between(
         lag.sum(),
-        (RATE * 39.0 - 50.0 * 38.5, RATE * 40.0 - 50.0 * 31.0),
+        (RATE * 39.0 - 50.0 * 35.5, RATE * 40.0 - 50.0 * 28.0),
     );
     // Three brokers take 20 kB/s each, and the quota's window of 11 s allows a burst that long.
     assert_between(total(&json, "ads", "bytes_in"), (60e3 * 35.0, 60e3 * 55.0));

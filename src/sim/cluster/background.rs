@@ -134,6 +134,7 @@ impl Cluster {
         for (position, flow) in services.iter_mut().enumerate() {
             if tick == 0 {
                 flow.follow_metadata(self, ctx);
+                flow.follow_leaders(self);
             }
             visits.extend(flow.advance(ctx.now, tick).map(|number| (position, number)));
         }

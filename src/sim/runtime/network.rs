@@ -12,6 +12,7 @@ mod stream;
 mod transmit;
 
 pub use link::Arrival;
+pub(crate) use transmit::Side;
 
 use smallvec::SmallVec;
 

@@ -70,7 +70,9 @@ impl GroupFlow {
             .settings
             .groups
             .initial_rebalance_delay_ms;
-        let start = own.first()?.start + SimSpan::from_millis(delay);
+        // The coordinator repeats the delay if another member has joined during it.
+        let delay = SimSpan::from_millis(delay).times(own.len().min(2) as u64);
+        let start = own.first()?.start + delay;
         Some(Self {
             index,
             consumed: 0,

@@ -6,9 +6,6 @@ use crate::sim::cluster::broker::bulk::{Batching, Bulk};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-/// The default `retry.backoff.max.ms` of both clients.
-const RETRY_BACKOFF: SimSpan = SimSpan::from_seconds(1);
-
 /// The records of all instances for one partition.
 #[derive(Clone, Debug)]
 pub(super) struct Queue {
@@ -17,13 +14,18 @@ pub(super) struct Queue {
     /// `accepted + diverted` at the last visit.
     pub(super) seen: f64,
     pub(super) waiting: f64,
+    /// The part of `waiting` that gathered while there was no leader to send it to. The rest has
+    /// left in small requests, as far as the connection takes them.
+    unsent: f64,
     /// The waiting records arrived evenly since this time.
     oldest: SimTime,
     /// The leader that the clients know.
     pub(super) leader: Option<BrokerIndex>,
     pub(super) last_sent: SimTime,
-    /// How long the last bulk waited for its followers.
-    pub(super) replication: SimSpan,
+    /// How many bulks in a row this leader has refused.
+    refusals: u32,
+    /// The records of each retry.
+    retried: f64,
     pub(super) stage: Stage,
 }
 
@@ -34,8 +36,8 @@ pub(super) enum Stage {
     Queued(Bulk),
     /// It waits until the high watermark reaches this offset.
     Appended(Bulk, u64),
-    /// The last bulk is waiting again, and is retried after a backoff.
-    Refused,
+    /// The last bulk is waiting again, and is retried at this time.
+    Refused(SimTime),
 }
 
 impl Queue {
@@ -45,10 +47,12 @@ impl Queue {
             share: 0.0,
             seen,
             waiting: 0.0,
+            unsent: 0.0,
             oldest: now,
             leader: None,
             last_sent: now,
-            replication: SimSpan::ZERO,
+            refusals: 0,
+            retried: 0.0,
             stage: Stage::Idle,
         }
     }
@@ -62,14 +66,40 @@ impl Queue {
     ) -> Option<(u64, Batching)> {
         let allowed = match self.stage {
             _ if self.waiting < 1.0 => return None,
-            Stage::Refused if now < self.last_sent + RETRY_BACKOFF => return None,
-            Stage::Refused => workload.retried(),
-            _ => workload.allowance(self.waiting, route),
+            Stage::Refused(retry) if now < retry => return None,
+            _ if self.refusals > 0 => self.retried,
+            _ => {
+                self.retried = workload.retried(self.unsent);
+                workload.allowance((self.waiting, self.unsent), route)
+            }
         };
         let records = self.waiting.min(allowed.max(1.0)).floor();
         self.remove(records, now);
         self.last_sent = now;
         Some((records as u64, workload.batching(records, route)))
+    }
+
+    /// The clients have no connection to the leader, or turn to another one.
+    pub(super) const fn disconnect(&mut self) {
+        (self.unsent, self.refusals) = (self.waiting, 0);
+    }
+
+    /// Takes back the records of a refused bulk, and returns the time of their retry.
+    pub(super) fn refuse(&mut self, bulk: &Bulk, workload: &Workload, now: SimTime) -> SimTime {
+        let retry = now + workload.retry_backoff(self.refusals);
+        self.waiting += bulk.records as f64;
+        (self.refusals, self.stage) = (self.refusals.saturating_add(1), Stage::Refused(retry));
+        retry
+    }
+
+    /// A bulk is appended. Returns whether it was a retry, behind which records have gathered.
+    pub(super) const fn accept(&mut self, stage: Stage) -> bool {
+        let is_retry = self.refusals > 0;
+        if is_retry {
+            self.disconnect();
+        }
+        self.stage = stage;
+        is_retry
     }
 
     /// Drops the records that have waited for longer than the delivery timeout.
@@ -90,6 +120,7 @@ impl Queue {
         let span = now.since(self.oldest).as_nanos() as f64 * records / self.waiting;
         self.oldest += SimSpan::from_nanos(span as u64);
         self.waiting -= records;
+        self.unsent = (self.unsent - records).max(0.0);
     }
 
     /// The broker at which its bulk waits for followers. A change of leader ends that wait.
@@ -109,8 +140,8 @@ impl Queue {
             let replicas = cluster.partitions[self.partition.index()].replicas.iter();
             let followers = replicas.filter(|it| it.broker != bulk.broker);
             let replicated = followers.map(|it| it.caught_up.min(now)).max();
-            self.replication = replicated.map_or(SimSpan::ZERO, |it| it.since(bulk.done));
-            cluster.complete_bulk(&bulk, self.replication);
+            let replication = replicated.map_or(SimSpan::ZERO, |it| it.since(bulk.done));
+            cluster.complete_bulk(&bulk, replication);
             self.stage = Stage::Idle;
         }
         waiting

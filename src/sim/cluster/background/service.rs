@@ -44,9 +44,13 @@ pub(super) struct ServiceFlow {
 struct Connection {
     /// The broker process that they were established with.
     incarnation: u32,
+    /// How many of the flow's partitions the broker leads, counted once a second.
+    partitions: u32,
     /// The number of a partition whose bulk was still unacknowledged at its last visit.
     blocked_by: Option<u32>,
     throttled_until: SimTime,
+    /// The next retransmission after their link was last seen cut. Nothing passes before it.
+    stalled_until: SimTime,
 }
 
 impl ServiceFlow {
@@ -96,6 +100,18 @@ impl ServiceFlow {
         }
     }
 
+    /// Counts the partitions that share each connection. Those without records take no share.
+    pub(super) fn follow_leaders(&mut self, cluster: &Cluster) {
+        for connection in &mut self.connections {
+            connection.partitions = 0;
+        }
+        for queue in self.queues.iter().filter(|it| it.share > 0.0) {
+            if let Some((leader, _)) = cluster.partitions[queue.partition.index()].serving {
+                self.connections[leader.index()].partitions += 1;
+            }
+        }
+    }
+
     /// Accepts a tick's records while the buffers have room, and lists the partitions to visit.
     pub(super) fn advance(
         &mut self,
@@ -125,9 +141,9 @@ impl ServiceFlow {
         queue.expire(ctx.now, self.workload.client.delivery_timeout());
         let next = match queue.stage {
             Stage::Queued(bulk) if bulk.done <= ctx.now => {
-                self.append(cluster, ctx, number, bulk);
-                // It has missed a regular visit, so the next bulk follows at once.
-                (bulk.sent + self.cadence.period() <= ctx.now).then(|| ctx.now + TICK)
+                // If it has missed a regular visit, the next bulk follows at once.
+                let is_late = bulk.sent + self.cadence.period() <= ctx.now;
+                (self.append(cluster, ctx, number, bulk)).or(is_late.then_some(ctx.now + TICK))
             }
             Stage::Queued(_) => None,
             _ => self.send(cluster, ctx, number),
@@ -161,30 +177,30 @@ impl ServiceFlow {
         if bulk.done > ctx.now + TICK {
             return Some(bulk.done);
         }
-        self.append(cluster, ctx, number, bulk);
-        None
+        self.append(cluster, ctx, number, bulk)
     }
 
-    fn append(&mut self, cluster: &mut Cluster, ctx: &mut Context<'_>, number: usize, bulk: Bulk) {
-        let queue = &mut self.queues[number];
-        let end = cluster.append_bulk(
-            ctx,
-            queue.partition,
-            &bulk,
-            (self.workload.acks, self.workload.codec),
-        );
-        self.appended += end.map_or(0, |_| bulk.records);
-        queue.stage = match end {
-            Some(end) if self.workload.acks == Acks::All => Stage::Appended(bulk, end),
-            Some(_) => {
-                cluster.complete_bulk(&bulk, SimSpan::ZERO);
-                Stage::Idle
-            }
-            None => {
-                queue.waiting += bulk.records as f64;
-                Stage::Refused
-            }
+    /// Returns the time of an extra visit: for a retry, or for the records behind one.
+    fn append(
+        &mut self,
+        cluster: &mut Cluster,
+        ctx: &mut Context<'_>,
+        number: usize,
+        bulk: Bulk,
+    ) -> Option<SimTime> {
+        let (workload, queue) = (&self.workload, &mut self.queues[number]);
+        let format = (workload.acks, workload.codec);
+        let Some(end) = cluster.append_bulk(ctx, queue.partition, &bulk, format) else {
+            return Some(queue.refuse(&bulk, workload, ctx.now));
         };
+        self.appended += bulk.records;
+        let stage = if workload.acks == Acks::All {
+            Stage::Appended(bulk, end)
+        } else {
+            cluster.complete_bulk(&bulk, SimSpan::ZERO);
+            Stage::Idle
+        };
+        queue.accept(stage).then_some(ctx.now + TICK)
     }
 
     /// The partition's leader, if a request can go there now.
@@ -196,31 +212,37 @@ impl ServiceFlow {
     ) -> Option<BrokerIndex> {
         let (client, workload) = (self.client(), &self.workload);
         let queue = &mut self.queues[number];
-        let link = |broker| {
-            ctx.network
-                .state(ctx.network.client(workload.producer, broker))
-        };
+        let link = |broker| ctx.network.client(workload.producer, broker);
         // Clients look for a new leader after an error, and a silent broker gives none.
-        let is_silent = |broker: BrokerIndex| {
-            cluster.brokers[broker.index()].process == Process::Paused
-                || link(broker) == LinkState::Cut
-        };
-        if queue.leader.is_some_and(is_silent)
+        if let Some(known) = queue.leader
             && ctx.now < queue.last_sent + workload.request_timeout
         {
-            return None;
+            let stalled_until = &mut self.connections[known.index()].stalled_until;
+            if ctx.network.state(link(known)) == LinkState::Cut {
+                *stalled_until = ctx.network.next_retransmission(link(known), ctx.now + TICK);
+            }
+            if ctx.now < *stalled_until || cluster.brokers[known.index()].process == Process::Paused
+            {
+                return None;
+            }
         }
-        queue.leader = cluster.partitions[queue.partition.index()]
-            .serving
-            .map(|it| it.0);
-        let leader = queue.leader?;
+        let serving = cluster.partitions[queue.partition.index()].serving;
+        let known = std::mem::replace(&mut queue.leader, serving.map(|it| it.0));
+        let reachable = queue.leader.filter(|&it| {
+            let state = ctx.network.state(link(it));
+            cluster.brokers[it.index()].is_serving()
+                && !matches!(state, LinkState::Cut | LinkState::Refusing)
+        });
+        if reachable.is_none() || (reachable != known && known.is_some()) {
+            queue.disconnect();
+        }
+        let leader = reachable?;
         let (broker, connection) = (
             &cluster.brokers[leader.index()],
             &mut self.connections[leader.index()],
         );
-        if !broker.is_serving() || matches!(link(leader), LinkState::Cut | LinkState::Refusing) {
-            return None;
-        }
+        // After a request timeout, a new connection replaces a stalled one.
+        connection.stalled_until = SimTime::ZERO;
         if connection.incarnation != broker.incarnation && ctx.can_connect(client, leader) {
             connection.incarnation = broker.incarnation;
         }
@@ -255,9 +277,7 @@ impl ServiceFlow {
         let (workload, queue) = (&self.workload, &self.queues[number]);
         let rate = workload.rate(ctx.now);
         let replication = match workload.acks {
-            Acks::All => {
-                (queue.replication).max(cluster.follower_delay(ctx, leader, queue.partition))
-            }
+            Acks::All => cluster.follower_delay(ctx, leader, queue.partition),
             Acks::Leader | Acks::None => SimSpan::ZERO,
         };
         Route {
@@ -267,10 +287,11 @@ impl ServiceFlow {
             } else {
                 rate
             },
-            connection_share: (ctx.config.brokers.len() as f64 / self.queues.len() as f64).min(1.0),
+            connection_share: 1.0 / f64::from(self.connections[leader.index()].partitions.max(1)),
             link: ctx
                 .network
                 .link_config(ctx.network.client(workload.producer, leader)),
+            receive_window: ctx.network.transport(leader).listener.receive_window,
             at_broker: cluster.produce_delay(ctx, leader) + replication,
             period: ctx.now.since(queue.last_sent).min(self.cadence.period()),
         }

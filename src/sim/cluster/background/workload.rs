@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::compression::{Codec, Curve, Writer};
 use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
 use crate::kafka::size::{BATCH_OVERHEAD, payload_bytes, record_bytes};
+use crate::kafka::transport::ClientTransport;
 use crate::sim::cluster::broker::bulk::Batching;
 use crate::sim::config::{
     ClientConfig, Config, KeyChoice, LinkConfig, LoadConfig, Rate, ValueConfig,
@@ -17,8 +19,10 @@ use crate::sim::workload::{Pace, payload};
 
 /// At most this many keys, evenly spaced, decide the partitions' shares of a uniform load.
 const KEYS_SAMPLED: usize = 20_000;
-/// About this many small requests fill the socket buffers, whatever the client allows.
-const IN_FLIGHT_MAX: u32 = 100;
+/// About this many small requests fill a TCP window, whatever the client allows.
+const ON_LINK_MAX: u32 = 100;
+/// Each retry is a visit, so this bounds the cost of a partition that refuses its bulks.
+const RETRY_BACKOFF_MIN_MS: u64 = 100;
 
 #[derive(Debug)]
 pub(super) struct Workload {
@@ -41,6 +45,8 @@ pub(super) struct Workload {
     start: SimTime,
     pace: Pace,
     batch_records_max: f64,
+    /// Bytes that the send buffer of a socket holds.
+    send_window: u32,
     curve: Option<Arc<Curve>>,
 }
 
@@ -54,6 +60,8 @@ pub(super) struct Route {
     /// The partition's share of a connection to its leader.
     pub(super) connection_share: f64,
     pub(super) link: LinkConfig,
+    /// Bytes that the leader's receive buffer holds.
+    pub(super) receive_window: u32,
     /// How long the leader takes for a request.
     pub(super) at_broker: SimSpan,
     /// The time that a bulk stands for.
@@ -63,6 +71,7 @@ pub(super) struct Route {
 impl Workload {
     pub(super) fn of(service: &Service, config: &Config) -> impl Iterator<Item = Self> {
         let producer = &config.producers[service.first().index()];
+        let transport = ClientTransport::of(producer.client.component(), &producer.given);
         producer.loads.iter().map(move |load| {
             let (instances, client) = (service.producers.len() as f64, &producer.client);
             let (value_bytes, record_bytes) = mean_sizes(load);
@@ -105,6 +114,7 @@ impl Workload {
                 start: producer.start,
                 pace: Pace::new(&load.rate, 1),
                 batch_records_max: batch_records.floor().max(1.0),
+                send_window: transport.buffers.send_window,
                 curve: is_compressed.then(curve).flatten(),
             }
         })
@@ -148,34 +158,33 @@ impl Workload {
         (shares, keyed > 0.0)
     }
 
-    /// Requests per connection.
-    fn in_flight(&self) -> f64 {
-        self.client.max_in_flight().clamp(1, IN_FLIGHT_MAX).into()
-    }
-
     /// The requests that a connection completes in the route's period, but at least one. The broker
     /// handles them one at a time, and the others travel meanwhile.
     fn round_trips(&self, route: Route) -> f64 {
         let whole = (route.link.latency.times(2) + route.at_broker).as_seconds();
-        let each = route.at_broker.as_seconds().max(whole / self.in_flight());
+        let on_link = f64::from(self.client.max_in_flight().clamp(1, ON_LINK_MAX));
+        let each = route.at_broker.as_seconds().max(whole / on_link);
         (route.period.as_seconds() / each).max(1.0)
     }
 
-    /// How many of a partition's `waiting` records reach the broker in the route's period.
-    pub(super) fn allowance(&self, waiting: f64, route: Route) -> f64 {
+    /// How many of a partition's `waiting` records reach the broker in the route's period. Those
+    /// that are `unsent` leave in full batches.
+    pub(super) fn allowance(&self, (waiting, unsent): (f64, f64), route: Route) -> f64 {
         // A request of librdkafka has one partition, so the partitions take turns.
         let share = self.client.java().map_or(route.connection_share, |_| 1.0);
         let full = self.instances * self.batch_records_max * share;
         // Requests grow only once all others wait in the socket, each with one turn's records.
         let least = self.instances * route.connection_share * self.per_request(route);
         let turn = (route.rate * route.at_broker.as_seconds()).min(full);
-        let in_socket = turn * (self.in_flight() - 1.0);
+        let buffers = f64::from(self.send_window) + f64::from(route.receive_window);
+        let in_socket = (turn * f64::from(self.client.max_in_flight().saturating_sub(1)))
+            .min(self.instances * route.connection_share * buffers / self.record_bytes);
         let round_trips = self.round_trips(route);
         let on_link = route.link.bandwidth.map_or(f64::INFINITY, |it| {
             let all = it as f64 * self.instances * route.connection_share;
             all * route.period.as_seconds() / self.record_bytes
         });
-        let offered = (waiting - in_socket).max(least * round_trips);
+        let offered = (waiting - in_socket).max(unsent + least * round_trips);
         offered.min(full * round_trips).min(on_link)
     }
 
@@ -190,10 +199,23 @@ impl Workload {
         self.per_linger(route.batch_rate / share)
     }
 
-    /// The records of one retry. The Java client repeats its first batch, which is small, and
-    /// librdkafka builds a full one.
-    pub(super) fn retried(&self) -> f64 {
-        self.instances * self.client.java().map_or(self.batch_records_max, |_| 1.0)
+    /// The records of each retry. The Java client repeats its first batch, which has the records
+    /// that were `unsent` before the first attempt, and librdkafka builds a full one.
+    pub(super) fn retried(&self, unsent: f64) -> f64 {
+        let full = self.instances * self.batch_records_max;
+        (self.client.java()).map_or(full, |_| unsent.clamp(self.instances, full))
+    }
+
+    /// The mean wait before a retry, after so many earlier `refusals`.
+    pub(super) fn retry_backoff(&self, refusals: u32) -> SimSpan {
+        let backoff = match &self.client {
+            ClientConfig::Java(it) => it.retry_backoff,
+            ClientConfig::Rdkafka(it) => {
+                ExponentialBackoff::new(it.retry_backoff_ms, it.retry_backoff_max_ms)
+            }
+        };
+        let millis = backoff.backoff_ms(refusals, u32::MAX / 2);
+        SimSpan::from_millis(millis.max(RETRY_BACKOFF_MIN_MS))
     }
 
     /// The records of the period are batched as they arrive, and older ones fill their batches.

@@ -8,7 +8,7 @@ use crate::sim::cluster::background::TICK;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::{LogBatch, Stamp};
 use crate::sim::runtime::context::Context;
-use crate::sim::runtime::network::Way;
+use crate::sim::runtime::network::{Side, Way};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// A larger bulk is stored as several batches, so that fetch limits and segments still apply.
@@ -48,11 +48,11 @@ impl Cluster {
         let broker = &self.brokers[at.index()];
         let queues = (broker.request_queue_time(ctx.now))
             .max(broker.disk_backlog(ctx.now))
-            .max(ctx.network.ingress_backlog(at, ctx.now));
+            .max(ctx.network.host_backlog((at, Side::Ingress), ctx.now));
         queues + broker.time_of_a_request()
     }
 
-    /// The least time that the slowest follower in the ISR takes to confirm an append.
+    /// How long the slowest follower in the ISR takes to confirm an append, at the present queues.
     pub(in crate::sim::cluster) fn follower_delay(
         &self,
         ctx: &Context<'_>,
@@ -63,13 +63,28 @@ impl Cluster {
             .isr
             .iter()
             .filter(|it| **it != at);
-        let delays = followers.map(|&it| {
-            let socket = ctx.network.fetcher_socket(self.fetcher(it, at));
-            let earlier = ctx.network.backlog(socket, Way::between(at, it), ctx.now);
-            let round_trip = ctx.network.latency(socket.link).times(2);
-            earlier + round_trip + self.brokers[it.index()].disk_backlog(ctx.now)
-        });
+        let delays = followers.map(|&it| self.fetch_delay(ctx, it, at));
         delays.max().unwrap_or_default()
+    }
+
+    /// An acknowledgement releases a connection's next request just after the follower's fetch was
+    /// answered. If the fetcher is busy, that request therefore waits for two of its round trips.
+    fn fetch_delay(&self, ctx: &Context<'_>, follower: BrokerIndex, at: BrokerIndex) -> SimSpan {
+        let (network, now) = (&*ctx.network, ctx.now);
+        let socket = network.fetcher_socket(self.fetcher(follower, at));
+        let latency = network.latency(socket.link);
+        let one_way = |from, to| {
+            network.host_backlog((from, Side::Egress), now)
+                + latency
+                + network.host_backlog((to, Side::Ingress), now)
+        };
+        let disk = self.brokers[follower.index()].disk_backlog(now);
+        let next = one_way(at, follower) + disk + one_way(follower, at);
+        let fetcher = &self.fetchers[self.fetcher_place(follower, at)];
+        fetcher.under_way_for(now).map_or(next, |elapsed| {
+            let left = network.backlog(socket, Way::between(at, follower), now) + latency;
+            next.max(elapsed + left).times(2)
+        })
     }
 
     /// Passes a bulk through the network interface, the handlers and the disk.
@@ -85,7 +100,7 @@ impl Cluster {
         }: Batching,
     ) -> Bulk {
         let (now, bytes) = (ctx.now, bytes.round() as u64);
-        let received = ctx.network.receive_bulk(at, now, bytes);
+        let received = ctx.network.pass_bulk((at, Side::Ingress), now, bytes);
         let written = bytes * u64::from(self.reserve_space(ctx, at, bytes));
         let broker = &mut self.brokers[at.index()];
         let (service, mut waits) = (broker.time_of_a_request(), None);
@@ -182,7 +197,7 @@ impl Cluster {
     ) -> SimTime {
         let broker = &mut self.brokers[at.index()];
         broker.meters.consumed(topic, bytes);
-        let sent = ctx.network.send_bulk(at, ctx.now, bytes);
+        let sent = ctx.network.pass_bulk((at, Side::Egress), ctx.now, bytes);
         // A fetch occupies a handler only while the broker is slowed down.
         if broker.slowed_by == SimSpan::ZERO {
             return sent;

@@ -41,8 +41,8 @@ const FETCH_RESPONSE_BYTES: u32 = 60;
 pub struct FetcherState {
     turn: u32,
     state: Fetching,
-    /// When the request that waits at the leader came there.
-    arrived: SimTime,
+    /// When the last request came to the leader, or, once it is answered, when its response left.
+    changed: SimTime,
     bytes: u64,
     /// What is on its way.
     taking: SmallVec<[Taken; 2]>,
@@ -86,6 +86,11 @@ impl FetcherState {
     /// The first partitions of the response in flight, or of the last one.
     pub(super) fn taking(&self) -> impl Iterator<Item = PartitionIndex> {
         self.taking.iter().take(4).map(|it| it.partition)
+    }
+
+    /// How long ago the last response left the leader, unless the next request is there already.
+    pub(super) fn under_way_for(&self, now: SimTime) -> Option<SimSpan> {
+        (self.state == Fetching::UnderWay && self.bytes > 0).then(|| now.since(self.changed))
     }
 
     /// A fetcher whose request waits at the leader since the beginning.
@@ -191,7 +196,7 @@ impl Cluster {
                 let limits = self.brokers[follower.index()].settings.replication;
                 let wait = SimSpan::from_millis(limits.fetch_wait_max_ms.max(1));
                 // A fetch that nothing answers is renewed again and again.
-                let waited = ctx.now.since(self.fetchers[place].arrived).as_nanos();
+                let waited = ctx.now.since(self.fetchers[place].changed).as_nanos();
                 let left = wait.as_nanos() - waited % wait.as_nanos();
                 let event = Event::FetchWaited(self.fetcher(follower, leader));
                 let over = ctx.now + SimSpan::from_nanos(left);
@@ -250,7 +255,7 @@ impl Cluster {
             self.admit(ctx, fetcher, index);
         }
         let state = &mut self.fetchers[place];
-        (state.state, state.arrived) = (Fetching::Parked, ctx.now);
+        (state.state, state.changed) = (Fetching::Parked, ctx.now);
         self.serve(ctx, follower, leader);
         let state = &self.fetchers[place];
         if state.state == Fetching::Parked && !state.joining.is_empty() {
@@ -401,7 +406,8 @@ impl Cluster {
     fn respond(&mut self, ctx: &mut Context<'_>, follower: BrokerIndex, leader: BrokerIndex) {
         let place = self.fetcher_place(follower, leader);
         let fetcher = self.fetcher(follower, leader);
-        self.fetchers[place].state = Fetching::UnderWay;
+        let state = &mut self.fetchers[place];
+        (state.state, state.changed) = (Fetching::UnderWay, ctx.now);
         let send_window = ctx.network.transport(leader).listener.send_window;
         let window = send_window.min(ctx.network.transport(follower).fetcher_window);
         let stream = (

@@ -252,7 +252,7 @@ impl Link {
 }
 
 /// TCP's first retransmission at or after `healed` of a message that was due at `due`.
-fn resent(due: SimTime, healed: SimTime) -> SimTime {
+pub(super) fn resent(due: SimTime, healed: SimTime) -> SimTime {
     let (mut at, mut timeout) = (due, RETRANSMISSION);
     while at < healed {
         at += timeout;

@@ -1,6 +1,6 @@
 //! When a message leaves and arrives: socket window, link bandwidth, host bandwidth and latency.
 
-use super::link::RETRANSMISSION;
+use super::link::{RETRANSMISSION, resent};
 use super::stream::{Path, Stream, wire_time};
 use super::{Lane, LinkIndex, Network, Socket, Way};
 use crate::sim::config::LinkConfig;
@@ -37,8 +37,15 @@ struct Rest {
 #[derive(Clone, Debug)]
 pub(super) struct Host {
     pub(super) bandwidth: Option<u64>,
-    egress: Queue,
-    ingress: Queue,
+    /// By [`Side`].
+    queues: [Queue; 2],
+}
+
+/// A direction of a network interface.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Side {
+    Egress,
+    Ingress,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -70,16 +77,13 @@ impl Host {
     pub(super) fn new(bandwidth: Option<u64>) -> Self {
         Self {
             bandwidth,
-            egress: Queue::default(),
-            ingress: Queue::default(),
+            queues: [Queue::default(); 2],
         }
     }
 
     fn utilization(&self, now: SimTime) -> f64 {
-        self.egress
-            .busy
-            .share(now)
-            .max(self.ingress.busy.share(now))
+        let [egress, ingress] = &self.queues;
+        egress.busy.share(now).max(ingress.busy.share(now))
     }
 }
 
@@ -137,7 +141,8 @@ impl Network {
             && let host = &mut self.hosts[link.hosts[way as usize] as usize]
             && host.bandwidth.is_some()
         {
-            written = written.max(host.egress.push(now, wire_time(bytes, host.bandwidth)));
+            let span = wire_time(bytes, host.bandwidth);
+            written = written.max(host.queues[Side::Egress as usize].push(now, span));
         }
         let mut delay = config.latency;
         if config.jitter > SimSpan::ZERO || config.loss_ppm > 0 {
@@ -192,37 +197,37 @@ impl Network {
         let host = self.links[link.0 as usize].hosts[1 - way as usize];
         let host = &mut self.hosts[host as usize];
         let span = wire_time(bytes, host.bandwidth);
-        host.ingress.free_at = now.max(host.ingress.free_at + span);
-        host.ingress.busy.add(now, span);
-        host.ingress.free_at
+        let ingress = &mut host.queues[Side::Ingress as usize];
+        ingress.free_at = now.max(ingress.free_at + span);
+        ingress.busy.add(now, span);
+        ingress.free_at
     }
 
-    /// When a bulk of background records has passed a broker's interface on its way in.
-    pub(crate) fn receive_bulk(
+    /// When a bulk of background records has passed a broker's interface.
+    pub(crate) fn pass_bulk(
         &mut self,
-        broker: BrokerIndex,
+        (broker, side): (BrokerIndex, Side),
         now: SimTime,
         bytes: u64,
     ) -> SimTime {
         let host = &mut self.hosts[1 + broker.index()];
-        (host.ingress).push(
-            now,
-            wire_time(bytes.try_into().unwrap_or(u32::MAX), host.bandwidth),
-        )
+        let span = wire_time(bytes.try_into().unwrap_or(u32::MAX), host.bandwidth);
+        host.queues[side as usize].push(now, span)
     }
 
-    /// The same on its way out.
-    pub(crate) fn send_bulk(&mut self, broker: BrokerIndex, now: SimTime, bytes: u64) -> SimTime {
-        let host = &mut self.hosts[1 + broker.index()];
-        (host.egress).push(
-            now,
-            wire_time(bytes.try_into().unwrap_or(u32::MAX), host.bandwidth),
-        )
+    /// How long a broker's interface needs for what is queued on one side.
+    pub(crate) fn host_backlog(
+        &self,
+        (broker, side): (BrokerIndex, Side),
+        now: SimTime,
+    ) -> SimSpan {
+        let queue = self.hosts[1 + broker.index()].queues[side as usize];
+        queue.free_at.since(now)
     }
 
-    /// How long a broker's interface needs for what is on its way in.
-    pub(crate) fn ingress_backlog(&self, broker: BrokerIndex, now: SimTime) -> SimSpan {
-        self.hosts[1 + broker.index()].ingress.free_at.since(now)
+    /// When TCP next retransmits on a connection that was busy when its link was cut.
+    pub(crate) fn next_retransmission(&self, link: LinkIndex, now: SimTime) -> SimTime {
+        resent(self.links[link.0 as usize].stopped, now)
     }
 
     /// How long it takes until everything that was sent on a connection has arrived.
