@@ -108,7 +108,8 @@ fn join_of(context: &mut Context<'_>, request: &JoinGroupRequest) -> Result<Join
         session: millis(request.session_timeout_ms),
         rebalance: match context.version {
             0 => millis(request.session_timeout_ms),
-            _ => millis(request.rebalance_timeout_ms),
+            // A rebalance that waits for absent static members repeats, so it has to take time.
+            _ => millis(request.rebalance_timeout_ms.max(1)),
         },
         protocols: Some(Arc::new(protocols)),
     };

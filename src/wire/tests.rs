@@ -223,6 +223,24 @@ fn a_group_passes_opaque_bytes_and_keeps_offsets() {
 }
 
 #[test]
+fn a_rebalance_timeout_of_zero_does_not_stop_time() {
+    let mut cluster = Cluster::new();
+    let mut stream = coordinator(&mut cluster, 0, "g");
+    let join = m::JoinGroupRequest::default()
+        .with_group_id(text("g").into())
+        .with_session_timeout_ms(30_000)
+        .with_rebalance_timeout_ms(0)
+        .with_protocols(vec![JoinGroupRequestProtocol::default()]);
+    let absent = join.clone().with_group_instance_id(Some(text("a")));
+    let absent = cluster.call(&mut stream, 5, &absent);
+    let other = cluster.call(&mut stream, 3, &join);
+    let leave = m::LeaveGroupRequest::default().with_group_id(text("g").into());
+    cluster.call(&mut stream, 0, &leave.with_member_id(other.member_id));
+    cluster.skip(SimSpan::from_seconds(1));
+    assert_eq!((absent.error_code, other.error_code), (0, 0));
+}
+
+#[test]
 fn topics_are_created_described_and_refused_as_by_kafka() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(2);
