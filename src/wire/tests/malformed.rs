@@ -82,7 +82,10 @@ proptest! {
     #[test]
     fn a_mutated_request_never_panics(
         version in 4..=12_i16,
-        edits in prop::collection::vec((any::<Index>(), prop_oneof![Just(0x7f), Just(0xff), any::<u8>()]), 1..6),
+        edits in prop::collection::vec(
+            (any::<Index>(), prop_oneof![Just(0x7f), Just(0xff), any::<u8>()]),
+            1..6,
+        ),
     ) {
         for mut bytes in [
             frame(version, &produce_request(1, &["a"], PLAIN, None)),

@@ -42,7 +42,7 @@ impl Cluster {
             }
             (None, Details::Fetch(limits)) => {
                 call.ask = request;
-                // Real clients get no fetch session, so each fetch has its own until the next sweep.
+                // Real clients get no fetch session, so each fetch has one until the next sweep.
                 self.sweep_fetch_sessions(ctx.calls);
                 let session = self.fetch_sessions.open(wire, limits);
                 self.start_fetch(ctx, call_id, session);
