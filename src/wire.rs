@@ -13,6 +13,7 @@
 mod admin;
 mod apis;
 mod batch;
+mod configs;
 mod context;
 mod decode;
 mod fetch;
@@ -20,6 +21,7 @@ mod groups;
 mod metadata;
 mod offsets;
 mod produce;
+mod records;
 mod sockets;
 mod store;
 mod telemetry;

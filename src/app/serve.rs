@@ -1,11 +1,12 @@
 //! `kdrill serve`: real clients in a scenario, and the report of such a run.
 
+mod application;
+
 use std::ffi::OsString;
-use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::Path;
-use std::process::{Child, Command, ExitStatus};
-use std::sync::atomic::Ordering;
+use std::process::ExitStatus;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use clap::Args;
@@ -19,8 +20,9 @@ use crate::report::{Details, Expected, Format, Outcome, Report, render_detailed}
 use crate::scenario::served::ADDED_PRODUCER;
 use crate::scenario::{Overrides, select};
 use crate::session::{Memory, Session};
-use crate::text::strings::escaped;
 use crate::wire::{Listen, Server};
+
+use application::Application;
 
 /// Real time between two looks at the command and at signals.
 const STEP: Duration = Duration::from_millis(20);
@@ -122,24 +124,12 @@ impl Headless<'_> {
         }
         let bootstrap = server.bootstrap();
         print_error(&format!("serving Kafka at {bootstrap}"));
-        let mut child = self.start(&bootstrap)?;
-        let (mut status, mut grace) = (None, 0..GRACE_STEPS * u32::from(child.is_some()));
-        while status.is_none() && !session.is_over() {
-            if interrupted.load(Ordering::Relaxed) && grace.next().is_none() {
-                break;
-            }
-            server.serve_for(&mut session, STEP);
-            for problem in server.take_problems() {
-                print_error(&format!("note: {problem}"));
-            }
-            if let Some(exporter) = &self.exporter {
-                exporter.publish(&session);
-            }
-            status = child.as_mut().and_then(|it| it.try_wait().ok()?);
-        }
-        if let Some(mut child) = child.filter(|_| status.is_none()) {
-            status = child.kill().and_then(|()| child.wait()).ok();
-        }
+        // A report that a program reads has standard output to itself.
+        let keeps_stdout = self.output.is_some() || self.format == Format::Text;
+        let application = application::command(self.command, &bootstrap, keeps_stdout)
+            .map(|it| Application::start(it, cfg!(unix) && session.live().control_real_process()));
+        let application = application.transpose()?;
+        let status = self.serve(&mut session, &mut server, application, &interrupted)?;
         // Requests with `acks=0` may still be in the sockets.
         server.serve_for(&mut session, STEP);
         session.end_live();
@@ -154,9 +144,11 @@ impl Headless<'_> {
         }
         report.expectations.extend(status.map(command_succeeds));
         report.expectations.extend(timeline_is_played(&session));
-        let exit = match status {
-            Some(_) if interrupted.load(Ordering::Relaxed) => Exit::Interrupted,
-            _ => Exit::of(&report),
+        // Without a command, a signal is the usual way to end the run.
+        let exit = if !self.command.is_empty() && interrupted.load(Ordering::Relaxed) {
+            Exit::Interrupted
+        } else {
+            Exit::of(&report)
         };
         let outcomes = [Outcome::Ran(Box::new(report))];
         let text = render_detailed(&outcomes, &[Details::of(&session)], self.format);
@@ -166,22 +158,42 @@ impl Headless<'_> {
             .map_err(|it| exit.merge(unwritten(it)))
     }
 
-    fn start(&self, bootstrap: &str) -> Result<Option<Child>, Exit> {
-        let Some((program, arguments)) = self.command.split_first() else {
-            return Ok(None);
-        };
-        let mut command = Command::new(program);
-        command
-            .args(arguments)
-            .env("KAFKA_BOOTSTRAP_SERVERS", bootstrap);
-        if self.output.is_none() && self.format != Format::Text {
-            // Standard output is for a report that a program reads.
-            command.stdout(io::stderr());
+    /// Returns the application's exit status, unless the timeline has left it paused or dead.
+    fn serve(
+        &self,
+        session: &mut Session,
+        server: &mut Server,
+        mut application: Option<Application>,
+        interrupted: &AtomicBool,
+    ) -> Result<Option<ExitStatus>, Exit> {
+        let mut steps_since_signal = 0;
+        while !session.is_over() && !session.has_outlasted_application() {
+            if interrupted.load(Ordering::Relaxed) {
+                match &application {
+                    Some(it) if steps_since_signal == 0 => it.interrupt(),
+                    Some(_) if steps_since_signal < GRACE_STEPS => {}
+                    _ => break,
+                }
+                steps_since_signal += 1;
+            }
+            server.serve_for(session, STEP);
+            for problem in server.take_problems() {
+                print_error(&format!("note: {problem}"));
+            }
+            if let Some(exporter) = &self.exporter {
+                exporter.publish(session);
+            }
+            if let Some(application) = &mut application {
+                if let Some(status) = application.exit_status() {
+                    return Ok(Some(status));
+                }
+                for fault in session.live().take_process_faults() {
+                    application.apply(fault)?;
+                }
+            }
         }
-        command.spawn().map(Some).map_err(|error| {
-            let program = escaped(&program.to_string_lossy());
-            refuse(format!("error: cannot start `{program}`: {error}"))
-        })
+        let status = application.and_then(|mut it| it.kill());
+        Ok(status.filter(|_| !session.has_outlasted_application()))
     }
 }
 

@@ -89,6 +89,14 @@ impl Session {
         times.filter(move |at| elapsed.is_none_or(|it| it < *at))
     }
 
+    /// Whether the scenario's duration has passed, and its faults have left the real application
+    /// paused or dead.
+    pub(crate) fn has_outlasted_application(&self) -> bool {
+        let start = self.simulation.timeline_start();
+        self.simulation.is_real_process_down()
+            && start.is_some_and(|it| it + self.scenario.config.duration <= self.now())
+    }
+
     /// Applies the command of a real admin client now.
     pub(crate) fn apply_live(&mut self, command: Command) {
         self.simulation.submit(self.now(), command.into());

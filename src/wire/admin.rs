@@ -1,4 +1,4 @@
-//! Creating, growing, deleting and describing topics. Changes are the commands of the prompt.
+//! Creating, growing and deleting topics. Changes are the commands of the prompt.
 
 use kafka_protocol::ResponseError;
 use kafka_protocol::messages::create_partitions_request::CreatePartitionsTopic;
@@ -6,37 +6,20 @@ use kafka_protocol::messages::create_partitions_response::CreatePartitionsTopicR
 use kafka_protocol::messages::create_topics_request::CreatableTopic;
 use kafka_protocol::messages::create_topics_response::CreatableTopicResult;
 use kafka_protocol::messages::delete_topics_response::DeletableTopicResult;
-use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
-use kafka_protocol::messages::describe_configs_response::{
-    DescribeConfigsResourceResult, DescribeConfigsResult,
-};
 use kafka_protocol::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
-    DeleteTopicsRequest, DeleteTopicsResponse, DescribeConfigsRequest, DescribeConfigsResponse,
+    DeleteTopicsRequest, DeleteTopicsResponse,
 };
 use kafka_protocol::protocol::StrBytes;
 
 use super::context::{Code, Context, Plan, text};
-use crate::command::tools::configs::output::{synonyms, topic_synonyms};
-use crate::kafka::config::{self, DefaultValue};
+use crate::kafka::config;
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::{Command, IfNeedless, Layout, NewTopic};
 use crate::sim::ids::BrokerIndex;
 
-/// The resource types of `DescribeConfigs`.
-const TOPIC: i8 = 2;
-const BROKER: i8 = 4;
-/// `ConfigSource`, from 1.
-const SOURCES: [&str; 5] = [
-    "DYNAMIC_TOPIC_CONFIG",
-    "DYNAMIC_BROKER_CONFIG",
-    "DYNAMIC_DEFAULT_BROKER_CONFIG",
-    "STATIC_BROKER_CONFIG",
-    "DEFAULT_CONFIG",
-];
-
 /// An error, with the controller's message if it has one.
-struct Refusal(Code, Option<String>);
+pub(super) struct Refusal(Code, Option<String>);
 
 impl From<Code> for Refusal {
     fn from(code: Code) -> Self {
@@ -44,19 +27,19 @@ impl From<Code> for Refusal {
     }
 }
 
-fn refusal(error: impl Into<Code>, message: impl Into<String>) -> Refusal {
+pub(super) fn refusal(error: impl Into<Code>, message: impl Into<String>) -> Refusal {
     Refusal(error.into(), Some(message.into()))
 }
 
 /// The error code and message of a response.
-fn status<T>(result: &Result<T, Refusal>) -> (i16, Option<StrBytes>) {
+pub(super) fn status<T>(result: &Result<T, Refusal>) -> (i16, Option<StrBytes>) {
     match result {
         Ok(_) => (0, None),
         Err(Refusal(code, message)) => (code.0, message.as_deref().map(text)),
     }
 }
 
-fn check_controller(context: &Context<'_>) -> Result<(), Refusal> {
+pub(super) fn check_controller(context: &Context<'_>) -> Result<(), Refusal> {
     let quorum = context.simulation().quorum();
     quorum
         .map(drop)
@@ -213,63 +196,5 @@ pub(super) fn delete_topics(
             result.with_name(Some(name))
         });
         DeleteTopicsResponse::default().with_responses(results.collect())
-    })
-}
-
-/// Every key of a topic, or the broker keys that give topics their defaults. Those hold no secrets.
-fn configs(
-    context: &mut Context<'_>,
-    resource: &DescribeConfigsResource,
-) -> Result<Vec<DescribeConfigsResourceResult>, Refusal> {
-    let name = &resource.resource_name;
-    let topic = match resource.resource_type {
-        TOPIC => Some(context.existing_topic(name)?),
-        BROKER if name.parse() == Ok(context.broker_id(context.broker).0) => None,
-        _ => {
-            let why = "kdrill describes topics, and each broker itself.";
-            return Err(refusal(ResponseError::InvalidRequest, why));
-        }
-    };
-    let (simulation, wanted) = (context.simulation(), &resource.configuration_keys);
-    let entries = config::topic::table().filter_map(|key| {
-        let (name, mut values) = if let Some(topic) = topic {
-            (key.name, topic_synonyms(key.name, topic, simulation))
-        } else {
-            let name = config::broker::dynamic::synonym(key.name)?.name;
-            (name, synonyms(name, context.broker, simulation))
-        };
-        // A broker key with another name can have another unit, so the topic's default stands.
-        values.retain(|it| it.0 != SOURCES[4] || topic.is_none());
-        if let DefaultValue::Text(default) = key.default(simulation.config().kafka) {
-            values.push((SOURCES[4], name, default));
-        }
-        let (source, _, value) = values.first()?;
-        let entry = DescribeConfigsResourceResult::default()
-            .with_name(text(name))
-            .with_value(Some(text(value)))
-            .with_config_source(SOURCES.iter().position(|it| it == source)? as i8 + 1);
-        let is_wanted = |keys: &Vec<StrBytes>| keys.is_empty() || keys.contains(&entry.name);
-        wanted.as_ref().is_none_or(is_wanted).then_some(entry)
-    });
-    Ok(entries.collect())
-}
-
-pub(super) fn describe_configs(
-    _: &mut Context<'_>,
-    request: DescribeConfigsRequest,
-) -> Plan<DescribeConfigsResponse> {
-    Plan::read(move |context| {
-        let results = request.resources.into_iter().map(|resource| {
-            let (configs, mut result) = (
-                configs(context, &resource),
-                DescribeConfigsResult::default(),
-            );
-            (result.error_code, result.error_message) = status(&configs);
-            result
-                .with_resource_type(resource.resource_type)
-                .with_resource_name(resource.resource_name)
-                .with_configs(configs.unwrap_or_default())
-        });
-        DescribeConfigsResponse::default().with_results(results.collect())
     })
 }

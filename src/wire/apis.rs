@@ -13,7 +13,7 @@ use kafka_protocol::protocol::{Decodable, Encodable, StrBytes};
 
 use super::context::{Context, Plan};
 use super::decode::{Lengths, decode};
-use super::{admin, fetch, groups, metadata, offsets, produce, telemetry, transactions};
+use super::{admin, configs, fetch, groups, metadata, offsets, produce, telemetry, transactions};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, Request};
@@ -64,8 +64,9 @@ apis! {
     AddOffsetsToTxn 0..=4 => transactions::add_offsets,
     EndTxn 0..=5 => transactions::end,
     TxnOffsetCommit 0..=5 => transactions::commit_offsets,
-    DescribeConfigs 1..=4 => admin::describe_configs,
+    DescribeConfigs 1..=4 => configs::describe,
     CreatePartitions 0..=3 => admin::create_partitions,
+    IncrementalAlterConfigs 0..=1 => configs::alter,
     DescribeCluster 0..=0 => metadata::describe_cluster,
     GetTelemetrySubscriptions 0..=0 => telemetry::subscriptions,
     PushTelemetry 0..=0 => telemetry::push,
@@ -122,9 +123,10 @@ fn read_header(frame: &mut Bytes) -> Result<(&'static Api, RequestHeader, Length
     Ok((api, header.ok_or("a request header is malformed")?, lengths))
 }
 
-/// Decodes a frame without handling it.
+/// Decodes bytes as records, and as a frame without handling it.
 #[cfg(any(test, fuzzing))]
 pub(crate) fn check_frame(frame: &[u8]) {
+    super::records::check_records(frame);
     let mut frame = Bytes::copy_from_slice(frame);
     if let Ok((api, header, lengths)) = read_header(&mut frame) {
         (api.handler)(None, frame, header.request_api_version, lengths);

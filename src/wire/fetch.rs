@@ -86,7 +86,7 @@ impl<'a> Led<'a> {
         let (log, store) = (&self.partition.log, &self.context.shared.store);
         let real = log.batches().take_while(|_| store.has_dropped(self.index));
         let dropped = (real.filter(|it| self.is_real(it)))
-            .take_while(|it| store.get(self.index, it.first_ordinal).is_none());
+            .take_while(|it| store.get(self.index, it).is_none());
         dropped
             .last()
             .map_or(log.first_fetchable(), |it| it.end_offset())
@@ -122,11 +122,7 @@ impl<'a> Led<'a> {
                 write_marker(&batch, (result, epoch), timestamp, &mut out);
                 continue;
             }
-            let stored = self
-                .context
-                .shared
-                .store
-                .get(self.index, batch.first_ordinal);
+            let stored = self.context.shared.store.get(self.index, &batch);
             stored
                 .ok_or(ErrorCode::OffsetOutOfRange)?
                 .write(&batch, &mut out);
@@ -164,11 +160,7 @@ impl<'a> Led<'a> {
                     .batches()
                     .take_while(|it| it.base_offset < end);
                 batches.filter(|it| self.is_real(it)).find_map(|it| {
-                    let batch = self
-                        .context
-                        .shared
-                        .store
-                        .get(self.index, it.first_ordinal)?;
+                    let batch = self.context.shared.store.get(self.index, &it)?;
                     (batch.max_timestamp >= timestamp)
                         .then_some((it.base_offset, batch.first_timestamp))
                 })

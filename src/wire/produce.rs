@@ -86,8 +86,7 @@ fn store(
     let (bytes, store) = (batch.bytes.len() as u32, &mut context.shared.store);
     let stored = store.insert(partition, batch.clone(), context.connection);
     super::telemetry::estimate_queue_time(context, batch.first_timestamp);
-    let records = if stored.is_retry { 0 } else { batch.records };
-    (context.session.live()).count_sent(&context.client_id, records.into());
+    (context.session.live()).count_sent(&context.client_id, stored.new_records);
     let part = Part {
         partition,
         batch: 0,
@@ -122,12 +121,12 @@ fn outcome(
         Ok(accepted) => accepted,
         Err(error) => return response.with_error_code(error.0),
     };
+    context.shared.store.settle(part, &fingerprint);
     let log = &context.simulation().partition_log(part.partition).log;
     response.log_start_offset = log.start_offset() as i64;
     let Some(error) = part.error else {
         return response.with_base_offset(part.base_offset.map_or(-1, |it| it as i64));
     };
-    context.shared.store.fail(&fingerprint);
     if let Some((leader, epoch)) = part
         .current_leader
         .filter(|_| context.version >= NAMES_LEADER)

@@ -1,12 +1,18 @@
 //! The bytes of real batches, under the identity that the engine's logs and ledger know them by.
 //!
-//! A batch is its partition and the ordinal of its first record. A retry gets the ordinal of the
-//! first attempt, so the ledger sees a duplicate if both are appended.
+//! A batch is a range of ordinals in its partition. A retried record keeps the ordinal of its first
+//! attempt, so the ledger sees a duplicate if both are appended.
+
+mod unacknowledged;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use super::batch::Batch;
+use crate::sim::external::Part;
 use crate::sim::ids::PartitionIndex;
+use crate::sim::log::batches::LogBatch;
+
+use unacknowledged::Unacknowledged;
 
 /// What a stored batch takes beside its bytes: an estimate.
 const OVERHEAD_BYTES: u64 = 300;
@@ -32,14 +38,23 @@ struct Attempt {
     connection: Option<u64>,
 }
 
+/// Partition, first ordinal and number of records.
+type Key = (usize, u64, u32);
+
+#[derive(Default)]
+struct Partition {
+    next_ordinal: u64,
+    has_dropped: bool,
+    unacknowledged: Unacknowledged,
+}
+
 pub(super) struct Store {
-    batches: BTreeMap<(usize, u64), Batch>,
+    batches: BTreeMap<Key, Batch>,
     /// Their keys, oldest first.
-    order: VecDeque<(usize, u64)>,
+    order: VecDeque<Key>,
     bytes: u64,
     bytes_max: u64,
-    /// By partition.
-    next_ordinals: Vec<u64>,
+    partitions: Vec<Partition>,
     attempts: BTreeMap<Fingerprint, Attempt>,
     attempt_order: VecDeque<Fingerprint>,
 }
@@ -48,7 +63,8 @@ pub(super) struct Store {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stored {
     pub(super) ordinal: u64,
-    pub(super) is_retry: bool,
+    /// Those that no earlier batch had.
+    pub(super) new_records: u64,
     pub(super) fingerprint: Fingerprint,
 }
 
@@ -59,7 +75,7 @@ impl Store {
             order: VecDeque::new(),
             bytes: 0,
             bytes_max,
-            next_ordinals: Vec::new(),
+            partitions: Vec::new(),
             attempts: BTreeMap::new(),
             attempt_order: VecDeque::new(),
         }
@@ -81,15 +97,25 @@ impl Store {
             epoch: batch.is_transactional.then_some(batch.epoch),
             records: batch.records,
         };
-        let connection = Some(connection);
+        if self.partitions.len() <= partition {
+            (self.partitions).resize_with(partition + 1, Partition::default);
+        }
+        let own = &mut self.partitions[partition];
         let earlier = self.attempts.get(&fingerprint);
-        let retried = earlier
-            .filter(|it| it.connection != connection)
-            .map(|it| it.ordinal);
-        let ordinal = retried.unwrap_or_else(|| self.next_ordinal(partition, batch.records));
+        let earlier = earlier.filter(|it| it.connection != Some(connection));
+        let mut retried = earlier.map(|it| it.ordinal);
+        if batch.producer_id < 0 && retried.is_none() {
+            retried = (own.unacknowledged).find(&batch, connection, own.next_ordinal);
+        }
+        let ordinal = retried.unwrap_or(own.next_ordinal);
+        let new_records = (ordinal + u64::from(batch.records)).saturating_sub(own.next_ordinal);
+        own.next_ordinal += new_records;
+        if batch.producer_id < 0 {
+            own.unacknowledged.add(ordinal, &batch, connection);
+        }
         let attempt = Attempt {
             ordinal,
-            connection,
+            connection: Some(connection),
         };
         if self.attempts.insert(fingerprint, attempt).is_none() {
             self.attempt_order.push_back(fingerprint);
@@ -98,23 +124,15 @@ impl Store {
             let oldest = self.attempt_order.pop_front();
             oldest.and_then(|it| self.attempts.remove(&it));
         }
-        self.keep((partition, ordinal), batch);
+        self.keep((partition, ordinal, batch.records), batch);
         Stored {
             ordinal,
-            is_retry: retried.is_some(),
+            new_records,
             fingerprint,
         }
     }
 
-    fn next_ordinal(&mut self, partition: usize, records: u32) -> u64 {
-        if self.next_ordinals.len() <= partition {
-            self.next_ordinals.resize(partition + 1, 0);
-        }
-        let next = &mut self.next_ordinals[partition];
-        std::mem::replace(next, *next + u64::from(records))
-    }
-
-    fn keep(&mut self, key: (usize, u64), batch: Batch) {
+    fn keep(&mut self, key: Key, batch: Batch) {
         let size = |batch: &Batch| batch.bytes.len() as u64 + OVERHEAD_BYTES;
         self.bytes += size(&batch);
         match self.batches.insert(key, batch) {
@@ -124,25 +142,33 @@ impl Store {
         while self.bytes > self.bytes_max
             && let Some(oldest) = self.order.pop_front()
         {
+            self.partitions[oldest.0].has_dropped = true;
             self.bytes -= self.batches.remove(&oldest).as_ref().map_or(0, size);
         }
     }
 
-    /// The client was told that the batch has failed, and may send it again.
-    pub(super) fn fail(&mut self, fingerprint: &Fingerprint) {
+    /// The client was told the result, and may send a failed batch again.
+    pub(super) fn settle(&mut self, part: &Part, fingerprint: &Fingerprint) {
+        let own = &mut self.partitions[part.partition.index()].unacknowledged;
+        let range = (part.first_ordinal, part.records);
+        if part.error.is_none() {
+            return own.remove(range);
+        }
+        own.fail(range);
         if let Some(attempt) = self.attempts.get_mut(fingerprint) {
             attempt.connection = None;
         }
     }
 
     /// `None` if it was dropped.
-    pub(super) fn get(&self, partition: PartitionIndex, ordinal: u64) -> Option<&Batch> {
-        self.batches.get(&(partition.index(), ordinal))
+    pub(super) fn get(&self, partition: PartitionIndex, batch: &LogBatch) -> Option<&Batch> {
+        let key = (partition.index(), batch.first_ordinal, batch.records);
+        self.batches.get(&key)
     }
 
-    /// Whether any batch of the partition may have been dropped.
+    /// Whether any batch of the partition was dropped.
     pub(super) fn has_dropped(&self, partition: PartitionIndex) -> bool {
-        let next = self.next_ordinals.get(partition.index());
-        next.is_some_and(|it| *it > 0) && self.get(partition, 0).is_none()
+        let own = self.partitions.get(partition.index());
+        own.is_some_and(|it| it.has_dropped)
     }
 }

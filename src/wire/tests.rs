@@ -9,6 +9,9 @@ use std::net::TcpStream;
 use bytes::Bytes;
 use kafka_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;
+use kafka_protocol::messages::incremental_alter_configs_request::{
+    AlterConfigsResource, AlterableConfig,
+};
 use kafka_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use kafka_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 use kafka_protocol::messages::metadata_request::MetadataRequestTopic;
@@ -59,7 +62,7 @@ fn every_advertised_version_gets_a_response_that_decodes() {
         ApiVersionsRequest CreateTopicsRequest DeleteTopicsRequest InitProducerIdRequest
         OffsetForLeaderEpochRequest AddPartitionsToTxnRequest AddOffsetsToTxnRequest EndTxnRequest
         TxnOffsetCommitRequest DescribeConfigsRequest CreatePartitionsRequest DescribeClusterRequest
-        GetTelemetrySubscriptionsRequest PushTelemetryRequest
+        IncrementalAlterConfigsRequest GetTelemetrySubscriptionsRequest PushTelemetryRequest
     );
     // An empty Produce has `acks=0`, and gets no response.
     assert_eq!(left.len(), 1);
@@ -298,6 +301,32 @@ fn topics_are_created_described_and_refused_as_by_kafka() {
         (own.len(), &*own[0].name, own[0].value.as_deref()),
         (1, key, Some("2"))
     );
+}
+
+#[test]
+fn an_altered_topic_configuration_applies_to_the_next_batch() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    let large = produce_request(1, &[&"x".repeat(200)], PLAIN, None);
+    // The operation and value, then the errors of the change and of a batch over 200 bytes.
+    for (operation, value, errors) in [
+        (0, "many", (40, 0)),
+        (2, "100", (42, 0)),
+        (0, "100", (0, 10)),
+        (1, "", (0, 0)),
+    ] {
+        let change = AlterableConfig::default()
+            .with_name(text("max.message.bytes"))
+            .with_config_operation(operation)
+            .with_value(Some(text(value)));
+        let resource = AlterConfigsResource::default()
+            .with_resource_type(2)
+            .with_resource_name(text("t"))
+            .with_configs(vec![change]);
+        let request = m::IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
+        let altered = cluster.call(&mut stream, 1, &request).responses[0].error_code;
+        assert_eq!((altered, cluster.produce(&mut stream, &large).0), errors);
+    }
 }
 
 #[test]

@@ -85,3 +85,70 @@ fn wrong_options_are_refused_before_anything_runs() {
         assert!(output.stdout.is_empty());
     }
 }
+
+/// Starts the timeline with a record for `t`, whichever broker leads it.
+#[cfg(unix)]
+fn produce(bootstrap: &str) {
+    use std::io::{Read, Write};
+
+    use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
+    use kafka_protocol::messages::{ProduceRequest, RequestHeader};
+    use kafka_protocol::protocol::{Encodable, StrBytes};
+
+    // From the attributes on: no producer id, and one record without key, value or headers.
+    let checked = [
+        &[0; 22][..],
+        &[0xff; 14],
+        &[0, 0, 0, 1, 12, 0, 0, 0, 1, 1, 0],
+    ]
+    .concat();
+    let (length, crc) = (checked.len() as u32 + 9, crc32c::crc32c(&checked));
+    let front = [&[0; 8][..], &length.to_be_bytes(), &[0, 0, 0, 0, 2]].concat();
+    let batch = [&front[..], &crc.to_be_bytes(), &checked].concat();
+    let partition = PartitionProduceData::default().with_records(Some(batch.into()));
+    let topic = TopicProduceData::default().with_name(StrBytes::from("t").into());
+    let topics = vec![topic.with_partition_data(vec![partition])];
+    let request = ProduceRequest::default()
+        .with_acks(1)
+        .with_topic_data(topics);
+    let header = RequestHeader::default().with_request_api_version(3);
+    let mut body = Vec::new();
+    header.encode(&mut body, 1).expect("it fits");
+    request.encode(&mut body, 3).expect("it fits");
+    let broker = bootstrap.split(',').next().expect("an address");
+    let mut stream = std::net::TcpStream::connect(broker).expect("it listens");
+    let frame = [&(body.len() as u32).to_be_bytes()[..], &body].concat();
+    stream.write_all(&frame).expect("it reads");
+    stream.read_exact(&mut [0]).expect("it responds");
+}
+
+/// Each life of the command prints a line, and its child keeps the pipe open until it is killed.
+#[cfg(unix)]
+#[test]
+fn process_faults_reach_the_command_and_its_children() {
+    use std::io::{BufRead, BufReader};
+
+    let folder = tempfile::tempdir().unwrap();
+    let faults = ["pause", "resume", "restart", "crash"]
+        .iter()
+        .zip([1, 2, 3, 20]);
+    let timeline = faults
+        .map(|(it, at)| format!("[[timeline]]\nat = '{at}00ms'\ndo = 'producer {it} real-app'\n"));
+    let scenario = NO_PRODUCER.replace("9s", "2100ms") + &timeline.collect::<String>();
+    std::fs::write(folder.path().join("faults.toml"), scenario).unwrap();
+    let mut serve = Command::new(KDRILL)
+        .args("serve faults.toml --format json -o report.json -- sh -c".split(' '))
+        .arg("echo $KAFKA_BOOTSTRAP_SERVERS; sleep 600; echo survived")
+        .current_dir(folder.path())
+        .stdout(std::process::Stdio::piped())
+        .stderr(std::process::Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(serve.stdout.take().unwrap()).lines();
+    let bootstrap = lines.next().unwrap().unwrap();
+    produce(&bootstrap);
+    assert_eq!(lines.map(Result::unwrap).collect::<Vec<_>>(), [bootstrap]);
+    assert_eq!(serve.wait().unwrap().code(), Some(0));
+    let report = std::fs::read_to_string(folder.path().join("report.json")).unwrap();
+    assert!(!report.contains("command-refused"), "{report}");
+}

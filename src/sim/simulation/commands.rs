@@ -105,8 +105,12 @@ impl Simulation {
         ) {
             self.check_admin_at(at, command)?;
         }
-        if let Command::Producer(producer, _)
-        | Command::SetClient { producer, .. }
+        if let Command::Producer(producer, fault) = command
+            && self.external_producer() == Some(*producer)
+        {
+            return Ok(self.on_real_process_fault(*fault)?);
+        }
+        if let Command::SetClient { producer, .. }
         | Command::SetRate { producer, .. }
         | Command::CloneProducer {
             original: producer, ..

@@ -4,10 +4,12 @@
 //! it decides when it ends.
 
 mod groups;
+mod process;
 
 use std::sync::Arc;
 
 use crate::kafka::settings::{Acks, JavaProducerSettings};
+use crate::sim::command::ProducerFault;
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
 use crate::sim::environment::ClientIndex;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};
@@ -24,6 +26,7 @@ use crate::sim::runtime::network::{Socket, Way};
 use crate::sim::runtime::queue::Rank;
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
+use crate::sim::view::ProcessState;
 
 /// Bytes of a TCP segment without payload.
 const SEGMENT_BYTES: u32 = 40;
@@ -38,6 +41,10 @@ pub(super) struct External {
     /// The `JoinGroup` requests that may still be on their way, with their slots.
     joining: Vec<(RequestId, ConsumerIndex)>,
     events: Vec<ExternalEvent>,
+    /// The state of the application, if kdrill has started it and can signal it.
+    process: Option<ProcessState>,
+    /// The faults that are still to be carried out on that process.
+    process_faults: Vec<ProducerFault>,
 }
 
 impl Simulation {
@@ -56,6 +63,8 @@ impl Simulation {
             connections: 0,
             joining: Vec::new(),
             events: Vec::new(),
+            process: None,
+            process_faults: Vec::new(),
         }));
     }
 
@@ -67,7 +76,7 @@ impl Simulation {
 
     pub(super) fn check_simulated(&self, producer: ProducerIndex) -> Result<(), &'static str> {
         if self.external_producer() == Some(producer) {
-            return Err("kdrill does not control a real application");
+            return Err("kdrill cannot change what a real application does");
         }
         Ok(())
     }

@@ -44,6 +44,21 @@ fn a_paused_or_cut_broker_stops_reading() {
 }
 
 #[test]
+fn a_quota_mutes_the_connection_for_the_throttle_time() {
+    let quota = "[[quota]]\nclient-id = \"test\"\nproducer-byte-rate = 10000\n";
+    let mut cluster = Cluster::with(quota, 1 << 30);
+    let mut stream = cluster.connect(1);
+    let large = produce_request(1, &[&"x".repeat(150_000)], PLAIN, None);
+    let throttle_ms = cluster.call(&mut stream, 9, &large).throttle_time_ms;
+    // 150 kB take 15 s at this rate, of which the quota's window allows 10 s.
+    assert_eq!(throttle_ms / 1_000, 5);
+    let muted = cluster.session.now();
+    cluster.produce(&mut stream, &produce_request(1, &["a"], PLAIN, None));
+    let waited = cluster.session.now().since(muted);
+    assert!(waited > SimSpan::from_seconds(4), "{waited:?}");
+}
+
+#[test]
 fn a_truncated_record_is_lost_and_never_fetched() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
@@ -86,6 +101,27 @@ fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
             (1, duplicates)
         );
     }
+}
+
+#[test]
+fn a_retry_that_is_batched_anew_counts_its_duplicates() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    let request = |values: &[&str]| produce_request(1, values, PLAIN, None);
+    cluster.command("responses swallow 1 --count 2");
+    cluster.write(&mut stream, &frame(9, &request(&["a", "b"])));
+    cluster.write(&mut stream, &frame(9, &request(&["c", "d"])));
+    cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 4);
+    let mut stream = cluster.connect(1);
+    for values in [&["a", "b", "c"][..], &["d", "e"], &["f"]] {
+        cluster.produce(&mut stream, &request(values));
+    }
+    cluster.skip(SimSpan::from_seconds(1));
+    let read = records(&cluster.fetch(1, 0, 0));
+    let read: String = read.iter().map(|it| &it[2..]).collect();
+    assert_eq!(read, "abcdabcdef");
+    let tally = cluster.tally();
+    assert_eq!((tally.acknowledged(), tally.duplicated), (6, 4));
 }
 
 #[test]

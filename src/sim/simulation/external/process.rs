@@ -1,0 +1,58 @@
+//! `producer pause`, `resume`, `crash` and `restart` on a real application.
+
+use crate::sim::command::{Command, ProducerFault};
+use crate::sim::operation::Step;
+use crate::sim::simulation::Simulation;
+use crate::sim::view::ProcessState;
+
+impl Simulation {
+    /// Accepts faults of the real application's process from now on. Returns whether the timeline
+    /// has any.
+    pub(crate) fn control_real_process(&mut self) -> bool {
+        let Some(external) = &mut self.external else {
+            return false;
+        };
+        external.process = Some(ProcessState::Running);
+        let mut steps = external.timeline.iter().flat_map(|it| &it.1.steps);
+        let real = external.producer;
+        steps.any(|step| matches!(step, Step::Command(Command::Producer(it, _)) if *it == real))
+    }
+
+    /// Whether a fault has left that process paused or dead.
+    pub(crate) fn is_real_process_down(&self) -> bool {
+        let state = self.external.as_ref().and_then(|it| it.process);
+        state.is_some_and(|it| it != ProcessState::Running)
+    }
+
+    /// The faults to carry out, in order.
+    pub(crate) fn take_process_faults(&mut self) -> Vec<ProducerFault> {
+        let faults = self.external.as_mut().map(|it| &mut it.process_faults);
+        faults.map(std::mem::take).unwrap_or_default()
+    }
+
+    pub(in crate::sim::simulation) fn on_real_process_fault(
+        &mut self,
+        fault: ProducerFault,
+    ) -> Result<(), &'static str> {
+        let external = self.external.as_deref_mut();
+        let Some((Some(state), faults)) =
+            external.map(|it| (it.process.as_mut(), &mut it.process_faults))
+        else {
+            return Err("kdrill signals a real application only as its `-- COMMAND`, on Unix");
+        };
+        *state = match (fault, *state) {
+            (ProducerFault::Pause, ProcessState::Running) => ProcessState::Paused,
+            (ProducerFault::Pause, _) => return Err("the producer is not running"),
+            (ProducerFault::Resume, ProcessState::Paused) | (ProducerFault::Restart, _) => {
+                ProcessState::Running
+            }
+            (ProducerFault::Resume, _) => return Err("the producer is not paused"),
+            (ProducerFault::Crash, ProcessState::Exited) => {
+                return Err("the producer has already exited");
+            }
+            (ProducerFault::Crash, _) => ProcessState::Exited,
+        };
+        faults.push(fault);
+        Ok(())
+    }
+}
