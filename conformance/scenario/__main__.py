@@ -8,6 +8,8 @@ import json
 import signal
 import sys
 import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +19,7 @@ from harness.driver import interrupt
 from harness.java import JavaFailed
 from harness.process import EndedEarly
 
-from scenario import kdrill, measures, player
+from scenario import kdrill, measures, player, served
 from scenario import plan as plans
 from scenario.kdrill import Table, Unplayable
 from scenario.measures import Value
@@ -43,6 +45,11 @@ def parse_arguments() -> argparse.Namespace:
         help="keep the first prediction and all runs in tests/golden/real/scenarios",
     )
     parser.add_argument(
+        "--served",
+        action="store_true",
+        help="run the client against `kdrill serve`, and compare with the saved runs",
+    )
+    parser.add_argument(
         "--keep", type=Path, metavar="DIR", help="keep logs and events in DIR"
     )
     return parser.parse_args()
@@ -55,8 +62,13 @@ def main() -> int:
         print(f"Not played: {item}", flush=True)
     if arguments.save and plan.not_played:
         raise Unplayable("--save needs a scenario that is played whole")
-    prediction = measures.predicted(plan, kdrill.simulate(arguments.scenario))
     path = RECORDINGS / f"{Path(arguments.scenario).stem}.json"
+    if arguments.served:
+        runs = json.loads(path.read_text())["runs"]
+        with workspace(arguments.keep) as folder:
+            values = served.play(plan, arguments.scenario, folder)
+        return int(print_comparison(values, runs) > 0)
+    prediction = measures.predicted(plan, kdrill.simulate(arguments.scenario))
     recording: Table = {"first_prediction": prediction, "runs": []}
     if arguments.save and path.exists():
         recording = json.loads(path.read_text())
@@ -106,15 +118,19 @@ def differs(name: str, prediction: Value, runs: list[Table]) -> bool:
     return bool(real) and not any(measures.agrees(prediction, *it) for it in real)
 
 
-def record(plan: Plan, keep: Path | None) -> Table:
+@contextmanager
+def workspace(keep: Path | None) -> Iterator[Path]:
     if keep:
         keep.mkdir(parents=True, exist_ok=True)
-        run = player.play(
-            plan, Path(tempfile.mkdtemp(prefix="run-", dir=keep.resolve()))
-        )
+        yield Path(tempfile.mkdtemp(prefix="run-", dir=keep.resolve()))
     else:
         with tempfile.TemporaryDirectory(prefix="kdrill-conformance-") as folder:
-            run = player.play(plan, Path(folder))
+            yield Path(folder)
+
+
+def record(plan: Plan, keep: Path | None) -> Table:
+    with workspace(keep) as folder:
+        run = player.play(plan, folder)
     values = measures.recorded(plan, run)
     allowed = {
         name: measures.tolerance(plan, name, real) for name, real in values.items()

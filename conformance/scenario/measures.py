@@ -46,21 +46,25 @@ def predicted(plan: Plan, simulation: Simulation) -> Values:
             it["result"] for it in events if it["kind"] == "marker-written"
         )
         values |= {f"{kind} markers": markers[kind] for kind in ("COMMIT", "ABORT")}
-        ends: Counter[str] = Counter()
-        for name, partition in simulation.report["partitions"].items():
-            ends[f"log end of {name.rpartition('-')[0]}"] += partition["log_end_offset"]
-        values |= ends
+        values |= log_ends(simulation.report)
     return values
 
 
-def recorded(plan: Plan, run: Run) -> Values:
+def log_ends(report: Table) -> Counter[str]:
+    ends: Counter[str] = Counter()
+    for name, partition in report["partitions"].items():
+        ends[f"log end of {name.rpartition('-')[0]}"] += partition["log_end_offset"]
+    return ends
+
+
+def recorded(plan: Plan, run: Run, reads_logs: bool = True) -> Values:
     events = [it for it in run.events if it["at_seconds"] <= plan.duration]
     acknowledged = [it for it in events if it["kind"] == "acknowledged"]
     values: Values = {}
     for producer in plan.producers:
         count = sum(it["producer"] == producer.name for it in acknowledged)
         values |= of_producer(producer.name, count, events)
-    if not plan.keeps_logs:
+    if not (reads_logs and plan.keeps_logs):
         return values
     logs = [log for partitions in run.logs.values() for log in partitions]
     stored = Counter(record for log in logs for record in log["records"])

@@ -5,9 +5,10 @@ import os
 import signal
 import sys
 import time
+from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -142,14 +143,21 @@ def state_partitions(plan: Plan) -> int:
     return int(config.get("transaction.state.log.num.partitions", 50))
 
 
-class Player:
-    def __init__(self, plan: Plan, brokers: Brokers) -> None:
-        self.plan, self.brokers, self.run = plan, brokers, Run()
+class Applications(ABC):
+    """Runs the producers' processes, whatever cluster they talk to."""
+
+    def __init__(self, plan: Plan, stack: ExitStack, folder: Path) -> None:
+        self.plan, self.stack, self.folder, self.run = plan, stack, folder, Run()
         self.processes: list[Process] = []
         self.began = 0.0
-        # Tools run in order, beside the faults: one may wait long for a paused broker.
-        self.operator = ThreadPoolExecutor(max_workers=1)
-        brokers.callback(self.operator.shutdown, wait=False, cancel_futures=True)
+
+    @abstractmethod
+    def connection(self, producer: Producer) -> tuple[Table, str]:
+        """The settings with which it connects, and the brokers for its warm-up."""
+
+    def begin(self) -> None:
+        """Called at time zero."""
+        progress(f"playing {self.plan.duration:g} s")
 
     def now(self) -> float:
         return time.monotonic() - self.began
@@ -161,10 +169,11 @@ class Player:
                 self.launch(producer, start)
         for process in self.processes:
             process.program.receive()
-        progress(f"playing {self.plan.duration:g} s")
         self.began = time.monotonic() + 0.5
         for process in self.processes:
             process.program.send(self.began)
+        time.sleep(max(0, -self.now()))
+        self.begin()
         for command in self.plan.commands:
             time.sleep(max(0, command.at - self.now()))
             progress(f"{command.at:g} s: {' '.join(command.words)}")
@@ -179,9 +188,7 @@ class Player:
         return [it for it in self.plan.commands if it.words[: len(verb) + 1] in targets]
 
     def launch(self, producer: Producer, start: float) -> None:
-        folder, network = self.brokers.folder, self.brokers.network
-        config = support.local_settings(producer.table)
-        config |= security.client_settings(producer, folder)
+        settings, warm_up = self.connection(producer)
         rates = self.commands_for(producer, "rate")
         request = {
             "name": producer.name,
@@ -189,46 +196,23 @@ class Player:
             "table": producer.table,
             "rates": [(it.at, 0, units.amount(it.words[2])) for it in rates],
             "jar": producer.release and str(node.client_jar(producer.release)),
-            "config": config | {"bootstrap.servers": network.bootstrap(producer)},
-            "warm_up": {"topic": WARM_UP_TOPIC, "bootstrap": network.direct.bootstrap},
-            "files": str(folder / f"{producer.name}.{len(self.processes)}"),
+            "config": support.local_settings(producer.table) | settings,
+            "warm_up": {"topic": WARM_UP_TOPIC, "bootstrap": warm_up},
+            "files": str(self.folder / f"{producer.name}.{len(self.processes)}"),
         }
         command = [sys.executable, "-m", "scenario.application"]
         process = Process(producer, start, LineProgram(producer.name, command))
-        self.brokers.enter_context(process.program)
-        self.brokers.callback(process.signal, signal.SIGKILL)
+        self.stack.enter_context(process.program)
+        self.stack.callback(process.signal, signal.SIGKILL)
         self.processes.append(process)
         process.program.send(request)
 
     def apply(self, command: Command) -> None:
-        match command.words:
-            case ["broker", verb, broker]:
-                if verb != "start":
-                    self.brokers.signal(int(broker), SIGNALS[verb])
-                if verb in ("start", "restart"):
-                    self.brokers.start(int(broker))
-            case ["coordinator", "kill", transactional_id]:
-                self.brokers.signal(self.coordinator(transactional_id), signal.SIGKILL)
-            case ["link", verb, a, b, *value]:
-                self.brokers.network.apply(verb, [a, b], next(iter(value), None))
-            case ["producer", verb, _] if verb != "clone":
-                self.signal_producers(
-                    command, SIGNALS["crash" if verb == "restart" else verb]
-                )
-            case ["credentials", verb, user]:
-                for words in security.set_credentials(self.plan, user, verb == "renew"):
-                    self.operator.submit(self.run_tool, command, words)
-            case ["rate", *_] | ["producer", "clone", _]:
-                pass  # The applications know these in advance.
-            case words:
-                self.operator.submit(self.run_tool, command, words)
-
-    def coordinator(self, transactional_id: str) -> int:
-        code = 0
-        for character in transactional_id:
-            code = (31 * code + ord(character) + 2**31) % 2**32 - 2**31
-        partitions = self.brokers.metadata().topics[STATE_TOPIC].partitions
-        return int(partitions[abs(code) % state_partitions(self.plan)].leader)
+        """Carries out a `producer` command. A clone knows its start in advance."""
+        verb = command.words[1]
+        if verb != "clone":
+            number = SIGNALS["crash" if verb == "restart" else verb]
+            self.signal_producers(command, number)
 
     def signal_producers(self, command: Command, number: signal.Signals) -> None:
         for process in self.processes:
@@ -247,6 +231,62 @@ class Player:
                     }
                     self.run.events.append({**event, "at_seconds": command.at})
 
+    def finish(self) -> Run:
+        """Freezes the run by killing every process, then reads what they left."""
+        for process in self.processes:
+            process.signal(signal.SIGKILL)
+        for path in self.folder.glob("*.events"):
+            self.run.events += kdrill.read_lines(path)
+        for event in self.run.events:
+            if event["kind"] == "application-crashed":
+                raise ClusterFailed(f"{event['producer']}: {event['text']}")
+        return self.run
+
+
+class Player(Applications):
+    """Plays against real brokers."""
+
+    def __init__(self, plan: Plan, brokers: Brokers) -> None:
+        super().__init__(plan, brokers, brokers.folder)
+        self.brokers = brokers
+        # Tools run in order, beside the faults: one may wait long for a paused broker.
+        self.operator = ThreadPoolExecutor(max_workers=1)
+        brokers.callback(self.operator.shutdown, wait=False, cancel_futures=True)
+
+    def connection(self, producer: Producer) -> tuple[Table, str]:
+        network = self.brokers.network
+        settings: Table = {"bootstrap.servers": network.bootstrap(producer)}
+        settings |= security.client_settings(producer, self.folder)
+        return settings, network.direct.bootstrap
+
+    def apply(self, command: Command) -> None:
+        match command.words:
+            case ["broker", verb, broker]:
+                if verb != "start":
+                    self.brokers.signal(int(broker), SIGNALS[verb])
+                if verb in ("start", "restart"):
+                    self.brokers.start(int(broker))
+            case ["coordinator", "kill", transactional_id]:
+                self.brokers.signal(self.coordinator(transactional_id), signal.SIGKILL)
+            case ["link", verb, a, b, *value]:
+                self.brokers.network.apply(verb, [a, b], next(iter(value), None))
+            case ["producer", *_]:
+                super().apply(command)
+            case ["credentials", verb, user]:
+                for words in security.set_credentials(self.plan, user, verb == "renew"):
+                    self.operator.submit(self.run_tool, command, words)
+            case ["rate", *_]:
+                pass  # The applications know these in advance.
+            case words:
+                self.operator.submit(self.run_tool, command, words)
+
+    def coordinator(self, transactional_id: str) -> int:
+        code = 0
+        for character in transactional_id:
+            code = (31 * code + ord(character) + 2**31) % 2**32 - 2**31
+        partitions = self.brokers.metadata().topics[STATE_TOPIC].partitions
+        return int(partitions[abs(code) % state_partitions(self.plan)].leader)
+
     def run_tool(self, command: Command, words: list[str]) -> None:
         failure, line = self.brokers.tool(words), " ".join(command.words)
         if failure is not None:
@@ -255,7 +295,6 @@ class Player:
             self.run.remarks.append(f"`{line}` took {late:.1f} s; kdrill takes no time")
 
     def finish(self) -> Run:
-        """Freezes the run by killing every process, then reads what they left."""
         for process in self.processes:
             process.signal(signal.SIGKILL)
         self.brokers.kill_all()
@@ -263,13 +302,8 @@ class Player:
             self.run.remarks.append("a tool was still running at the end")
         with self.brokers.tools_lock:
             self.run.logs = self.brokers.final_logs()
-        for path in self.brokers.folder.glob("*.events"):
-            self.run.events += kdrill.read_lines(path)
         for broker, seconds in self.brokers.start_seconds:
             self.run.remarks.append(
                 f"broker {broker} opened its port after {seconds:.1f} s"
             )
-        for event in self.run.events:
-            if event["kind"] == "application-crashed":
-                raise ClusterFailed(f"{event['producer']}: {event['text']}")
-        return self.run
+        return super().finish()
