@@ -10,6 +10,7 @@ use crate::insight::metrics::pattern;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
+use crate::sim::environment::ClientIndex;
 use crate::sim::focus::Service;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -88,6 +89,11 @@ impl Loaded {
         self.specs = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
         self.setup.external = Some(producer);
+        // A principal can follow from the security settings that are about to go.
+        let client = ClientIndex::Producer(producer);
+        let principal = self.setup.environment.principal(&self.config, client);
+        let host = self.setup.environment.clients.entry(client);
+        host.or_default().principal = principal;
         give_way(Arc::make_mut(&mut self.setup.config), producer);
         let scenario = Arc::make_mut(&mut self.scenario);
         (scenario.config, scenario.plan) = (Arc::clone(&self.setup.config), None);

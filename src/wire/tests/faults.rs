@@ -45,7 +45,7 @@ fn a_paused_or_cut_broker_stops_reading() {
 
 #[test]
 fn a_quota_mutes_the_connection_for_the_throttle_time() {
-    let quota = "[[quota]]\nclient-id = \"test\"\nproducer-byte-rate = 10000\n";
+    let quota = "[[quota]]\nclient-id = 'test'\nproducer-byte-rate = '10000B/s'\n";
     let mut cluster = Cluster::with(quota, 1 << 30);
     let mut stream = cluster.connect(1);
     let large = produce_request(1, &[&"x".repeat(150_000)], PLAIN, None);
@@ -56,6 +56,18 @@ fn a_quota_mutes_the_connection_for_the_throttle_time() {
     cluster.produce(&mut stream, &produce_request(1, &["a"], PLAIN, None));
     let waited = cluster.session.now().since(muted);
     assert!(waited > SimSpan::from_seconds(4), "{waited:?}");
+}
+
+#[test]
+fn real_clients_have_the_principal_of_the_producers_login() {
+    let more = "config.security.protocol = 'SASL_PLAINTEXT'\nconfig.sasl.mechanism = 'PLAIN'\n\
+        [[acl]]\nprincipal = 'app'\noperations = ['Write']\ntopic = 't'\n";
+    let mut cluster = Cluster::with(more, 1 << 30);
+    let mut stream = cluster.connect(1);
+    let request = produce_request(1, &["a"], PLAIN, None);
+    assert_eq!(cluster.produce(&mut stream, &request).0, 0);
+    cluster.command("kafka-acls.sh --remove --force --topic t");
+    assert_eq!(cluster.produce(&mut stream, &request).0, 29);
 }
 
 #[test]
@@ -106,11 +118,12 @@ fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
 #[test]
 fn a_retry_that_is_batched_anew_counts_its_duplicates() {
     let mut cluster = Cluster::new();
-    let mut stream = cluster.connect(1);
+    let mut streams = [cluster.connect(1), cluster.connect(1)];
     let request = |values: &[&str]| produce_request(1, values, PLAIN, None);
     cluster.command("responses swallow 1 --count 2");
-    cluster.write(&mut stream, &frame(9, &request(&["a", "b"])));
-    cluster.write(&mut stream, &frame(9, &request(&["c", "d"])));
+    cluster.write(&mut streams[0], &frame(9, &request(&["a", "b"])));
+    cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 2);
+    cluster.write(&mut streams[1], &frame(9, &request(&["c", "d"])));
     cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 4);
     let mut stream = cluster.connect(1);
     for values in [&["a", "b", "c"][..], &["d", "e"], &["f"]] {
