@@ -131,3 +131,10 @@ impl ByteBuf for Guard {
         Ok(self.get_bytes(size))
     }
 }
+
+/// Takes an unsigned varint of up to ten bytes.
+pub(super) fn varint(bytes: &mut &[u8]) -> Option<u64> {
+    let size = bytes.iter().take(10).position(|byte| *byte < 0x80)? + 1;
+    let digits = bytes.split_off(..size)?.iter().rev();
+    Some(digits.fold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)))
+}

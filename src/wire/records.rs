@@ -5,6 +5,7 @@ use std::io::Read;
 use bytes::Buf;
 
 use super::batch::Batch;
+use super::decode::varint;
 use crate::kafka::settings::CompressionType;
 
 /// A batch that decompresses to more is not read.
@@ -34,27 +35,19 @@ pub(super) fn check_records(bytes: &[u8]) {
 fn split(mut plain: &[u8], first_timestamp: i64) -> Option<Vec<RecordId>> {
     let mut ids = Vec::new();
     while !plain.is_empty() {
-        let length = usize::try_from(varint(&mut plain)?).ok()?;
+        let length = usize::try_from(zigzag(&mut plain)?).ok()?;
         let mut record = plain.split_off(..length)?;
         let _attributes = record.try_get_u8().ok()?;
-        let timestamp = first_timestamp.wrapping_add(varint(&mut record)?);
-        let _offset_delta = varint(&mut record)?;
+        let timestamp = first_timestamp.wrapping_add(zigzag(&mut record)?);
+        let _offset_delta = zigzag(&mut record)?;
         ids.push((timestamp, crc32c::crc32c(record)));
     }
     Some(ids)
 }
 
-/// A zigzag varint of up to 64 bits.
-fn varint(bytes: &mut &[u8]) -> Option<i64> {
-    let mut value = 0;
-    for shift in (0..u64::BITS).step_by(7) {
-        let byte = bytes.try_get_u8().ok()?;
-        value |= u64::from(byte & 0x7f) << shift;
-        if byte < 0x80 {
-            return Some((value >> 1) as i64 ^ -((value & 1) as i64));
-        }
-    }
-    None
+fn zigzag(bytes: &mut &[u8]) -> Option<i64> {
+    let value = varint(bytes)?;
+    Some((value >> 1) as i64 ^ -((value & 1) as i64))
 }
 
 fn decompress(codec: CompressionType, bytes: &[u8]) -> Option<Vec<u8>> {

@@ -13,6 +13,7 @@ use kafka_protocol::messages::{
 use uuid::Uuid;
 
 use super::context::{Context, Plan, text};
+use super::decode::varint;
 use crate::insight::real_clients::{Gauge, PUSH_INTERVAL};
 
 const PREFIX: &str = "org.apache.kafka.producer.";
@@ -106,10 +107,4 @@ fn fields(mut message: &[u8], number: u64) -> impl Iterator<Item = &[u8]> {
         Some((key >> 3, message.split_off(..length)?))
     });
     all.filter(move |it| it.0 == number).map(|it| it.1)
-}
-
-fn varint(bytes: &mut &[u8]) -> Option<u64> {
-    let size = bytes.iter().take(10).position(|byte| *byte < 0x80)? + 1;
-    let digits = bytes.split_off(..size)?.iter().rev();
-    Some(digits.fold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)))
 }
