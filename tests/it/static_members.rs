@@ -101,3 +101,26 @@ fn an_instance_id_must_be_a_legal_name() {
     let why = rejection(&deploy("config.group.instance.id = \"pod 1\"", ""));
     assert!(why.contains("invalid `group.instance.id`"), "{why}");
 }
+
+/// A session of 9 s and two initial delays of 3 s end long before the rebalance timeout of 300 s.
+#[test]
+fn a_first_rebalance_begins_again_when_its_coordinator_dies() {
+    for (broker, config) in (1..=3).flat_map(|it| [(it, ""), (it, STATIC)]) {
+        assert_kept(&run_text(&format!(
+            r#"
+            scenario = {{ title = "early crash", duration = "30s" }}
+            cluster = {{ brokers = 3 }}
+            topic = [{{ name = "orders", partitions = 3, replication-factor = 3 }}]
+            producer = [{{ name = "app", load = [{{ topic = "orders", rate = 1 }}] }}]
+            timeline = [{{ at = "2s", do = "broker kill {broker}" }}]
+            [[consumer]]
+            group = "readers"
+            topic = "orders"
+            members = 2
+            {config}
+            [[expect]]
+            metric = "consumer.readers.kdrill-generation"
+            above = 0"#
+        )));
+    }
+}

@@ -215,6 +215,17 @@ impl Group {
         self.members.iter().all(|member| member.joining.is_some())
     }
 
+    /// Begins the wait of an empty group for more members, and returns its length.
+    fn await_first_members(&mut self, initial_delay: SimSpan) -> SimSpan {
+        let timeout = self.rebalance_timeout();
+        let delay = initial_delay.min(timeout);
+        self.first_join = FirstJoin::Waiting {
+            left: SimSpan::from_nanos(timeout.as_nanos() - delay.as_nanos()),
+            came: Came::Nobody,
+        };
+        delay
+    }
+
     /// The longest time that a member may take to come back to `poll()`.
     fn rebalance_timeout(&self) -> SimSpan {
         let timeouts = self.members.iter().map(|member| member.join.rebalance);

@@ -99,9 +99,15 @@ impl Cluster {
         );
     }
 
+    fn initial_rebalance_delay(&self, at: BrokerIndex) -> SimSpan {
+        let groups = &self.brokers[at.index()].settings.groups;
+        SimSpan::from_millis(groups.initial_rebalance_delay_ms)
+    }
+
     /// A broker becomes a group's coordinator: sessions begin anew, and what waited elsewhere is
     /// sent back.
     fn load_group(&mut self, ctx: &mut Context<'_>, at: BrokerIndex, index: GroupIndex) {
+        let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];
         if group.host.replace(at).is_none_or(|host| host == at) {
             return;
@@ -113,9 +119,13 @@ impl Cluster {
             waiting.extend(member.syncing.take());
         }
         if group.state == GroupState::PreparingRebalance {
+            // Kafka has not stored the members of a first rebalance, so it begins again.
+            let wait = match group.first_join {
+                FirstJoin::Waiting { .. } => group.await_first_members(initial),
+                FirstJoin::No => group.rebalance_timeout(),
+            };
             group.turn += 1;
-            let turn = group.turn;
-            let deadline = ctx.now + group.rebalance_timeout();
+            let (turn, deadline) = (group.turn, ctx.now + wait);
             let event = Event::GroupRebalance { group: index, turn };
             ctx.queue.push(deadline, Rank::broker(at), event);
         }
@@ -216,11 +226,7 @@ impl Cluster {
         at: BrokerIndex,
         index: GroupIndex,
     ) {
-        let initial_ms = self.brokers[at.index()]
-            .settings
-            .groups
-            .initial_rebalance_delay_ms;
-        let initial = SimSpan::from_millis(initial_ms);
+        let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];
         if group.state == GroupState::PreparingRebalance {
             return self.complete_if_all_joined(ctx, index);
@@ -230,16 +236,11 @@ impl Cluster {
             member.sync_deadline = None;
             syncing.extend(member.syncing.take());
         }
-        let timeout = group.rebalance_timeout();
         let delay = if group.state == GroupState::Empty && initial > SimSpan::ZERO {
-            let delay = initial.min(timeout);
-            let left = SimSpan::from_nanos(timeout.as_nanos() - delay.as_nanos());
-            let came = Came::Nobody;
-            group.first_join = FirstJoin::Waiting { left, came };
-            delay
+            group.await_first_members(initial)
         } else {
             group.first_join = FirstJoin::No;
-            timeout
+            group.rebalance_timeout()
         };
         group.state = GroupState::PreparingRebalance;
         group.turn += 1;
@@ -284,13 +285,10 @@ impl Cluster {
                 .queue
                 .push(ctx.now + UNCOORDINATED, Rank::CONTROLLER, event);
         };
-        let initial_ms = self.brokers[at.index()]
-            .settings
-            .groups
-            .initial_rebalance_delay_ms;
+        let initial = self.initial_rebalance_delay(at);
         let group = &mut self.groups[index.index()];
         if let FirstJoin::Waiting { left, came } = group.first_join {
-            let delay = SimSpan::from_millis(initial_ms).min(left);
+            let delay = initial.min(left);
             if came == Came::Somebody && delay > SimSpan::ZERO {
                 let left = SimSpan::from_nanos(left.as_nanos() - delay.as_nanos());
                 let came = Came::Nobody;
