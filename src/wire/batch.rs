@@ -94,6 +94,26 @@ impl Batch {
         &self.bytes[HEADER_BYTES..]
     }
 
+    /// A batch with the same header, but these uncompressed records.
+    pub(super) fn with_records(&self, count: u32, records: &[u8]) -> Self {
+        let mut checked = &self.bytes[CHECKED_FROM..HEADER_BYTES];
+        let (attributes, _last_offset_delta) = (checked.get_i16(), checked.get_i32());
+        let (mut body, mut bytes) = (Vec::new(), BytesMut::new());
+        body.put_i16(attributes & !CODEC_MASK);
+        body.put_u32(count - 1);
+        // The timestamps, producer id, epoch and sequence, without the count that follows them.
+        body.put_slice(&checked[..checked.len() - 4]);
+        body.put_u32(count);
+        body.put_slice(records);
+        write_checked((0, 0), &body, &mut bytes);
+        Self {
+            bytes: bytes.freeze(),
+            codec: CompressionType::None,
+            records: count,
+            ..*self
+        }
+    }
+
     /// Writes it as it stands in a log. Offset and leader epoch are outside the checksum.
     pub(super) fn write(&self, at: &LogBatch, out: &mut BytesMut) {
         out.put_u64(at.base_offset);
@@ -145,10 +165,15 @@ fn write_own(at: &LogBatch, attributes: i16, timestamp: i64, record: &[u8], out:
     checked.put_i32(-1);
     checked.put_u32((!record.is_empty()).into());
     checked.put_slice(record);
-    out.put_u64(at.base_offset);
+    write_checked((at.base_offset, at.leader_epoch), &checked, out);
+}
+
+/// `checked` is all that follows the checksum.
+fn write_checked((base_offset, leader_epoch): (u64, u32), checked: &[u8], out: &mut BytesMut) {
+    out.put_u64(base_offset);
     out.put_u32((CHECKED_FROM - PREFIX_BYTES + checked.len()) as u32);
-    out.put_u32(at.leader_epoch);
+    out.put_u32(leader_epoch);
     out.put_i8(MAGIC);
-    out.put_u32(crc32c::crc32c(&checked));
-    out.put_slice(&checked);
+    out.put_u32(crc32c::crc32c(checked));
+    out.put_slice(checked);
 }

@@ -8,7 +8,7 @@ use kafka_protocol::messages::{ProduceRequest, ProduceResponse};
 
 use super::batch::Batch;
 use super::context::{Code, Context, Plan, unsigned};
-use super::store::Fingerprint;
+use super::store::{Fingerprint, Origin, RUNS_MAX, Stored};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, Part, TxnAsk};
@@ -23,7 +23,7 @@ const PARTS_MAX: usize = u16::MAX as usize;
 
 pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Plan<ProduceResponse> {
     let (mut parts, mut topics, mut is_transactional) = (Vec::new(), Vec::new(), false);
-    let has_id = request.transactional_id.is_some();
+    let (mut fingerprints, has_id) = (Vec::new(), request.transactional_id.is_some());
     for topic in request.topic_data {
         let mut partitions = Vec::new();
         for data in topic.partition_data {
@@ -33,13 +33,16 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
                 if batch.is_transactional && !has_id {
                     return Err(ErrorCode::TransactionalIdAuthorizationFailed.into());
                 }
-                if parts.len() == PARTS_MAX {
+                if parts.len() + RUNS_MAX > PARTS_MAX {
                     return Err(ErrorCode::RecordListTooLarge.into());
                 }
                 is_transactional |= batch.is_transactional;
-                let (part, fingerprint) = store(context, partition, batch);
-                parts.push(part);
-                Ok((parts.len() - 1, fingerprint))
+                let first = parts.len();
+                for (part, fingerprint) in store(context, partition, batch) {
+                    parts.push(part);
+                    fingerprints.push(fingerprint);
+                }
+                Ok(first..parts.len())
             });
             partitions.push((data.index, accepted));
         }
@@ -57,7 +60,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         parts,
         transaction: id.map(|it| TxnAsk::Produce(it.as_str().into(), version)),
     };
-    Plan::new(external, |context, done| {
+    Plan::new(external, move |context, done| {
         let mut response = ProduceResponse::default();
         response.throttle_time_ms = done.throttle_ms as i32;
         if !done.is_unanswered() {
@@ -65,7 +68,7 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
         }
         for (name, partitions) in topics {
             let partitions = partitions.into_iter().map(|(number, accepted)| {
-                let accepted = accepted.map(|it| (&done.parts[it.0], it.1));
+                let accepted = accepted.map(|it| (&done.parts[it.clone()], &fingerprints[it]));
                 outcome(context, accepted, &mut response.node_endpoints).with_index(number)
             });
             let topic = TopicProduceResponse::default().with_name(name);
@@ -76,52 +79,66 @@ pub(super) fn produce(context: &mut Context<'_>, request: ProduceRequest) -> Pla
     })
 }
 
+/// One part, unless the store has cut the batch. The parts then share its size.
 fn store(
     context: &mut Context<'_>,
     partition: PartitionIndex,
     mut batch: Batch,
-) -> (Part, Fingerprint) {
+) -> Vec<(Part, Fingerprint)> {
     // A copy, so that dropping it frees its memory whatever becomes of the frame's other batches.
     batch.bytes = Bytes::copy_from_slice(&batch.bytes);
-    let (bytes, store) = (batch.bytes.len() as u32, &mut context.shared.store);
-    let stored = store.insert(partition, batch.clone(), context.connection);
-    super::telemetry::estimate_queue_time(context, batch.first_timestamp);
-    (context.session.live()).count_sent(&context.client_id, stored.new_records);
-    let part = Part {
-        partition,
-        batch: 0,
-        producer_id: batch.producer_id,
-        epoch: batch.epoch,
-        base_sequence: if batch.producer_id < 0 {
-            -1
-        } else {
-            batch.base_sequence
-        },
-        records: batch.records,
-        bytes,
-        plain_bytes: bytes,
-        stored_bytes: bytes,
-        codec: batch.codec,
-        first_ordinal: stored.ordinal,
-        error: None,
-        current_leader: None,
-        base_offset: None,
-        required_offset: 0,
+    let origin = Origin {
+        connection: context.connection,
+        at: context.session.now(),
     };
-    (part, stored.fingerprint)
+    let pieces = (context.shared.store).insert(partition, batch.clone(), origin);
+    super::telemetry::estimate_queue_time(context, batch.first_timestamp);
+    let new_records = pieces.iter().map(|it| it.new_records).sum();
+    (context.session.live()).count_sent(&context.client_id, new_records);
+    let part = |stored: Stored| {
+        let share = batch.bytes.len() as u64 * u64::from(stored.records);
+        let bytes = share.div_ceil(batch.records.into()) as u32;
+        let part = Part {
+            partition,
+            batch: 0,
+            producer_id: batch.producer_id,
+            epoch: batch.epoch,
+            base_sequence: if batch.producer_id < 0 {
+                -1
+            } else {
+                batch.base_sequence
+            },
+            records: stored.records,
+            bytes,
+            plain_bytes: bytes,
+            stored_bytes: bytes,
+            codec: batch.codec,
+            first_ordinal: stored.ordinal,
+            error: None,
+            current_leader: None,
+            base_offset: None,
+            required_offset: 0,
+        };
+        (part, stored.fingerprint)
+    };
+    pieces.into_iter().map(part).collect()
 }
 
+/// `accepted` has the parts of one batch.
 fn outcome(
     context: &mut Context<'_>,
-    accepted: Result<(&Part, Fingerprint), Code>,
+    accepted: Result<(&[Part], &[Fingerprint]), Code>,
     endpoints: &mut Vec<NodeEndpoint>,
 ) -> PartitionProduceResponse {
     let mut response = PartitionProduceResponse::default().with_base_offset(-1);
-    let (part, fingerprint) = match accepted {
+    let (parts, fingerprints) = match accepted {
         Ok(accepted) => accepted,
         Err(error) => return response.with_error_code(error.0),
     };
-    context.shared.store.settle(part, &fingerprint);
+    for (part, fingerprint) in parts.iter().zip(fingerprints) {
+        context.shared.store.settle(part, fingerprint);
+    }
+    let part = (parts.iter().find(|it| it.error.is_some())).unwrap_or(&parts[0]);
     let log = &context.simulation().partition_log(part.partition).log;
     response.log_start_offset = log.start_offset() as i64;
     let Some(error) = part.error else {

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use bytes::Buf;
+use bytes::{Buf, BufMut};
 
 use super::batch::Batch;
 use super::decode::varint;
@@ -16,11 +16,49 @@ const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";
 /// A record's timestamp, and the checksum of its key, value and headers.
 pub(super) type RecordId = (i64, u32);
 
+struct Record<'a> {
+    timestamp_delta: i64,
+    /// The key, value and headers.
+    body: &'a [u8],
+}
+
+impl Record<'_> {
+    fn id(&self, first_timestamp: i64) -> RecordId {
+        let timestamp = first_timestamp.wrapping_add(self.timestamp_delta);
+        (timestamp, crc32c::crc32c(self.body))
+    }
+
+    fn write(&self, offset_delta: i64, out: &mut Vec<u8>) {
+        // The attributes are unused.
+        let mut head = vec![0];
+        put_zigzag(self.timestamp_delta, &mut head);
+        put_zigzag(offset_delta, &mut head);
+        put_zigzag((head.len() + self.body.len()) as i64, out);
+        out.put_slice(&head);
+        out.put_slice(self.body);
+    }
+}
+
 /// `None` if the records are malformed or too large.
 pub(super) fn identify(batch: &Batch) -> Option<Vec<RecordId>> {
     let plain = decompress(batch.codec, batch.records_bytes())?;
-    let ids = split(&plain, batch.first_timestamp)?;
-    (ids.len() == batch.records as usize).then_some(ids)
+    let records = split(&plain).filter(|it| it.len() == batch.records as usize)?;
+    let ids = records.iter().map(|it| it.id(batch.first_timestamp));
+    Some(ids.collect())
+}
+
+/// Cuts a batch into uncompressed ones with these numbers of records.
+pub(super) fn cut(batch: &Batch, counts: impl Iterator<Item = u32>) -> Option<Vec<Batch>> {
+    let plain = decompress(batch.codec, batch.records_bytes())?;
+    let mut records = split(&plain)?.into_iter();
+    let piece = |count: u32| {
+        let mut bytes = Vec::new();
+        for (offset_delta, record) in (0..count).zip(&mut records) {
+            record.write(offset_delta.into(), &mut bytes);
+        }
+        batch.with_records(count, &bytes)
+    };
+    Some(counts.map(piece).collect())
 }
 
 /// Reads any bytes as records of every codec.
@@ -28,26 +66,41 @@ pub(super) fn identify(batch: &Batch) -> Option<Vec<RecordId>> {
 pub(super) fn check_records(bytes: &[u8]) {
     use CompressionType::{Gzip, Lz4, None, Snappy, Zstd};
     for codec in [None, Gzip, Snappy, Lz4, Zstd] {
-        let _ids = decompress(codec, bytes).and_then(|it| split(&it, i64::MAX));
+        let plain = decompress(codec, bytes).unwrap_or_default();
+        for record in split(&plain).unwrap_or_default() {
+            record.write(record.id(i64::MAX).0, &mut Vec::new());
+        }
     }
 }
 
-fn split(mut plain: &[u8], first_timestamp: i64) -> Option<Vec<RecordId>> {
-    let mut ids = Vec::new();
+fn split(mut plain: &[u8]) -> Option<Vec<Record<'_>>> {
+    let mut records = Vec::new();
     while !plain.is_empty() {
         let length = usize::try_from(zigzag(&mut plain)?).ok()?;
-        let mut record = plain.split_off(..length)?;
-        let _attributes = record.try_get_u8().ok()?;
-        let timestamp = first_timestamp.wrapping_add(zigzag(&mut record)?);
-        let _offset_delta = zigzag(&mut record)?;
-        ids.push((timestamp, crc32c::crc32c(record)));
+        let mut body = plain.split_off(..length)?;
+        let _attributes = body.try_get_u8().ok()?;
+        let timestamp_delta = zigzag(&mut body)?;
+        let _offset_delta = zigzag(&mut body)?;
+        records.push(Record {
+            timestamp_delta,
+            body,
+        });
     }
-    Some(ids)
+    Some(records)
 }
 
 fn zigzag(bytes: &mut &[u8]) -> Option<i64> {
     let value = varint(bytes)?;
     Some((value >> 1) as i64 ^ -((value & 1) as i64))
+}
+
+fn put_zigzag(value: i64, out: &mut Vec<u8>) {
+    let mut rest = ((value << 1) ^ (value >> 63)) as u64;
+    while rest >= 0x80 {
+        out.put_u8(rest as u8 | 0x80);
+        rest >>= 7;
+    }
+    out.put_u8(rest as u8);
 }
 
 fn decompress(codec: CompressionType, bytes: &[u8]) -> Option<Vec<u8>> {
@@ -116,8 +169,18 @@ mod tests {
             (CompressionType::Snappy, snappy(&plain)),
             (CompressionType::Snappy, stream),
         ] {
-            let found = decompress(codec, &bytes).and_then(|it| split(&it, 50));
-            assert_eq!(found.unwrap(), ids, "{codec:?}");
+            let plain = decompress(codec, &bytes).unwrap();
+            let found: Vec<_> = split(&plain).unwrap().iter().map(|it| it.id(50)).collect();
+            assert_eq!(found, ids, "{codec:?}");
+        }
+    }
+
+    #[test]
+    fn a_written_varint_reads_back() {
+        for value in [0, -1, 63, 64, -65, 1 << 40, i64::MIN, i64::MAX] {
+            let mut bytes = Vec::new();
+            put_zigzag(value, &mut bytes);
+            assert_eq!(zigzag(&mut &bytes[..]), Some(value));
         }
     }
 

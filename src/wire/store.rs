@@ -8,9 +8,11 @@ mod unacknowledged;
 use std::collections::{BTreeMap, VecDeque};
 
 use super::batch::Batch;
+use super::records::cut;
 use crate::sim::external::Part;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::log::batches::LogBatch;
+use crate::sim::time::SimTime;
 
 use unacknowledged::Unacknowledged;
 
@@ -18,6 +20,15 @@ use unacknowledged::Unacknowledged;
 const OVERHEAD_BYTES: u64 = 300;
 /// A retry is recognized until so many newer batches have come.
 const ATTEMPTS_MAX: usize = 100_000;
+/// A batch is stored in at most so many pieces. One that would need more counts as new records.
+pub(super) const RUNS_MAX: usize = 64;
+
+/// The connection on which a batch came, and when.
+#[derive(Clone, Copy)]
+pub(super) struct Origin {
+    pub(super) connection: u64,
+    pub(super) at: SimTime,
+}
 
 /// What all attempts to send a batch have in common. An epoch bump changes the sequence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,6 +40,19 @@ pub(super) struct Fingerprint {
     /// Only for transactions: what a new epoch sends is new.
     epoch: Option<i16>,
     records: u32,
+}
+
+impl Fingerprint {
+    fn of(partition: usize, batch: &Batch) -> Self {
+        Self {
+            checksum: crc32c::crc32c(batch.records_bytes()),
+            partition,
+            timestamp: batch.first_timestamp,
+            producer_id: batch.producer_id,
+            epoch: batch.is_transactional.then_some(batch.epoch),
+            records: batch.records,
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -63,6 +87,7 @@ pub(super) struct Store {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stored {
     pub(super) ordinal: u64,
+    pub(super) records: u32,
     /// Those that no earlier batch had.
     pub(super) new_records: u64,
     pub(super) fingerprint: Fingerprint,
@@ -81,41 +106,58 @@ impl Store {
         }
     }
 
-    /// Drops the oldest batches if that exceeds the limit.
+    /// Drops the oldest batches if that exceeds the limit. A retry that mixes the records of several
+    /// attempts is stored as one batch for each run of consecutive ordinals.
     pub(super) fn insert(
         &mut self,
         partition: PartitionIndex,
         batch: Batch,
-        connection: u64,
-    ) -> Stored {
+        origin: Origin,
+    ) -> Vec<Stored> {
         let partition = partition.index();
-        let fingerprint = Fingerprint {
-            checksum: crc32c::crc32c(batch.records_bytes()),
-            partition,
-            timestamp: batch.first_timestamp,
-            producer_id: batch.producer_id,
-            epoch: batch.is_transactional.then_some(batch.epoch),
-            records: batch.records,
-        };
         if self.partitions.len() <= partition {
             (self.partitions).resize_with(partition + 1, Partition::default);
         }
-        let own = &mut self.partitions[partition];
+        let (own, fingerprint) = (
+            &self.partitions[partition],
+            Fingerprint::of(partition, &batch),
+        );
         let earlier = self.attempts.get(&fingerprint);
-        let earlier = earlier.filter(|it| it.connection != Some(connection));
-        let mut retried = earlier.map(|it| it.ordinal);
-        if batch.producer_id < 0 && retried.is_none() {
-            retried = (own.unacknowledged).find(&batch, connection, own.next_ordinal);
+        let mut ordinal = own.next_ordinal;
+        if let Some(earlier) = earlier.filter(|it| it.connection != Some(origin.connection)) {
+            ordinal = earlier.ordinal;
+        } else if batch.producer_id < 0
+            && let Some(runs) = (own.unacknowledged).find(&batch, origin, own.next_ordinal)
+        {
+            if let [(first, _)] = runs[..] {
+                ordinal = first;
+            } else if let Some(pieces) = cut(&batch, runs.iter().map(|it| it.1)) {
+                let place = |(piece, (ordinal, _))| {
+                    self.place(Fingerprint::of(partition, &piece), ordinal, piece, origin)
+                };
+                return pieces.into_iter().zip(runs).map(place).collect();
+            }
         }
-        let ordinal = retried.unwrap_or(own.next_ordinal);
-        let new_records = (ordinal + u64::from(batch.records)).saturating_sub(own.next_ordinal);
+        vec![self.place(fingerprint, ordinal, batch, origin)]
+    }
+
+    fn place(
+        &mut self,
+        fingerprint: Fingerprint,
+        ordinal: u64,
+        batch: Batch,
+        origin: Origin,
+    ) -> Stored {
+        let (partition, records) = (fingerprint.partition, batch.records);
+        let own = &mut self.partitions[partition];
+        let new_records = (ordinal + u64::from(records)).saturating_sub(own.next_ordinal);
         own.next_ordinal += new_records;
         if batch.producer_id < 0 {
-            own.unacknowledged.add(ordinal, &batch, connection);
+            own.unacknowledged.add(ordinal, &batch, origin);
         }
         let attempt = Attempt {
             ordinal,
-            connection: Some(connection),
+            connection: Some(origin.connection),
         };
         if self.attempts.insert(fingerprint, attempt).is_none() {
             self.attempt_order.push_back(fingerprint);
@@ -124,9 +166,10 @@ impl Store {
             let oldest = self.attempt_order.pop_front();
             oldest.and_then(|it| self.attempts.remove(&it));
         }
-        self.keep((partition, ordinal, batch.records), batch);
+        self.keep((partition, ordinal, records), batch);
         Stored {
             ordinal,
+            records,
             new_records,
             fingerprint,
         }

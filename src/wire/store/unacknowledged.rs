@@ -1,22 +1,27 @@
 //! Recognizes a retry whose records were batched anew, as librdkafka does without idempotence.
 
 use std::cell::OnceCell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
+use super::{Origin, RUNS_MAX};
+use crate::sim::time::SimSpan;
 use crate::wire::batch::Batch;
 use crate::wire::records::{RecordId, identify};
 
 /// Bytes of one partition's batches that are remembered; the oldest are forgotten first.
 const BYTES_MAX: usize = 4 << 20;
 const BATCHES_MAX: usize = 1_000;
-/// Among equal records, so many are tried as the first of a retry.
-const STARTS_MAX: usize = 16;
+/// Equal records that come sooner on another connection are taken for those of another client.
+const RETRY_DELAY_MIN: SimSpan = SimSpan::from_millis(20);
+
+/// A first ordinal, and a number of records.
+type Run = (u64, u32);
 
 struct Sent {
     ordinal: u64,
     batch: Batch,
     /// `None` once it has failed. A client does not repeat what is in flight on its connection.
-    connection: Option<u64>,
+    origin: Option<Origin>,
     ids: OnceCell<Vec<RecordId>>,
 }
 
@@ -28,7 +33,7 @@ pub(super) struct Unacknowledged {
 }
 
 impl Unacknowledged {
-    pub(super) fn add(&mut self, ordinal: u64, batch: &Batch, connection: u64) {
+    pub(super) fn add(&mut self, ordinal: u64, batch: &Batch, origin: Origin) {
         self.remove((ordinal, batch.records));
         while self.sent.len() >= BATCHES_MAX || self.bytes > BYTES_MAX {
             self.remove_at(0);
@@ -37,24 +42,24 @@ impl Unacknowledged {
         self.sent.push_back(Sent {
             ordinal,
             batch: batch.clone(),
-            connection: Some(connection),
+            origin: Some(origin),
             ids: OnceCell::new(),
         });
     }
 
-    pub(super) fn remove(&mut self, range: (u64, u32)) {
+    pub(super) fn remove(&mut self, range: Run) {
         if let Some(place) = self.position(range) {
             self.remove_at(place);
         }
     }
 
-    pub(super) fn fail(&mut self, range: (u64, u32)) {
+    pub(super) fn fail(&mut self, range: Run) {
         if let Some(place) = self.position(range) {
-            self.sent[place].connection = None;
+            self.sent[place].origin = None;
         }
     }
 
-    fn position(&self, range: (u64, u32)) -> Option<usize> {
+    fn position(&self, range: Run) -> Option<usize> {
         let mut sent = self.sent.iter();
         sent.position(|it| (it.ordinal, it.batch.records) == range)
     }
@@ -63,26 +68,38 @@ impl Unacknowledged {
         self.bytes -= self.sent.remove(place).map_or(0, |it| it.batch.bytes.len());
     }
 
-    /// The ordinal from which the batch repeats consecutive records. It may go on with new ones,
-    /// from `next_ordinal`.
-    pub(super) fn find(&self, batch: &Batch, connection: u64, next_ordinal: u64) -> Option<u64> {
+    /// Divides the batch into runs of consecutive ordinals. Records that repeat none count from
+    /// `next_ordinal`. `None` if no earlier batch can have had any of them.
+    pub(super) fn find(
+        &self,
+        batch: &Batch,
+        origin: Origin,
+        next_ordinal: u64,
+    ) -> Option<Vec<Run>> {
         let may_be_repeated = |it: &&Sent| {
-            it.connection != Some(connection)
+            let is_given_up = |first: Origin| {
+                first.connection != origin.connection && first.at + RETRY_DELAY_MIN <= origin.at
+            };
+            it.origin.is_none_or(is_given_up)
                 && it.batch.first_timestamp <= batch.max_timestamp
                 && batch.first_timestamp <= it.batch.max_timestamp
         };
-        let mut known = BTreeMap::new();
+        let mut known = BTreeSet::new();
         for sent in self.sent.iter().filter(may_be_repeated) {
             let ids = (sent.ids).get_or_init(|| identify(&sent.batch).unwrap_or_default());
-            known.extend((sent.ordinal..).zip(ids));
+            known.extend(ids.iter().copied().zip(sent.ordinal..));
         }
-        known.first_key_value()?;
-        let ids = identify(batch)?;
-        let starts = known.iter().filter(|it| Some(*it.1) == ids.first());
-        let mut starts = starts.map(|it| *it.0).take(STARTS_MAX);
-        starts.find(|&start| {
-            let mut repeated = (start..next_ordinal).zip(&ids);
-            repeated.all(|(ordinal, id)| known.get(&ordinal) == Some(&id))
-        })
+        known.first()?;
+        let (mut runs, mut new) = (Vec::<Run>::new(), next_ordinal..);
+        for id in identify(batch)? {
+            let oldest = known.range((id, 0)..=(id, u64::MAX)).next().copied();
+            let repeated = oldest.and_then(|it| known.take(&it)).map(|it| it.1);
+            let ordinal = repeated.or_else(|| new.next())?;
+            match runs.last_mut() {
+                Some((first, count)) if *first + u64::from(*count) == ordinal => *count += 1,
+                _ => runs.push((ordinal, 1)),
+            }
+        }
+        (runs.len() <= RUNS_MAX).then_some(runs)
     }
 }

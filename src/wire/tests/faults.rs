@@ -117,6 +117,13 @@ fn a_retry_after_a_lost_response_is_a_duplicate_unless_it_is_idempotent() {
 
 #[test]
 fn a_retry_that_is_batched_anew_counts_its_duplicates() {
+    retry_as(&[&["a", "b", "c"], &["d", "e"], &["f"]]);
+    retry_as(&[&["a", "b", "e"], &["c", "d", "f"]]);
+    retry_as(&[&["e", "d", "a", "f", "c", "b"]]);
+}
+
+/// Sends these batches after `a b` and `c d` were appended without a response.
+fn retry_as(batches: &[&[&str]]) {
     let mut cluster = Cluster::new();
     let mut streams = [cluster.connect(1), cluster.connect(1)];
     let request = |values: &[&str]| produce_request(1, values, PLAIN, None);
@@ -125,14 +132,20 @@ fn a_retry_that_is_batched_anew_counts_its_duplicates() {
     cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 2);
     cluster.write(&mut streams[1], &frame(9, &request(&["c", "d"])));
     cluster.until(|it| it.fetch(1, 0, 0).high_watermark == 4);
-    let mut stream = cluster.connect(1);
-    for values in [&["a", "b", "c"][..], &["d", "e"], &["f"]] {
-        cluster.produce(&mut stream, &request(values));
+    cluster.skip(SimSpan::from_millis(100));
+    let (mut stream, mut offset) = (cluster.connect(1), 4);
+    for values in batches {
+        assert_eq!(cluster.produce(&mut stream, &request(values)), (0, offset));
+        offset += values.len() as i64;
     }
     cluster.skip(SimSpan::from_seconds(1));
     let read = records(&cluster.fetch(1, 0, 0));
-    let read: String = read.iter().map(|it| &it[2..]).collect();
-    assert_eq!(read, "abcdabcdef");
+    let sent = [&["a", "b", "c", "d"], &batches.concat()[..]].concat();
+    let sent: Vec<_> = (0..)
+        .zip(sent)
+        .map(|it| format!("{} {}", it.0, it.1))
+        .collect();
+    assert_eq!(read, sent);
     let tally = cluster.tally();
     assert_eq!((tally.acknowledged(), tally.duplicated), (6, 4));
 }
