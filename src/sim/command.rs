@@ -15,6 +15,7 @@ use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition,
 };
 use crate::sim::time::SimSpan;
+use crate::sim::view::ProcessState;
 
 pub use groups::{
     DryRun, GroupDetail, GroupScope, GroupsInquiry, OffsetTime, OffsetsInquiry, ResetOffsets,
@@ -429,6 +430,20 @@ pub enum ProducerFault {
     Crash,
     /// The process dies and starts again with an empty client.
     Restart,
+}
+
+impl ProducerFault {
+    /// Why the fault does not apply to a process in this state, if it does not.
+    pub(crate) const fn check(self, state: ProcessState) -> Result<(), &'static str> {
+        match (self, state) {
+            (Self::Pause, ProcessState::Running) | (Self::Resume, ProcessState::Paused) => Ok(()),
+            (Self::Pause, _) => Err("the producer is not running"),
+            (Self::Resume, _) => Err("the producer is not paused"),
+            (_, ProcessState::NotStarted) => Err("the producer has not started yet"),
+            (Self::Crash, ProcessState::Exited) => Err("the producer has already exited"),
+            (Self::Crash | Self::Restart, _) => Ok(()),
+        }
+    }
 }
 
 /// What can befall a consumer's process.

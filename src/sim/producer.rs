@@ -375,21 +375,16 @@ impl Producer {
         ctx: &mut Context<'_>,
         fault: ProducerFault,
     ) -> Result<(), &'static str> {
-        match (fault, self.state) {
-            (ProducerFault::Pause, ProcessState::Running) => {
+        fault.check(self.state)?;
+        match fault {
+            ProducerFault::Pause => {
                 self.state = ProcessState::Paused;
                 self.signal_source(ctx, Signal::Paused);
             }
-            (ProducerFault::Pause, _) => return Err("the producer is not running"),
-            (ProducerFault::Resume, ProcessState::Paused) => self.resume(ctx),
-            (ProducerFault::Resume, _) => return Err("the producer is not paused"),
-            (_, ProcessState::NotStarted) => return Err("the producer has not started yet"),
-            (ProducerFault::Crash, ProcessState::Exited) => {
-                return Err("the producer has already exited");
-            }
-            (ProducerFault::Crash, _) => self.end_process(ctx, ProcessState::Exited),
-            (ProducerFault::Restart, state) => {
-                if state != ProcessState::Exited {
+            ProducerFault::Resume => self.resume(ctx),
+            ProducerFault::Crash => self.end_process(ctx, ProcessState::Exited),
+            ProducerFault::Restart => {
+                if self.state != ProcessState::Exited {
                     self.end_process(ctx, ProcessState::Exited);
                 }
                 self.start_process(ctx);

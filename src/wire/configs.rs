@@ -97,7 +97,7 @@ fn alteration(
     resource: &AlterConfigsResource,
 ) -> Result<Command, Refusal> {
     check_controller(context)?;
-    let invalid = |why| refusal(ResponseError::InvalidRequest, why);
+    let invalid = |why: &str| refusal(ResponseError::InvalidRequest, why);
     if resource.resource_type != TOPIC {
         return Err(invalid("kdrill alters only topics."));
     }
@@ -105,14 +105,14 @@ fn alteration(
     let mut changes = Vec::new();
     for change in &resource.configs {
         let value = match (change.config_operation, &change.value) {
-            _ if change.name.as_str() == "cleanup.policy" => {
-                return Err(invalid("kdrill cannot change cleanup.policy."));
-            }
             (SET, Some(value)) => Some(secrets::shown(&change.name, value).to_owned()),
             (DELETE, _) => None,
             _ => return Err(invalid("kdrill only sets a value or deletes it.")),
         };
         changes.push((change.name.to_string(), value));
+    }
+    if let Some(key) = config::topic::fixed_key(&changes) {
+        return Err(invalid(&format!("kdrill cannot change {key}.")));
     }
     let cluster = context.simulation().config();
     let defaults = &cluster.brokers[0].settings.topic_defaults;

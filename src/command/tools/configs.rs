@@ -221,9 +221,9 @@ impl Resolver<'_> {
         topic: TopicIndex,
         changes: Vec<(String, Option<String>)>,
     ) -> Result<Command, Problem> {
-        if changes.iter().any(|(key, _)| key == "cleanup.policy") {
-            let message = "cleanup.policy cannot change during a run in this version";
-            return Err(Problem::new(message, self.place.of("cleanup.policy"))
+        if let Some(key) = topic::fixed_key(&changes) {
+            let message = format!("{key} cannot change during a run in this version");
+            return Err(Problem::new(message, self.place.of(key))
                 .hint("set it in the scenario's [[topic]] table"));
         }
         let defaults = TopicSettings::defaults();

@@ -257,6 +257,12 @@ pub fn validate(
     }
 }
 
+/// The key among `changes` that kdrill cannot change during a run, if any.
+pub(crate) fn fixed_key(changes: &[(String, Option<String>)]) -> Option<&str> {
+    let mut keys = changes.iter().map(|it| it.0.as_str());
+    keys.find(|&key| key == "cleanup.policy")
+}
+
 /// A topic's settings after some of them changed; those without a value are the broker's default
 /// again.
 pub fn altered(

@@ -40,17 +40,11 @@ impl Simulation {
         else {
             return Err("kdrill signals a real application only as its `-- COMMAND`, on Unix");
         };
-        *state = match (fault, *state) {
-            (ProducerFault::Pause, ProcessState::Running) => ProcessState::Paused,
-            (ProducerFault::Pause, _) => return Err("the producer is not running"),
-            (ProducerFault::Resume, ProcessState::Paused) | (ProducerFault::Restart, _) => {
-                ProcessState::Running
-            }
-            (ProducerFault::Resume, _) => return Err("the producer is not paused"),
-            (ProducerFault::Crash, ProcessState::Exited) => {
-                return Err("the producer has already exited");
-            }
-            (ProducerFault::Crash, _) => ProcessState::Exited,
+        fault.check(*state)?;
+        *state = match fault {
+            ProducerFault::Pause => ProcessState::Paused,
+            ProducerFault::Resume | ProducerFault::Restart => ProcessState::Running,
+            ProducerFault::Crash => ProcessState::Exited,
         };
         faults.push(fault);
         Ok(())
