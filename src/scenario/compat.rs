@@ -111,6 +111,7 @@ impl From<Arc<Scenario>> for Loaded {
             monitor: Arc::default(),
             naming: Naming::default(),
             served: None,
+            note_producers: Vec::new(),
             files: scenario.path.iter().cloned().collect(),
             scenario,
         }

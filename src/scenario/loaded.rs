@@ -11,6 +11,7 @@ use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
 use crate::sim::config::Peer;
 use crate::sim::extension::Setup;
+use crate::sim::ids::ProducerIndex;
 
 use super::challenge::Challenge;
 use super::served::Served;
@@ -38,6 +39,8 @@ pub struct Loaded {
     pub(crate) naming: Naming,
     /// Set if real clients take part.
     pub(crate) served: Option<Arc<Served>>,
+    /// For each note, the first producer of the only table that it is about.
+    pub(super) note_producers: Vec<Option<ProducerIndex>>,
     pub(super) files: Vec<PathBuf>,
 }
 

@@ -192,6 +192,7 @@ fn open_with(
     let mut findings = Findings::default();
     let scenario = read(source, overrides, &mut sources, &mut findings);
     let sources = Arc::new(sources);
+    let note_producers = std::mem::take(&mut findings.note_producers);
     let notes = findings.finish(&sources)?;
     let (mut scenario, lowered) = scenario.ok_or_else(|| Problems::unexplained(&sources))?;
     scenario.notes = notes
@@ -214,6 +215,7 @@ fn open_with(
         monitor: lowered.monitor,
         naming: lowered.naming,
         served: None,
+        note_producers,
         files: sources.files(),
     })
 }

@@ -7,6 +7,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::compact::Sort;
+use crate::sim::ids::ProducerIndex;
 use crate::text::strings::{append, escaped};
 
 use super::render;
@@ -192,6 +193,10 @@ pub(crate) struct Findings {
     problems: Vec<Problem>,
     uncounted: usize,
     notes: Vec<Problem>,
+    /// The first producer of the table that is being read.
+    pub(crate) producer: Option<ProducerIndex>,
+    /// For each note, the only such producer that it is about.
+    pub(crate) note_producers: Vec<Option<ProducerIndex>>,
 }
 
 impl Findings {
@@ -205,8 +210,11 @@ impl Findings {
 
     pub(crate) fn note(&mut self, note: Problem) {
         // The same file can be read twice (extends); the same note says nothing new.
-        if self.notes.len() < PROBLEMS_MAX && !self.notes.contains(&note) {
+        if let Some(place) = self.notes.iter().position(|it| *it == note) {
+            self.note_producers[place].take_if(|it| Some(*it) != self.producer);
+        } else if self.notes.len() < PROBLEMS_MAX {
             self.notes.push(note);
+            self.note_producers.push(self.producer);
         }
     }
 

@@ -72,7 +72,8 @@ impl Loaded {
         {
             let name = escaped(name);
             return Err(format!(
-                "--as cannot replace `{name}`, because it has a `source`"
+                "--as cannot replace `{name}`, because it has a `source`, and real consumers cannot \
+                 read simulated records"
             ));
         }
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
@@ -97,6 +98,15 @@ impl Loaded {
         give_way(Arc::make_mut(&mut self.setup.config), producer);
         let scenario = Arc::make_mut(&mut self.scenario);
         (scenario.config, scenario.plan) = (Arc::clone(&self.setup.config), None);
+        // The settings of its table still hold for a service's other instances.
+        let own = Service {
+            name: name.to_owned(),
+            producers: producer.0..producer.0 + 1,
+        };
+        if self.setup.focus.services().contains(&own) {
+            let mut about = std::mem::take(&mut self.note_producers).into_iter();
+            (scenario.notes).retain(|_| about.next().flatten() != Some(producer));
+        }
         // A rehearsal, captions and a challenge are written for the simulated producer.
         (self.playbook, self.narration, self.challenge) = Default::default();
         Ok(self)

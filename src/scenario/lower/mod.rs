@@ -138,6 +138,7 @@ pub(crate) fn lower(
     let links = cluster::links(&mut world, root, link);
     let lower_plan = |plan| producer::producers(&mut world, plan);
     let mut producers: Vec<_> = plans.iter().flat_map(lower_plan).collect();
+    world.findings.producer = None;
     let (groups, consumers) = consumer::consumers(&mut world, root, &mut producers);
     topic::histories(&mut world, root, &producers);
     let config = Config {

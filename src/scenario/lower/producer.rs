@@ -96,6 +96,7 @@ pub(super) fn plan<'a>(world: &mut World<'_>, root: Fields<'a>) -> Vec<Plan<'a>>
 /// Lowers the producers of one table: they differ in nothing but their name.
 pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerConfig> {
     let fields = plan.fields;
+    world.findings.producer = Some(ProducerIndex(plan.first as u16));
     let (client, given, dialect, tolerance) = client(world, &fields);
     let on_failed = tolerance.map(|it| it.on_failed(&client));
     check_state_log(world, &fields, &client);
